@@ -15,6 +15,8 @@ export class ApiError extends Error {
     const fields = (problem.errors ?? []).map(({ path, message }) => `${path} ${message}`);
     super([problem.detail, ...fields].filter(Boolean).join(" · ") || `HTTP ${status}`);
     this.status = status;
+    /** @type {{path: string, message: string}[]} */
+    this.fields = problem.errors ?? [];
     this.title = problem.title ?? `HTTP ${status}`;
   }
 }
@@ -111,6 +113,14 @@ export async function call(method, path, { query = {}, body, signal } = {}) {
   const json = parse(text, asWritten);
   if (!response.ok) throw new ApiError(response.status, json);
   return json;
+}
+
+/**
+ * JSON whose numbers keep their digits; throws a SyntaxError.
+ * @param {string} text
+ */
+export function parseJson(text) {
+  return JSON.parse(text, asWritten);
 }
 
 /** Payloads are shown digit by digit: a number that JavaScript would spell otherwise stays as it was written. */

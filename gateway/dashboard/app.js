@@ -99,6 +99,7 @@ function start() {
 /** Draws the page of the address; what was there ends. */
 function route() {
   leave.abort();
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   leave = new AbortController();
   const { signal } = leave;
   const [path, search = ""] = (location.hash.slice(1) || "/").split("?");

@@ -2,7 +2,7 @@
  * Keyboard: shortcuts of one or two keys. They can be switched off, and never act while somebody types.
  * @module
  */
-import { el, find } from "./parts/dom.js";
+import { el, find, modal } from "./parts/dom.js";
 
 const OFF = "orrery.shortcuts-off";
 const GO = {
@@ -48,7 +48,7 @@ export function listenToKeys({ toggleTheme }) {
     else if (key === "t") toggleTheme();
     else if (key === "j" || key === "k") moveRow(key === "j" ? 1 : -1);
     else if (key === "n" || key === "p") find(`[data-page="${key}"]`)?.click();
-    else if (key === "Enter" && event.target === document.body) openRow();
+    else if (key === "Enter" && !isControl(event.target)) openRow();
     before = key;
   });
 }
@@ -60,10 +60,8 @@ export function showHelp() {
     onchange: () => localStorage.setItem(OFF, off.checked ? "0" : "1"),
   });
   off.checked = localStorage.getItem(OFF) !== "1";
-  const dialog = el(
-    "dialog",
-    { class: "dialog", "aria-labelledby": "help-title", onclose: () => dialog.remove() },
-    el("h2", { id: "help-title" }, "Keyboard"),
+  modal(
+    "Keyboard",
     el(
       "dl",
       {},
@@ -79,12 +77,15 @@ export function showHelp() {
       el("button", { class: "button primary" }, "Close"),
     ),
   );
-  document.body.append(dialog);
-  dialog.showModal();
 }
 
 function typing(target) {
   return target instanceof Element && target.closest("input, select, textarea") !== null;
+}
+
+/** Whether Enter means something of its own there. */
+function isControl(target) {
+  return target.closest("a, button, summary") !== null;
 }
 
 function focusSearch(event) {
@@ -102,6 +103,8 @@ function moveRow(step) {
   if (next === undefined) return;
   rows[at]?.classList.remove("at");
   next.classList.add("at");
+  // Enter is for the row now, not for the link that led here.
+  find("main").focus({ preventScroll: true });
   next.scrollIntoView({ block: "nearest" });
 }
 

@@ -333,6 +333,20 @@ export function toast(text, kind = "good") {
 }
 
 /**
+ * Opens a dialog, which is removed when it is closed.
+ * @param {string} title
+ * @param {...Child} children
+ * @returns {HTMLDialogElement}
+ */
+export function modal(title, ...children) {
+  const attributes = { class: "dialog", "aria-label": title, onclose: () => dialog.remove() };
+  const dialog = el("dialog", attributes, el("h2", {}, title), children);
+  document.body.append(dialog);
+  dialog.showModal();
+  return dialog;
+}
+
+/**
  * A dialog with a form. Resolves with the form's values when it is confirmed, with null when it is
  * left. The confirming button has the focus only where nothing can be lost. `cancel` null: it can't be left otherwise.
  * @param {string} title

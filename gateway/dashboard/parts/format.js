@@ -4,6 +4,9 @@
  */
 import { el } from "./dom.js";
 
+/** The browser's time zone, in which {@link clock} tells times. */
+export const LOCAL_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 const NUMBER = new Intl.NumberFormat("en");
 const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
 

@@ -3,6 +3,7 @@
  * @module
  */
 import { call, part, post } from "../api.js";
+import { editAndRunAgain } from "../forms/run_again.js";
 import { act, ask, button } from "./dom.js";
 
 const WAITING = ["scheduled", "pending", "retrying"];
@@ -28,7 +29,8 @@ export function jobCommands(job, load) {
       "Retry",
       () => act(() => post(`${path}/retry`), "It runs again", load),
     ),
-    on(["completed"], "Run again…", () => runAgain(job, load)),
+    on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
+    on(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
     on(WAITING, "Change…", () => change(job, load), ""),
     on([...WAITING, "running"], "Cancel…", () => cancel(job, load), "danger"),
     on(FINISHED, "Delete…", () => purge(job, load), "danger"),
@@ -44,16 +46,6 @@ async function cancel({ id, name, state }, load) {
     kind: "danger",
   });
   if (agreed !== null) await act(() => call("DELETE", `/job/${part(id)}`), "Cancelled", load);
-}
-
-async function runAgain({ id, name }, load) {
-  const agreed = await ask("Run this job again?", {
-    text: `${name} ${id} has completed. It runs again from the start, and its result is replaced.`,
-    confirm: "Run it again",
-  });
-  if (agreed === null) return;
-  const again = () => post(`/job/${part(id)}/retry`, { fromStart: true });
-  await act(again, "It runs again", load);
 }
 
 /** Only what was changed is sent. */

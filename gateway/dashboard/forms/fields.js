@@ -1,0 +1,184 @@
+/**
+ * Fields: the controls of forms, each for one path of a request's body.
+ *
+ * A field that nobody has changed gives back the very value that it was set to, whatever its text leaves out.
+ * @module
+ */
+import { parseJson } from "../api.js";
+import { el, select, show } from "../parts/dom.js";
+import { clock, LOCAL_ZONE } from "../parts/format.js";
+import { bind, newId } from "./form.js";
+
+/**
+ * `hint` stands below the control; `suggest` is offered while one types; `parse` and `format` convert between a text
+ * that isn't empty and the value. All else are attributes of the control.
+ * @typedef {{hint?: import("../parts/dom.js").Child, suggest?: string[] | Promise<string[]>,
+ *   parse?: (text: string) => any, format?: (value: any) => string} & import("../parts/dom.js").Attributes} Options
+ */
+
+/** @type {[unit: string, ms: number][]} */
+const UNITS = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1_000]];
+
+function labelled(control, { label, path, hint, parse, format }) {
+  const id = control.id = newId();
+  if (hint) control.setAttribute("aria-describedby", `${id}-hint`);
+  const node = el(
+    "div",
+    { class: "field" },
+    el("label", { for: id }, label),
+    control,
+    hint ? el("small", { id: `${id}-hint` }, hint) : null,
+  );
+  const set = { text: "", value: undefined };
+  return bind(node, path, {
+    write(value) {
+      control.value = value === undefined ? "" : format(value);
+      if (control.selectedIndex === -1) control.selectedIndex = 0;
+      Object.assign(set, { text: control.value, value });
+    },
+    read() {
+      if (control.value === set.text && set.value !== undefined) return set.value;
+      return control.value.trim() === "" ? undefined : parse(control.value.trim());
+    },
+  });
+}
+
+/**
+ * Text; with `rows`, of several lines.
+ * @param {string} label
+ * @param {string} path
+ * @param {Options} [options]
+ */
+export function textField(label, path, options = {}) {
+  const { hint, suggest, parse = String, format = String, ...attributes } = options;
+  const plain = { autocomplete: "off", autocapitalize: "off", spellcheck: "false" };
+  const control = el("rows" in attributes ? "textarea" : "input", { ...plain, ...attributes });
+  const node = labelled(control, { label, path, hint, parse, format });
+  if (suggest !== undefined) {
+    const list = node.appendChild(el("datalist", { id: newId() }));
+    control.setAttribute("list", list.id);
+    const offer = (values) => show(list, values.map((value) => el("option", { value })));
+    // Without suggestions one can still type.
+    Promise.resolve(suggest).then(offer, () => {});
+  }
+  return node;
+}
+
+/** A whole number. @type {typeof textField} */
+export const numberField = (label, path, options) =>
+  textField(label, path, { type: "number", parse: Number, ...options });
+
+/** A duration such as `90s`; it may be set in ms. @type {typeof textField} */
+export const durationField = (label, path, options) =>
+  textField(label, path, { format: durationText, ...options });
+
+/**
+ * A duration as the API reads it, exactly.
+ * @param {number | string} value
+ */
+export function durationText(value) {
+  if (typeof value !== "number") return value;
+  const [unit, size] = UNITS.find(([, ms]) => value % ms === 0) ?? ["ms", 1];
+  return `${value / size}${value === 0 ? "s" : unit}`;
+}
+
+/** A moment, typed in the browser's zone. @type {typeof textField} */
+export const momentField = (label, path, options) =>
+  textField(label, path, {
+    ...{ type: "datetime-local", step: 1, hint: `In your time zone, ${LOCAL_ZONE}.` },
+    parse(text) {
+      const iso = new Date(text).toISOString();
+      if (clock(iso).replace(" ", "T").startsWith(text)) return iso;
+      throw new Error(`does not exist in ${LOCAL_ZONE}: the clocks skip it`);
+    },
+    format: (iso) => clock(iso).replace(" ", "T"),
+    ...options,
+  });
+
+/** Texts with commas or line breaks between them. @type {typeof textField} */
+export const listField = (label, path, options) =>
+  textField(label, path, {
+    parse: (text) => text.split(/[,\n]/).map((one) => one.trim()).filter((one) => one !== ""),
+    format: (values) => [values].flat().join(", "),
+    ...options,
+  });
+
+/** Any JSON; numbers keep all their digits. @type {typeof textField} */
+export const jsonField = (label, path, options) =>
+  textField(label, path, {
+    ...{ rows: 4, class: "mono" },
+    parse(text) {
+      try {
+        return parseJson(text);
+      } catch (error) {
+        throw new Error(`is not JSON: ${error.message}`);
+      }
+    },
+    format: (value) => JSON.stringify(value, null, 2),
+    ...options,
+  });
+
+/**
+ * One of `choices`, which are `[value, label]`; the value "" is left out of the body.
+ * @param {string} label
+ * @param {string} path
+ * @param {{choices: string[][]} & Options} options
+ */
+export function selectField(label, path, { choices, hint, ...attributes }) {
+  const control = select(choices, choices[0][0], attributes);
+  return labelled(control, { label, path, hint, parse: String, format: String });
+}
+
+/**
+ * True or false.
+ * @param {string} label
+ * @param {string} path
+ * @param {{hint?: string}} [options]
+ */
+export function checkField(label, path, { hint = "" } = {}) {
+  const box = el("input", { type: "checkbox" });
+  const text = el("span", {}, el("b", {}, label), ` ${hint}`);
+  const node = el("div", { class: "field" }, el("label", { class: "choice" }, box, text));
+  return bind(node, path, { read: () => box.checked, write: (on) => box.checked = on === true });
+}
+
+/**
+ * Any number of `choices`, as a list; none is left out of the body. Values that it is set to become choices too.
+ * @param {string} label
+ * @param {string} path
+ * @param {{choices: string[], hint?: import("../parts/dom.js").Child}} options
+ */
+export function choicesField(label, path, { choices, hint }) {
+  const boxes = el("div", { class: "choices" });
+  const write = (values = []) => {
+    const ticked = [values].flat();
+    const box = (value) =>
+      el("input", { type: "checkbox", value, checked: ticked.includes(value) });
+    const all = [...new Set([...choices, ...ticked])];
+    show(boxes, all.map((one) => el("label", { class: "choice" }, box(one), el("b", {}, one))));
+  };
+  const read = () => {
+    const values = [...boxes.querySelectorAll(":checked")].map(({ value }) => value);
+    return values.length === 0 ? undefined : values;
+  };
+  write();
+  const parts = [el("legend", {}, label), boxes, hint ? el("small", {}, hint) : null];
+  return bind(el("fieldset", { class: "field" }, parts), path, { read, write });
+}
+
+/**
+ * Fields side by side, as far as there is room.
+ * @param {...import("../parts/dom.js").Child} fields
+ */
+export function fieldRow(...fields) {
+  return el("div", { class: "field-row" }, fields);
+}
+
+/**
+ * Fields that few need, folded away.
+ * @param {string} summary
+ * @param {...import("../parts/dom.js").Child} fields
+ */
+export function folded(summary, ...fields) {
+  return el("details", {}, el("summary", {}, summary), el("div", { class: "form" }, fields));
+}

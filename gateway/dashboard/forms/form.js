@@ -1,0 +1,187 @@
+/**
+ * Form: fields as a request's body, and a refusal as messages beside them.
+ *
+ * Intuition: every field stands for a path of the body, such as `job.retry.attempts`. The node validates, and names
+ * what is wrong by the same paths, so the page repeats none of its rules. What has no field is kept as it was.
+ * @module
+ */
+import { ApiError } from "../api.js";
+import { button, el, modal, show } from "../parts/dom.js";
+
+/**
+ * How a field is read and set; undefined: empty. `read` throws an error that says what it can't read.
+ * @typedef {{read: () => any, write: (value: any) => void}} Binding
+ */
+
+/** @type {WeakMap<Element, Binding>} */
+const bindings = new WeakMap();
+let ids = 0;
+
+/** An id that no other element has. */
+export function newId() {
+  return `field-${++ids}`;
+}
+
+/**
+ * Makes `node` the field of `path`. Paths of fields within it are relative to it.
+ * @param {any} node
+ * @param {string} path
+ * @param {Binding} binding
+ */
+export function bind(node, path, binding) {
+  node.dataset.path = path;
+  bindings.set(node, binding);
+  return node;
+}
+
+/** @returns {any[]} the fields of `root`, without those within other fields */
+function fieldsOf(root) {
+  const owner = root.closest("[data-path]");
+  return [...root.querySelectorAll("[data-path]")]
+    .filter((node) => node.parentElement.closest("[data-path]") === owner);
+}
+
+function fullPath(node) {
+  const owner = node.parentElement?.closest("[data-path]");
+  return owner ? `${fullPath(owner)}.${node.dataset.path}` : node.dataset.path;
+}
+
+/**
+ * `base` with what the fields say; empty and hidden ones are left out. Throws {@link ApiError}.
+ * @param {Element} root
+ * @param {any} [base]
+ * @returns {any}
+ */
+export function readFields(root, base = {}) {
+  return fieldsOf(root).reduce((body, node) => {
+    try {
+      const value = node.closest("[hidden]") ? undefined : bindings.get(node)?.read();
+      return withValue(body, node.dataset.path.split("."), value);
+    } catch (error) {
+      if (error instanceof ApiError) throw error;
+      throw new ApiError(400, { errors: [{ path: fullPath(node), message: error.message }] });
+    }
+  }, base) ?? {};
+}
+
+/** A copy with `value` at the path; undefined if that leaves nothing. */
+function withValue(object, path, value) {
+  const [name, ...rest] = path;
+  const inner = rest.length === 0 ? value : withValue(object?.[name], rest, value);
+  const copy = { ...object, [name]: inner };
+  if (inner === undefined) delete copy[name];
+  return Object.keys(copy).length === 0 ? undefined : copy;
+}
+
+/**
+ * Sets every field to what `body` has at its path.
+ * @param {Element} root
+ * @param {any} body
+ */
+export function writeFields(root, body) {
+  for (const node of fieldsOf(root)) {
+    const value = node.dataset.path.split(".").reduce((inner, name) => inner?.[name], body);
+    bindings.get(node)?.write(value ?? undefined);
+  }
+}
+
+/**
+ * A form that calls `submit`, once at a time. What that throws is shown, and all that was typed stays.
+ * @param {{fields: import("../parts/dom.js").Child, buttons: import("../parts/dom.js").Child,
+ *   submit: () => Promise<unknown>}} parts
+ * @returns {HTMLFormElement}
+ */
+export function form({ fields, buttons, submit }) {
+  const onsubmit = async (event) => {
+    event.preventDefault();
+    if (node.ariaBusy === "true") return;
+    node.ariaBusy = "true";
+    clearRefusal(node);
+    await submit().catch((error) => showRefusal(node, error));
+    node.ariaBusy = null;
+  };
+  const onkeydown = (event) => {
+    if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    node.requestSubmit();
+  };
+  const oninput = ({ target }) => clearRefusal(target.closest("[data-path]") ?? target);
+  const foot = el(
+    "div",
+    { class: "form-foot" },
+    el("div", { class: "refusal", role: "alert" }),
+    el("div", { class: "row end" }, buttons),
+  );
+  const node = el("form", { class: "form", onsubmit, onkeydown, oninput }, fields, foot);
+  // Browsers can't point at a field that is folded away.
+  node.addEventListener("invalid", ({ target }) => unfold(target), true);
+  return node;
+}
+
+function unfold(control) {
+  control.closest("details")?.setAttribute("open", "");
+}
+
+function clearRefusal(root) {
+  for (const node of root.querySelectorAll(".field-error, .refusal > *")) node.remove();
+  for (const node of root.querySelectorAll("[aria-invalid]")) {
+    node.removeAttribute("aria-invalid");
+    node.removeAttribute("aria-errormessage");
+  }
+}
+
+/**
+ * Puts each message of `error` beside its field, and the rest above the form's buttons.
+ * @param {any} root made by {@link form}
+ * @param {Error & {fields?: {path: string, message: string}[]}} error
+ */
+export function showRefusal(root, error) {
+  clearRefusal(root);
+  const fields = [...root.querySelectorAll(".field[data-path]")]
+    .filter((node) => !node.closest("[hidden]"));
+  const rest = error.fields?.length ? [] : [error.message];
+  for (const { path, message } of error.fields ?? []) {
+    const dotted = `${path.replaceAll(/\[(\d+)\]/g, ".$1")}.`;
+    const node = fields.findLast((one) => dotted.startsWith(`${fullPath(one)}.`));
+    const control = node?.querySelector("input, select, textarea");
+    if (!control) {
+      rest.push(`${path} ${message}`);
+      continue;
+    }
+    const id = newId();
+    node.append(el("p", { class: "field-error", id, role: "alert" }, message));
+    control.setAttribute("aria-invalid", "true");
+    control.setAttribute("aria-errormessage", id);
+    unfold(control);
+  }
+  show(root.querySelector(".refusal"), rest.map((text) => el("p", {}, text)));
+  root.querySelector("[aria-invalid]")?.focus();
+}
+
+/**
+ * A dialog with fields, set to `value`. It stays open until `submit` has succeeded, and resolves with what that
+ * returned; with null when it is left.
+ * @param {string} title
+ * @param {{text?: string, fields: import("../parts/dom.js").Child, value?: any, confirm: string,
+ *   submit: (body: any) => Promise<any>}} options
+ * @returns {Promise<any>}
+ */
+export function formDialog(title, { text, fields, value = {}, confirm, submit }) {
+  const { promise, resolve } = Promise.withResolvers();
+  const node = form({
+    fields,
+    buttons: [
+      button("Cancel", () => dialog.close()),
+      el("button", { class: "button primary" }, confirm),
+    ],
+    submit: async () => {
+      resolve(await submit(readFields(node, value)));
+      dialog.close();
+    },
+  });
+  writeFields(node, value);
+  const dialog = modal(title, text && el("p", {}, text), node);
+  dialog.classList.add("roomy");
+  dialog.addEventListener("close", () => resolve(null));
+  return promise;
+}

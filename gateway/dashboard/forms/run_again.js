@@ -1,0 +1,38 @@
+/**
+ * RunAgain: the dialog in which a finished job runs again, as it was or with another payload.
+ * @module
+ */
+import { get, part, post } from "../api.js";
+import { el, toast } from "../parts/dom.js";
+import { checkField, jsonField } from "./fields.js";
+import { formDialog } from "./form.js";
+
+/**
+ * Opens it, and says how it went.
+ * @param {string} id of a completed, failed or cancelled job
+ * @returns {Promise<boolean>} whether the job runs again
+ */
+export async function editAndRunAgain(id) {
+  const path = `/job/${part(id)}`;
+  const job = await get(path).catch((error) => toast(error.message, "bad"));
+  if (job === undefined) return false;
+  const completed = job.state === "completed";
+  const error = completed ? null : job.error;
+  const answer = await formDialog(`Run ${job.name} again`, {
+    text: completed
+      ? `${id} has completed. It runs again from the start, and its result is replaced.`
+      : `${id} keeps its id, its log and its attempts.`,
+    fields: [
+      error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
+      jsonField("Payload", "payload", { rows: 8 }),
+      !completed &&
+      checkField("From the start", "fromStart", { hint: "Steps that are done run again, too." }),
+    ],
+    value: { payload: job.payload, fromStart: completed },
+    confirm: "Run it again",
+    submit: ({ payload = null, fromStart }) =>
+      post(`${path}/retry`, { fromStart, ...(payload !== job.payload && { payload }) }),
+  });
+  if (answer !== null) toast("It runs again");
+  return answer !== null;
+}
