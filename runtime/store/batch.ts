@@ -63,6 +63,13 @@ export function checkLimit(limit: number, max: number): void {
   invariant(Number.isInteger(limit) && limit >= 1 && limit <= max, `limit ${limit}, max ${max}`);
 }
 
+/** Tells whether two indexings differ in their times at most, as those of most neighbours in a batch do. */
+export function haveSameShape(one: Indexing, other: Indexing): boolean {
+  if (one.tally !== other.tally || one.lane !== other.lane || one.rank !== other.rank) return false;
+  return one.labels === other.labels || (one.labels.length === other.labels.length &&
+    one.labels.every((label, at) => label === other.labels[at]));
+}
+
 /** Actors that `write` may insert. */
 export function insertsOf(write: Write): number {
   if (write.kind === "insert") return 1;

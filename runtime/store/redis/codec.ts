@@ -7,10 +7,12 @@ import { invariant, unreachable } from "../../fault.ts";
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
 import type { Draft, Indexing, Snapshot } from "../../snapshot.ts";
+import { haveSameShape } from "../batch.ts";
 import type {
   AcquireOutcome,
   Fence,
   Renewal,
+  Transition,
   TransitionWrites,
   Write,
   WriteOutcome,
@@ -46,97 +48,98 @@ export interface NumberedWrite {
   readonly serial: number;
 }
 
-/** A batch as `apply.lua` takes it: its shapes with their numbers of uses, and its writes. */
+/** A batch as `apply.lua` takes it. */
 export function packWrites(batch: readonly NumberedWrite[]): Uint8Array {
   const shapes = new Shapes();
-  const writes = batch.map((numbered) => writeParts(numbered, shapes));
-  return pack([shapes.list, writes]);
+  const writes = new WriteList(shapes);
+  for (const { write, serial } of batch) writes.add(write, serial);
+  const hasInserts = batch.some(({ write }) => write.kind === "insert");
+  return pack([shapes.list, writes.ids, writes.fields, hasInserts]);
 }
 
 /** The distinct shapes of one batch. */
 class Shapes {
   readonly list: [...ShapeParts, uses: number][] = [];
   readonly #places = new Map<string, number>();
+  #last: Indexing | undefined;
+  #lastPlace = 0;
 
   /** The index of an indexing's shape, from 1 as in Lua. */
-  placeOf({ lane, rank, tally, labels }: Indexing): number {
-    const key = JSON.stringify([lane, rank, tally, labels]);
-    let place = this.#places.get(key);
-    if (place === undefined) {
-      place = this.list.push([lane, rank, tally, labels, 0]);
-      this.#places.set(key, place);
+  placeOf(index: Indexing): number {
+    if (this.#last === undefined || !haveSameShape(index, this.#last)) {
+      const { lane, rank, tally, labels } = this.#last = index;
+      const key = JSON.stringify([lane, rank, tally, labels]);
+      this.#lastPlace = this.#places.get(key) ?? this.list.push([lane, rank, tally, labels, 0]);
+      this.#places.set(key, this.#lastPlace);
     }
-    (this.list[place - 1] as [...ShapeParts, number])[4]++;
-    return place;
+    (this.list[this.#lastPlace - 1] as [...ShapeParts, number])[4]++;
+    return this.#lastPlace;
   }
 }
 
-function writeParts({ write, serial }: NumberedWrite, shapes: Shapes): unknown[] {
-  switch (write.kind) {
-    case "insert":
-      return insertParts(write.draft, { serial, shapes });
-    case "transition": {
-      const { id, shard, epoch, expectedVersion, head, index, carries } = write;
-      const [wake, expire] = [index.wakeAtMs ?? NEVER, index.expireAtMs ?? NEVER];
-      const shape = shapes.placeOf(index);
-      const parts: unknown[] = [2, id, shard, epoch, expectedVersion, head, wake, expire, shape];
-      if (carries !== undefined) parts.push(atomicWritesParts(carries, { serial, shapes }));
-      return parts;
+/** Writes as an id and ten fields each: the number of a function of `apply.lua`, and its arguments. */
+class WriteList {
+  readonly ids: ActorId[] = [];
+  readonly fields: unknown[] = [];
+
+  constructor(private readonly shapes: Shapes) {}
+
+  add(write: Write, serial: number): void {
+    switch (write.kind) {
+      case "insert":
+        return this.#insert(write.draft, serial);
+      case "transition": {
+        const carried = write.carries !== undefined && this.#carried(write.carries, serial);
+        this.#begin(2, write);
+        return void this.fields.push(write.epoch, write.expectedVersion, carried, 0);
+      }
+      case "append": {
+        const { id, shard, epoch, stream, lines } = write;
+        this.ids.push(id);
+        return void this.fields.push(3, shard, epoch, stream, lines, JOURNAL_LINES_MAX, 0, 0, 0, 0);
+      }
+      default:
+        return unreachable(write);
     }
-    case "append":
-      return [
-        3,
-        write.id,
-        write.shard,
-        write.epoch,
-        write.stream,
-        write.lines,
-        JOURNAL_LINES_MAX,
-      ];
-    default:
-      return unreachable(write);
+  }
+
+  #insert(draft: Draft, serial: number): void {
+    this.#begin(1, draft);
+    this.fields.push(draft.kind, draft.createdAtMs, draft.body, serial);
+  }
+
+  #begin(kind: number, { id, shard, head, index }: Draft | Transition): void {
+    const { wakeAtMs, expireAtMs } = index;
+    const shape = this.shapes.placeOf(index);
+    this.ids.push(id);
+    this.fields.push(kind, shard, head, wakeAtMs ?? NEVER, expireAtMs ?? NEVER, shape);
+  }
+
+  #carried({ body, inserts = [], lines }: TransitionWrites, serial: number): unknown[] {
+    const list = new WriteList(this.shapes);
+    for (const draft of inserts) list.#insert(draft, serial);
+    const journal = [lines?.stream ?? false, lines?.texts ?? [], JOURNAL_LINES_MAX];
+    return [body ?? false, list.ids, list.fields, ...journal];
   }
 }
 
-function insertParts(
-  draft: Draft,
-  { serial, shapes }: { readonly serial: number; readonly shapes: Shapes },
-): unknown[] {
-  const { id, shard, kind, createdAtMs, head, body, index } = draft;
-  const [wake, expire] = [index.wakeAtMs ?? NEVER, index.expireAtMs ?? NEVER];
-  const shape = shapes.placeOf(index);
-  return [1, id, shard, kind, createdAtMs, head, body, wake, expire, shape, serial];
-}
+const APPLIED: WriteOutcome = { kind: "applied" };
 
-/** `[body or false, [insert, …], stream or false, [line, …], most lines]`, inserts as `apply.lua` takes them. */
-function atomicWritesParts(
-  { body, inserts = [], lines }: TransitionWrites,
-  numbered: { readonly serial: number; readonly shapes: Shapes },
-): unknown[] {
-  return [
-    body ?? false,
-    inserts.map((draft) => insertParts(draft, numbered)),
-    lines?.stream ?? false,
-    lines?.texts ?? [],
-    JOURNAL_LINES_MAX,
-  ];
-}
-
-/** What `apply.lua` answered: two numbers for each write, then the group's highest serial. */
+/** What `apply.lua` answered to so many `writes`; `newest` is the group's highest serial. */
 export function outcomesOf(
   numbers: readonly number[],
+  writes: number,
 ): { readonly outcomes: readonly WriteOutcome[]; readonly newest: number } {
-  const outcomes: WriteOutcome[] = [];
-  for (let at = 0; at + 1 < numbers.length; at += 2) {
-    outcomes.push(outcomeOf(numbers[at] as number, numbers[at + 1] as number));
+  const outcomes = new Array<WriteOutcome>(writes).fill(APPLIED);
+  for (let at = 1; at < numbers.length; at += 3) {
+    const [place, kind, detail] = numbers.slice(at, at + 3) as [number, number, number];
+    outcomes[place] = refusalOf(kind, detail);
   }
-  return { outcomes, newest: numbers.at(-1) ?? 0 };
+  return { outcomes, newest: numbers[0] ?? 0 };
 }
 
-function outcomeOf(kind: number, detail: number): WriteOutcome {
+function refusalOf(kind: number, detail: number): WriteOutcome {
   switch (kind) {
-    case 1:
-      return { kind: "applied" };
     case 2:
       return { kind: "exists" };
     case 3:

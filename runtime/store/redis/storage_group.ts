@@ -65,7 +65,8 @@ export class StorageGroup implements LaneSource {
   async apply(
     batch: readonly NumberedWrite[],
   ): Promise<{ readonly outcomes: readonly WriteOutcome[]; readonly newest: number }> {
-    return outcomesOf(await this.#run("apply", "apply", [packWrites(batch)]) as number[]);
+    const answer = await this.#run("apply", "apply", [packWrites(batch)]);
+    return outcomesOf(answer as number[], batch.length);
   }
 
   /** The group's highest serial. */

@@ -1,78 +1,98 @@
 -- Apply: one batch of writes, each on its own (store.S1 to store.S6), what a transition carries with it (store.S8).
--- ARGV[1]: packed {shapes, writes}; a write names its shape by its place, and an insert the least serial it may get.
--- Answers two numbers for each write, then the highest serial.
--- Cost: about 2 calls an insert, 3 a transition, and those of the keys that they share.
-local APPLIED, EXISTS, FENCED, CONFLICT, MISSING = 1, 2, 3, 4, 5
+-- ARGV[1]: packed {shapes, ids, fields, whether there are inserts}. `fields` has FIELDS values for each id, in one list
+-- because every table costs; codec.ts has their order. A write names its shape by its place.
+-- Answers the highest serial, then three numbers for each write that was not applied: its place, why, and a detail.
+-- Cost: one call reads all records and one writes them; then those of the index.
+local EXISTS, FENCED, CONFLICT, MISSING = 2, 3, 4, 5
+local FIELDS = 10
 local BODY_INLINE_MAX = 1024
+-- Well below the number of values that Lua passes to a function.
+local ARGUMENTS_MAX = 4000
 -- A shape gets a number when a batch brings it so often; of rarer ones one in SHAPE_CHANCE does.
 local SHAPE_USES_MIN, SHAPE_CHANCE = 8, 16
-local batch = cmsgpack.unpack(ARGV[1])
-local shapes, kept = batch[1], {}
-local answers, epochs = {}, {}
-local last = tonumber(call('GET', G .. 'seq') or 0)
-local first = last
+local unpack, pack, packHeader = unpack, cmsgpack.pack, struct.pack
+local shapes, ids, fields, hasInserts = unpack(cmsgpack.unpack(ARGV[1]))
 
-local function answer(kind, detail)
-  answers[#answers + 1] = kind
-  answers[#answers + 1] = detail or 0
+local ACTOR, keys = G .. 'a:', {}
+for at = 1, #ids do keys[at] = ACTOR .. ids[at] end
+keys[#ids + 1] = G .. 'seq'
+local found = call('MGET', unpack(keys))
+local last = tonumber(found[#keys] or 0)
+local first = last
+-- The records that this batch has made, by key; the arguments that will store them, and their ids by bucket.
+local written, records, size, names = {}, {}, 0, {}
+
+local function writeRecords()
+  if size > 0 then call('MSET', unpack(records, 1, size)) end
+  size = 0
 end
+
+local rest = { 0, 0, 0, 0, 0, 0 }
+
+local function put(key, seq, created, shard, version, wake, expire, keep, head, body)
+  rest[1], rest[2], rest[3], rest[4], rest[5], rest[6] = version, wake >= 0 and wake - created, expire, keep, head, body
+  local record = packHeader(HEADER, seq, created, shard) .. pack(rest)
+  written[key], records[size + 1] = record, key
+  records[size + 2] = record
+  size = size + 2
+  if size >= ARGUMENTS_MAX then writeRecords() end
+  useShape(keep, 1)
+end
+
+local epochs = {}
 
 local function epochOf(shard)
   local epoch = epochs[shard]
   if not epoch then
-    local fence = call('HGET', G .. 'f', shard)
-    epoch = fence and cmsgpack.unpack(fence)[1] or 0
+    local fence = call('HGET', G .. 'f', digits(shard))
+    epoch = fence and select(2, cmsgpack.unpack_one(fence, 1)) or 0
     epochs[shard] = epoch
   end
   return epoch
 end
 
--- What a record keeps of a shape: its number, or the shape itself when it is too rare to have one.
-local function keptOf(kind, at, seq)
-  local known = of(kept, kind)
-  if known[at] then return known[at] end
-  local shape = shapes[at]
-  local own = { shape[1], shape[2], shape[3], shape[4], kind }
-  local text = cmsgpack.pack(own)
-  local number = call('HGET', G .. 'ki', text)
-  if not number and (shape[5] >= SHAPE_USES_MIN or seq % SHAPE_CHANCE == 0) then
-    number = call('INCR', G .. 'kseq')
-    call('HSET', G .. 'ki', text, number)
-    call('HSET', G .. 'k', number, text)
+-- A shape of the batch for actors of one kind; and what their records keep of it: its number, or the shape itself when
+-- it is too rare to have one.
+local function shapeFor(kind, place, seq)
+  local given = shapes[place]
+  local shape = given[kind]
+  if not shape then
+    local own = { given[1], given[2], given[3], given[4], kind }
+    local text = pack(own)
+    local number = call('HGET', G .. 'ki', text)
+    if not number and (given[5] >= SHAPE_USES_MIN or seq % SHAPE_CHANCE == 0) then
+      number = call('INCR', G .. 'kseq')
+      call('HSET', G .. 'ki', text, number)
+      call('HSET', G .. 'k', number, text)
+    end
+    shape = { keep = tonumber(number) or own, unpack(own) }
+    given[kind] = shape
   end
-  known[at] = tonumber(number) or own
-  return known[at]
+  return shape, shape.keep
 end
 
-local function packed(seq, created, shard, rest)
-  return struct.pack(HEADER, seq, created, shard) .. cmsgpack.pack(rest)
+-- What a record keeps of a body: false for a long one, which is stored apart.
+local function keepBody(id, body)
+  if #body <= BODY_INLINE_MAX then return body end
+  call('SET', G .. 'b:' .. id, body)
+  return false
 end
 
-local function afterOf(wake, created) return wake >= 0 and wake - created end
-
--- Brings an actor into being, unless its id exists.
-local function create(w)
-  local id, shard, kind, created, head, body, wake, expire, at = w[2], w[3], w[4], w[5], w[6], w[7], w[8], w[9], w[10]
-  local seq, shape = math.max(last + 1, w[11]), shapes[at]
-  local keep, long = keptOf(kind, at, seq), #body > BODY_INLINE_MAX
-  local rest = { 1, afterOf(wake, created), expire, keep, head, not long and body }
-  if not call('SET', G .. 'a:' .. id, packed(seq, created, shard, rest), 'NX') then
-    useShape(keep, 0) -- Its number may be new, and unused.
-    return EXISTS
-  end
+-- `least`: the lowest serial that it may get.
+local function insert(id, key, record, shard, head, wake, expire, place, kind, created, body, least)
+  if record then return EXISTS end
+  local seq = least > last and least or last + 1
+  local shape, keep = shapeFor(kind, place, seq)
   last = seq
-  if long then call('SET', G .. 'b:' .. id, body) end
-  setName(seq, id)
-  setLabels(kind, EVERY, seq, true)
-  setLabels(kind, shape[4], seq, true)
-  setDue(shard, wake, shape, seq, true)
-  setExpiry(seq, expire, true)
-  setTally(kind, shape, 1)
-  useShape(keep, 1)
-  return APPLIED
+  put(key, seq, created, shard, 1, wake, expire, keep, head, keepBody(id, body))
+  local bucket = of(names, seq - seq % BUCKET)
+  local named = #bucket
+  bucket[named + 1] = digits(seq % BUCKET)
+  bucket[named + 2] = id
+  setShape(seq, ABSENT, shape)
+  setDue(shard, wake, shape, seq, 'come')
+  setExpiry(seq, expire, 'come')
 end
-
-local function insert(w) answer(create(w)) end
 
 local function addLines(id, stream, lines, linesMax)
   local key = G .. 'j:' .. id .. ':' .. stream
@@ -81,60 +101,67 @@ local function addLines(id, stream, lines, linesMax)
   call('HINCRBY', G .. 'n:' .. id, stream, #lines)
 end
 
--- What goes with a transition that was applied; the body that its record keeps from now on.
-local function carry(id, carried, inline)
-  local body, inserts, stream, lines, linesMax = carried[1], carried[2], carried[3], carried[4], carried[5]
+-- What goes with a transition that is applied; the body that its record keeps from now on.
+local function carry(id, inline, body, newIds, newFields, stream, lines, linesMax)
   if body then
-    local long = #body > BODY_INLINE_MAX
-    if long then call('SET', G .. 'b:' .. id, body) else call('DEL', G .. 'b:' .. id) end
-    inline = not long and body
+    local wasApart = not inline
+    inline = keepBody(id, body)
+    if inline and wasApart then call('DEL', G .. 'b:' .. id) end
   end
-  for _, w in ipairs(inserts) do create(w) end
+  for at, newId in ipairs(newIds) do
+    local key = ACTOR .. newId
+    insert(newId, key, written[key] or call('GET', key), unpack(newFields, (at - 1) * FIELDS + 2, at * FIELDS))
+  end
   if stream then addLines(id, stream, lines, linesMax) end
   return inline
 end
 
-local function transition(w)
-  local id, shard, epoch, expected, head, wake, expire, at = w[2], w[3], w[4], w[5], w[6], w[7], w[8], w[9]
-  local stored = epochOf(shard)
-  if stored ~= epoch then return answer(FENCED, stored) end
-  local record, seq, created = recordOf(id)
-  if not record then return answer(MISSING) end
-  if record[1] ~= expected then return answer(CONFLICT, record[1]) end
-  local before, shape = shapeOf(record[4]), shapes[at]
-  local kind = before[5]
-  moveLabels(kind, before, shape, seq)
-  setDue(shard, wakeOf(record, created), before, seq, false)
-  setDue(shard, wake, shape, seq, true)
-  setExpiry(seq, record[3], false)
-  setExpiry(seq, expire, true)
-  setTally(kind, before, -1)
-  setTally(kind, shape, 1)
-  local keep = keptOf(kind, at, seq)
-  useShape(record[4], -1)
-  useShape(keep, 1)
-  local inline = record[6]
-  if w[10] then inline = carry(id, w[10], inline) end
-  local rest = { expected + 1, afterOf(wake, created), expire, keep, head, inline }
-  call('SET', G .. 'a:' .. id, packed(seq, created, shard, rest))
-  answer(APPLIED)
+local function transition(id, key, record, shard, head, wake, expire, place, epoch, expected, carried)
+  if epochOf(shard) ~= epoch then return FENCED, epochOf(shard) end
+  if not record then return MISSING end
+  local seq, created, _, behind = struct.unpack(HEADER, record)
+  -- The values of the list, from behind its first byte.
+  local _, version, after, expired, kept, _, inline = cmsgpack.unpack_limit(record, #rest, behind)
+  if version ~= expected then return CONFLICT, version end
+  if written[key] then
+    writeRecords()
+    writeEntries()
+  end
+  local before, woke = shapeOf(kept), after and created + after or -1
+  local shape, keep = shapeFor(before[5], place, seq)
+  if keep ~= kept then setShape(seq, before, shape) end
+  if wake ~= woke or shape[1] ~= before[1] or shape[2] ~= before[2] then
+    setDue(shard, woke, before, seq, 'gone')
+    setDue(shard, wake, shape, seq, 'come')
+  end
+  if expire ~= expired then
+    setExpiry(seq, expired, 'gone')
+    setExpiry(seq, expire, 'come')
+  end
+  useShape(kept, -1)
+  if carried then inline = carry(id, inline, unpack(carried)) end
+  put(key, seq, created, shard, version + 1, wake, expire, keep, head, inline)
 end
 
-local function append(w)
-  local id, shard, epoch, stream, lines, linesMax = w[2], w[3], w[4], w[5], w[6], w[7]
-  local stored = epochOf(shard)
-  if stored ~= epoch then return answer(FENCED, stored) end
-  if call('EXISTS', G .. 'a:' .. id) == 0 then return answer(MISSING) end
+local function append(id, _, record, shard, epoch, stream, lines, linesMax)
+  if epochOf(shard) ~= epoch then return FENCED, epochOf(shard) end
+  if not record then return MISSING end
   addLines(id, stream, lines, linesMax)
-  answer(APPLIED)
 end
 
-local news = false
-for _, write in ipairs(batch[2]) do news = news or write[1] == 1 end
-if not news then letIn() end
-local kinds = { insert, transition, append }
-for _, write in ipairs(batch[2]) do kinds[write[1]](write) end
-if last > first then call('SET', G .. 'seq', last) end
+if not hasInserts then letIn() end
+local kinds, answers = { insert, transition, append }, { 0 }
+for at = 1, #ids do
+  local key, from = keys[at], (at - 1) * FIELDS + 1
+  local why, detail = kinds[fields[from]](ids[at], key, written[key] or found[at], unpack(fields, from + 1, at * FIELDS))
+  if why then
+    local told = #answers
+    answers[told + 1], answers[told + 2], answers[told + 3] = at - 1, why, detail or 0
+  end
+end
+writeRecords()
+if last > first then call('SET', G .. 'seq', digits(last)) end
+for from, bucket in pairs(names) do call('HSET', G .. 's:' .. digits(from / BUCKET), unpack(bucket)) end
 writeIndex()
-answers[#answers + 1] = last
+answers[1] = last
 return answers

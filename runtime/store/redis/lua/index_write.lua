@@ -1,54 +1,114 @@
 -- Index, second part: writes what was gathered. Cost: a few calls for each key that changes.
 
--- Adds to and takes from one set; true when it is gone now.
-local function change(add, remove, key, adds, removals)
-  if #adds > 0 then call(add, key, unpack(adds)) end
-  if #removals == 0 then return false end
-  call(remove, key, unpack(removals))
-  return #adds == 0 and call('EXISTS', key) == 0
+local function count(key, field, by)
+  local fields = of(counts, key)
+  fields[field] = (fields[field] or 0) + by
 end
 
-local function writeLabels(name, chunks)
-  local directory = G .. 'd:' .. name
-  for chunk, rests in pairs(chunks) do
-    local adds, removals = {}, {}
-    for rest, there in pairs(rests) do
-      local list = there and adds or removals
-      list[#list + 1] = rest
+-- The labels of a shape as a set, with the empty one that every actor carries.
+local function labelsOf(shape)
+  if shape == ABSENT then return ABSENT end
+  local labels = { [''] = true }
+  for _, label in ipairs(shape[4]) do labels[label] = true end
+  return labels
+end
+
+-- The remainders of serials, by the number of their set.
+local function inSets(seqs)
+  local sets = {}
+  for at = 1, #seqs do
+    local rest = seqs[at] % CHUNK
+    local rests = of(sets, (seqs[at] - rest) / CHUNK)
+    rests[#rests + 1] = digits(rest)
+  end
+  return sets
+end
+
+-- Notes `sets` under each of `labels` that is none of `others`: by label and set, lists of remainders.
+local function noteLabels(notes, kind, labels, others, sets)
+  for label in pairs(labels) do
+    if not others[label] then
+      local noted = of(notes, kind .. '\n' .. label)
+      for set, rests in pairs(sets) do table.insert(of(noted, set), rests) end
     end
-    local gone = change('SADD', 'SREM', G .. 'p:' .. name .. ':' .. chunk, adds, removals)
-    if gone then call('ZREM', directory, chunk) end
-    if #adds > 0 then call('ZADD', directory, chunk, chunk) end
   end
 end
 
-local function writeDues(shard, places)
-  local bounds = {}
-  for place, times in pairs(places) do
-    local least, empty = writeTimes('u:' .. shard .. ':' .. place, times.come, times.gone)
-    local listed = not hasKey(place)
-    if empty and listed then call('ZREM', G .. 'v:' .. shard, place) end
-    if least and listed then
-      bounds[#bounds + 1] = least
-      bounds[#bounds + 1] = place
+local function joined(lists)
+  if #lists == 1 then return lists[1] end
+  local all = {}
+  for _, list in ipairs(lists) do
+    for at = 1, #list do all[#all + 1] = list[at] end
+  end
+  return all
+end
+
+local function writeLabels(command, notes)
+  for name, sets in pairs(notes) do
+    for number, lists in pairs(sets) do
+      local set = digits(number)
+      local key = G .. 'p:' .. name .. ':' .. set
+      call(command, key, unpack(joined(lists)))
+      if command == 'SADD' then
+        call('ZADD', G .. 'd:' .. name, set, set)
+      elseif call('EXISTS', key) == 0 then
+        call('ZREM', G .. 'd:' .. name, set)
+      end
     end
   end
-  if #bounds > 0 then call('ZADD', G .. 'v:' .. shard, 'LT', unpack(bounds)) end
+end
+
+local function writeMoves()
+  local come, gone = {}, {}
+  for before, afters in pairs(moves) do
+    for after, seqs in pairs(afters) do
+      local kind, had, has, sets = before[5] or after[5], labelsOf(before), labelsOf(after), inSets(seqs)
+      noteLabels(come, kind, has, had, sets)
+      noteLabels(gone, kind, had, has, sets)
+      if before ~= ABSENT then count('t:' .. kind, before[3], -#seqs) end
+      if after ~= ABSENT then count('t:' .. kind, after[3], #seqs) end
+    end
+  end
+  writeLabels('SADD', come)
+  writeLabels('SREM', gone)
+end
+
+local function writeDues(place, shards)
+  local listed = not hasKey(place)
+  for number, change in pairs(shards) do
+    local shard = digits(number)
+    local least, empty = writeTimes('u:' .. shard .. ':' .. place, change, wakes)
+    if listed and empty then call('ZREM', G .. 'v:' .. shard, place) end
+    if listed and least then call('ZADD', G .. 'v:' .. shard, 'LT', digits(least), place) end
+  end
+end
+
+-- Writes all but the counts.
+local function writeEntries()
+  writeMoves()
+  for place, shards in pairs(dues) do writeDues(place, shards) end
+  writeTimes('x', expiries, ends)
+  moves, dues, expiries = {}, {}, { come = {}, gone = {} }
 end
 
 local function writeIndex()
-  for bucket, ids in pairs(names) do
-    local fields = {}
-    for rest, id in pairs(ids) do
-      fields[#fields + 1] = rest
-      fields[#fields + 1] = id
+  writeEntries()
+  for shape, by in pairs(waiting) do
+    count(shape.hasKey and 'keyed' or 'lanes', shape[1], by)
+    count('r:' .. shape[1], shape[2], by)
+  end
+  for key, fields in pairs(counts) do
+    for field, by in pairs(fields) do
+      if by ~= 0 and call('HINCRBY', G .. key, field, digits(by)) <= 0 then call('HDEL', G .. key, field) end
     end
-    call('HSET', G .. 's:' .. bucket, unpack(fields))
   end
-  for kind, labels in pairs(labelled) do
-    for label, chunks in pairs(labels) do writeLabels(kind .. '\n' .. label, chunks) end
+  for shape, by in pairs(shapeUses) do
+    -- One that came and went within this batch counts 0 too.
+    if call('HINCRBY', G .. 'kn', digits(shape), digits(by)) <= 0 then
+      local text = call('HGET', G .. 'k', shape)
+      if text then call('HDEL', G .. 'ki', text) end
+      call('HDEL', G .. 'k', shape)
+      call('HDEL', G .. 'kn', shape)
+    end
   end
-  for shard, places in pairs(dues) do writeDues(shard, places) end
-  writeTimes('x', expiries.come, expiries.gone)
-  writeCounts()
 end

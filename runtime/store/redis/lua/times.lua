@@ -20,7 +20,7 @@ local function chunkKey(name, bound) return G .. 'c:' .. bound .. name end
 
 -- The bound of the chunk in which an entry at `bound` belongs. Cost: O(log chunks).
 local function chunkAt(name, bound)
-  return call('ZREVRANGEBYLEX', G .. name, '[' .. bound, '-', 'LIMIT', 0, 1)[1] or FIRST
+  return call('ZREVRANGEBYLEX', G .. name, '[' .. bound, '-', 'LIMIT', '0', '1')[1] or FIRST
 end
 
 -- The bounds that follow one.
