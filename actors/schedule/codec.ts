@@ -23,6 +23,8 @@ export const DELETED_KEPT_MS = 3 * 86_400_000;
 
 /** What a schedule's head holds. */
 type Head = Omit<ScheduleState, "spec">;
+/** What its body holds. Version 0.1.0 would skip a fire for `auto`: it gets its own defaults in `dst`. */
+type Body = ScheduleSpec & { readonly dstAsked?: ScheduleSpec["dst"] };
 
 /** The label of schedules in one state. */
 export function stateLabel(state: ScheduleStateName): string {
@@ -40,7 +42,8 @@ export const LABEL_KEPT = "kept=yes";
 /** Reads a schedule's snapshot; throws a `corrupt` fault. */
 export function decodeSchedule(snapshot: Snapshot): ScheduleState {
   try {
-    const spec = JSON.parse(snapshot.body) as ScheduleSpec;
+    const { dstAsked, ...stored } = JSON.parse(snapshot.body) as Body;
+    const spec = dstAsked === undefined ? stored : { ...stored, dst: dstAsked };
     const head = JSON.parse(snapshot.head) as Head;
     return { spec, ...head };
   } catch {
@@ -57,7 +60,13 @@ export function encodeSchedule(schedule: ScheduleState): Stored {
 
 /** Writes a schedule's spec. */
 export function encodeBody(spec: ScheduleSpec): string {
-  return JSON.stringify(spec);
+  const { gap, overlap } = spec.dst;
+  if (gap !== "auto" && overlap !== "auto") return JSON.stringify(spec);
+  const dst = {
+    gap: gap === "auto" ? "run-after" : gap,
+    overlap: overlap === "auto" ? "first" : overlap,
+  } as const;
+  return JSON.stringify({ ...spec, dst, dstAsked: spec.dst } satisfies Body);
 }
 
 /** The draft of a schedule that begins at `nowMs`: it is woken at once, and finds its first occurrence. */

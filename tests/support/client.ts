@@ -69,13 +69,17 @@ const REQUEST_MS_MAX = 30_000;
 
 /** A client of the node at `url()`, which may change when the node is restarted. */
 export class Client {
-  constructor(private readonly url: () => string) {}
+  /** `key`: sent with every request. */
+  constructor(private readonly url: () => string, private readonly key?: string) {}
 
   /** Any request; the body is parsed when it is JSON. */
   async request<Body = unknown>(path: string, init: RequestInit = {}): Promise<Answer<Body>> {
+    const headers = new Headers(init.headers);
+    if (this.key !== undefined) headers.set("authorization", `Bearer ${this.key}`);
     const response = await fetch(`${this.url()}${path}`, {
       signal: AbortSignal.timeout(REQUEST_MS_MAX),
       ...init,
+      headers,
     });
     const text = await response.text();
     const type = response.headers.get("content-type") ?? "";

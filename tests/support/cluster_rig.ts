@@ -38,6 +38,10 @@ export interface RigOptions extends WorkspaceOptions {
   readonly storePortOf?: (name: string, redisPort: number) => number;
   /** Further environment variables of single nodes, by name. */
   readonly envOf?: (name: string) => Readonly<Record<string, string>>;
+  /** The version of single nodes, asked at each start; see `LaunchOptions.source`. */
+  readonly sourceOf?: (name: string) => string | undefined;
+  /** The API key of the rig's clients. */
+  readonly key?: string;
   /** Further flags of single nodes, by name. */
   readonly args?: Readonly<Record<string, readonly string[]>>;
 }
@@ -68,6 +72,8 @@ interface Site {
   readonly workspace: Workspace;
   readonly storeOf: (name: string) => string;
   readonly envOf?: RigOptions["envOf"] | undefined;
+  readonly key?: string | undefined;
+  readonly sourceOf?: RigOptions["sourceOf"] | undefined;
   /** Only if nodes are on separate machines. */
   readonly network?: TestNetwork | undefined;
 }
@@ -92,7 +98,8 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
       const port = options.storePortOf?.(name, redis.port) ?? redis.port;
       return `redis://${network?.gateway ?? "127.0.0.1"}:${port}`;
     };
-    const rig = new ClusterRig(redis, { workspace, storeOf, network, envOf: options.envOf });
+    const { envOf, sourceOf, key } = options;
+    const rig = new ClusterRig(redis, { workspace, storeOf, network, envOf, sourceOf, key });
     await rig.#begin(names, options.args);
     return rig;
   }
@@ -144,7 +151,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
     return new Client(() => {
       const { process } = this.nodes[Math.floor(Math.random() * this.nodes.length)] as RigNode;
       return process.url;
-    });
+    }, this.site.key);
   }
 
   /** The cluster as `node` sees it. */
@@ -240,7 +247,8 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
     const peer = `${machine?.address ?? "127.0.0.1"}:${machine ? PEER_PORT : freePort()}`;
     const made = { name, peer, machine, args };
     const process = this.#launch(made);
-    const node: RigNode = { ...made, process, client: new Client(() => node.process.url) };
+    const client = new Client(() => node.process.url, this.site.key);
+    const node: RigNode = { ...made, process, client };
     this.nodes.push(node);
     return node;
   }
@@ -252,6 +260,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
       store: this.site.storeOf(name),
       args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...args],
       env: { LEDGER_NODE: name, ...this.site.envOf?.(name) },
+      source: this.site.sourceOf?.(name),
       http: http === undefined,
       ...(machine !== undefined && { through: machine.through }),
     });

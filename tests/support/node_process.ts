@@ -30,11 +30,11 @@ export interface LaunchOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** A program that becomes the node, such as one that enters a network namespace, with its arguments. */
   readonly through?: readonly string[];
+  /** The folder of another version's source, with a slash at its end; absent: this one. */
+  readonly source?: string | undefined;
 }
 
 const ROOT = new URL("../../", import.meta.url).pathname;
-/** The command of `deno task node`, with its permissions and flags, so that tests run what users start. */
-const NODE_ARGS = nodeArguments(await Deno.readTextFile(`${ROOT}deno.json`));
 const LINES_SHOWN = 20;
 
 /** A running or ended node. */
@@ -57,8 +57,8 @@ export class NodeProcess implements AsyncDisposable {
   #url: string | undefined;
   #over = false;
 
-  private constructor({ cwd, args, env, through = [] }: LaunchOptions) {
-    const words = [...through, Deno.execPath(), ...NODE_ARGS, ...args];
+  private constructor({ cwd, args, env, through = [], source = ROOT }: LaunchOptions) {
+    const words = [...through, Deno.execPath(), ...nodeArguments(source), ...args];
     this.#child = new Deno.Command(words[0] as string, {
       args: words.slice(1),
       cwd,
@@ -203,13 +203,15 @@ export class NodeProcess implements AsyncDisposable {
   }
 }
 
-function nodeArguments(manifest: string): string[] {
+/** The command of `deno task node`, with its permissions and flags, so that tests run what users start. */
+function nodeArguments(source: string): string[] {
+  const manifest = Deno.readTextFileSync(`${source}deno.json`);
   const { tasks } = JSON.parse(manifest) as { readonly tasks: { readonly node: string } };
   const [program, command, ...flags] = tasks.node.split(" ");
   if (program !== "deno" || command !== "run" || flags.pop() !== "main.ts") {
     throw new Error(`the task "node" is not as expected: ${tasks.node}`);
   }
-  return ["run", ...flags, `--config=${ROOT}deno.json`, `${ROOT}main.ts`];
+  return ["run", ...flags, `--config=${source}deno.json`, `${source}main.ts`];
 }
 
 function parse(text: string): LogRecord {

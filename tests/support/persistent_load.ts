@@ -33,6 +33,8 @@ export interface LoadOptions {
   readonly jobs?: number;
   /** The pause between two requests of each connection, ms, for a load that lasts. */
   readonly paceMs?: number;
+  /** A steady rate instead. */
+  readonly jobsPerSecond?: number;
   /** The `index`-th job. */
   readonly job: (index: number) => LoadJob;
 }
@@ -63,9 +65,15 @@ export class PersistentLoad {
   }
 
   async #lane(): Promise<void> {
-    const { paceMs = 0 } = this.options;
+    const { paceMs = 0, jobsPerSecond = Infinity } = this.options;
+    const beganMs = performance.now();
     while (this.#next < this.#end) {
       const first = this.#next;
+      const earlyMs = beganMs + 1_000 * first / jobsPerSecond - performance.now();
+      if (earlyMs > 0) {
+        await pause(Math.min(earlyMs, RETRY_MS));
+        continue;
+      }
       const place = first % ROUND_JOBS;
       const single = place < ROUND_JOBS * SINGLE_SHARE;
       this.#next = Math.min(this.#end, first + (single ? 1 : ROUND_JOBS - place));

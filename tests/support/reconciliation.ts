@@ -65,7 +65,7 @@ export async function reconcileJobs({ client, accepted, ledger, queue }: {
   for (const job of jobs.values()) {
     for (const { outcome } of job.attempts) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   }
-  const starts = ledger.filter(({ what }) => what === "start");
+  const starts = ledger.filter(({ what, jobId }) => what === "start" && accepted.has(jobId));
   const ended = new Set(ledger.filter(({ what }) => what === "end").map(({ jobId }) => jobId));
   const early = [
     ...starts.filter(({ jobId, atMs }) => atMs < (accepted.get(jobId) ?? 0)).map((one) =>

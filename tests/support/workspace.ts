@@ -25,6 +25,8 @@ export interface StartOptions {
   readonly store?: string;
   /** See `LaunchOptions`. */
   readonly through?: readonly string[];
+  /** See `LaunchOptions`. */
+  readonly source?: string | undefined;
 }
 
 const HANDLERS = new URL("../handlers/", import.meta.url).pathname;
@@ -78,7 +80,9 @@ export class Workspace implements AsyncDisposable {
   }
 
   /** Starts the program in this folder without waiting. */
-  launch({ args = [], http = true, store, env = {}, through }: StartOptions = {}): NodeProcess {
+  launch(
+    { args = [], http = true, store, env = {}, through, source }: StartOptions = {},
+  ): NodeProcess {
     const node = NodeProcess.launch({
       cwd: this.dir,
       args: [
@@ -88,6 +92,7 @@ export class Workspace implements AsyncDisposable {
         ...args,
       ],
       env,
+      source,
       ...(through !== undefined && { through }),
     });
     this.#nodes.push(node);

@@ -11,7 +11,8 @@
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Expiry, JobLimits, JobSpec, RetryPolicy } from "../spec.ts";
 import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT } from "../spec.ts";
-import { corrupt, Fields, parseJson } from "./fields.ts";
+import { annotate, parseAnnotated } from "./annotations.ts";
+import { corrupt, Fields } from "./fields.ts";
 
 const WHAT = "job body";
 
@@ -21,9 +22,11 @@ const WHAT = "job body";
  * c concurrency key · x trace id · f fingerprint · e schedule · d first run after its nominal time, ms ·
  * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
- * m namespaces of the key that asked for it · j who submitted it · L limits of that key [waiting jobs, handlers]
+ * L limits of the key that asked for it [waiting jobs, handlers].
+ * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
+ * read as fields.
  */
-const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL");
+const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
  * a attempts · b base ms · f factor · m max ms · j jitter · x fixed · o on · n not on · h not the job's own.
  * An empty one is the default, as the job's own.
@@ -59,17 +62,20 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     i: spec.parentSpanId,
     ...encodeExpiry(spec.expiry),
     b: spec.submittedBy,
-    m: spec.namespaces,
-    j: spec.submitter,
     L: spec.limits && [spec.limits.waitingMax, spec.limits.handlers],
   });
-  return `[${spec.payload.length},${spec.payload},${options}]`;
+  const annotated = annotate(options, {
+    m: spec.namespaces,
+    j: spec.submitter,
+    h: retry.asked === false ? 1 : undefined,
+  });
+  return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
 
 /** Reads a body of a job created at `createdAtMs`; throws a `corrupt` fault. */
 export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const { payload, rest } = split(text);
-  const fields = new Fields(parseJson(rest, WHAT), { what: WHAT, known: KNOWN });
+  const { fields, annotations } = parseAnnotated(rest, { what: WHAT, known: KNOWN });
   const name = fields.text("n", undefined);
   if (name === undefined) throw corrupt(WHAT, "has no name");
   const scheduleId = fields.text("e", undefined);
@@ -79,8 +85,8 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const parentSpanId = fields.text("i", undefined);
   const expiry = decodeExpiry(fields);
   const submittedBy = fields.text("b", undefined);
-  const namespaces = fields.raw("m") === undefined ? undefined : fields.texts("m");
-  const submitter = fields.text("j", undefined);
+  const namespaces = namespacesIn(annotations) ?? namespacesIn(fields);
+  const submitter = annotations.text("j", fields.text("j", undefined));
   const limits = decodeLimits(fields);
   const runAtMs = createdAtMs + fields.number("r", 0);
   const lateMs = fields.number("d", undefined);
@@ -90,7 +96,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
     queue: fields.text("q", QUEUE_DEFAULT),
     priority: fields.number("p", 0),
     runAtMs,
-    retry: decodeRetry(fields.raw("y")),
+    retry: decodeRetry(fields.raw("y"), annotations),
     timeoutMs: fields.number("t", null),
     sla: decodeSla(fields),
     delivery: fields.number("o", 0) === 1 ? "at-most-once" : "at-least-once",
@@ -113,6 +119,10 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   };
 }
 
+function namespacesIn(fields: Fields): readonly string[] | undefined {
+  return fields.raw("m") === undefined ? undefined : fields.texts("m");
+}
+
 function split(text: string): { readonly payload: string; readonly rest: string } {
   const comma = text.indexOf(",");
   const chars = Number(text.slice(1, comma));
@@ -133,16 +143,17 @@ function encodeRetry(retry: RetryPolicy): Record<string, unknown> | undefined {
     x: retry.backoff === "fixed" ? 1 : undefined,
     o: filled(retry.on),
     n: filled(retry.notOn),
-    h: retry.asked === false ? 1 : undefined,
   };
   for (const value of Object.values(differing)) if (value !== undefined) return differing;
-  return retry.asked ? {} : undefined;
+  return retry.asked === undefined ? undefined : {};
 }
 
-function decodeRetry(value: unknown): RetryPolicy {
+function decodeRetry(value: unknown, annotations: Fields): RetryPolicy {
   if (value === undefined) return RETRY_DEFAULT;
   const fields = new Fields(value, { what: `${WHAT} retry`, known: RETRY_KNOWN });
-  const asked = fields.number("h", 0) === 1 ? false : isEmpty(value) || undefined;
+  const asked = annotations.number("h", fields.number("h", 0)) === 1
+    ? false
+    : isEmpty(value) || undefined;
   return {
     attempts: fields.number("a", RETRY_DEFAULT.attempts),
     backoff: fields.number("x", 0) === 1 ? "fixed" : "exponential",

@@ -53,9 +53,9 @@ const FORMS = [
   [specOf({ expiry: { atMs: 1_800_000_000_007 } }), '[4,null,{"n":"noop","h":1800000000007}]'],
   [
     specOf({ submittedBy: actorId("order-7"), namespaces: ["mail", "bulk"] }),
-    '[4,null,{"n":"noop","b":"order-7","m":["mail","bulk"]}]',
+    '[4,null,{"n":{"m":["mail","bulk"]},"n":"noop","b":"order-7"}]',
   ],
-  [specOf({ namespaces: [] }), '[4,null,{"n":"noop","m":[]}]'],
+  [specOf({ namespaces: [] }), '[4,null,{"n":{"m":[]},"n":"noop"}]'],
 ] as const;
 
 Deno.test("encodeBody() writes every option in the form that stores hold", () => {
@@ -64,6 +64,17 @@ Deno.test("encodeBody() writes every option in the form that stores hold", () =>
 
 Deno.test("decodeBody() reads every form that stores hold (job.C1)", () => {
   for (const [spec, text] of FORMS) assert.deepEqual(decodeBody(text, NOW_MS), spec);
+});
+
+Deno.test("annotations are hidden from JSON.parse, skipped when unknown, and read as fields too (job.C3)", () => {
+  const retry = { ...RETRY_DEFAULT, attempts: 7, asked: false };
+  const spec = specOf({ submitter: "ann", namespaces: ["mail"], retry });
+  const text = encodeBody(spec, NOW_MS);
+  assert.deepEqual(JSON.parse(text), [4, null, { n: "noop", y: { a: 7 } }]);
+  const asFields = '[4,null,{"n":"noop","y":{"a":7,"h":1},"m":["mail"],"j":"ann"}]';
+  for (const form of [text, text.replace('"j"', '"later":1,"j"'), asFields]) {
+    assert.deepEqual(decodeBody(form, NOW_MS), spec);
+  }
 });
 
 Deno.test("encodeBody() leaves out defaults that are equal without being the same object", () => {

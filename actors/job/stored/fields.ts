@@ -18,13 +18,14 @@ export class Fields {
   readonly #what: string;
   readonly #record: Readonly<Record<string, unknown>>;
 
-  /** `known`: every field that the object may have. */
-  constructor(value: unknown, { what, known }: { what: string; known: ReadonlySet<string> }) {
+  /** `known`: every field that the object may have; absent: any. */
+  constructor(value: unknown, { what, known }: { what: string; known?: ReadonlySet<string> }) {
     this.#what = what;
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
       throw corrupt(what, "is not an object");
     }
     this.#record = value as Readonly<Record<string, unknown>>;
+    if (known === undefined) return;
     for (const key in this.#record) {
       if (!known.has(key)) throw corrupt(what, `unknown field ${JSON.stringify(key)}`);
     }

@@ -18,8 +18,9 @@ import type {
   RunningAttempt,
   ServiceLevel,
 } from "../state.ts";
-import { decodeError, encodeError } from "./error.ts";
-import { corrupt, Fields, parseJson } from "./fields.ts";
+import { annotate, parseAnnotated } from "./annotations.ts";
+import { decodeError, encodeDetails, encodeError } from "./error.ts";
+import { corrupt } from "./fields.ts";
 
 const WHAT = "job head";
 
@@ -41,17 +42,18 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * f finished · r running [number, token, node, boot, started, cancelling] · h what it waits for ·
  * p progress · k checkpoint · v result · e error (error.ts) ·
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
- * g how often it began from the start · z deleted for good · u ids of submitted jobs ·
- * i who changed it · d who cancelled it
+ * g how often it began from the start · z deleted for good · u ids of submitted jobs.
+ * Annotations: e details of the error · a those of each attempt's · i who changed it · d who cancelled it. The last two
+ * are also read as fields.
  */
-const KNOWN = new Set("swclmbfrhpkveaxngzuid");
+const KNOWN = new Set("swclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
 const WAITS: readonly JobState["waiting"][] = ["handler", "key"];
 
 /** Writes the changing part of `job` (job.C2). */
 export function encodeHead(job: JobState): string {
   const birthMs = job.createdAtMs;
-  return JSON.stringify({
+  const text = JSON.stringify({
     s: STATES.indexOf(job.state),
     w: job.runAtMs - job.spec.runAtMs || undefined,
     c: job.counted || undefined,
@@ -73,6 +75,11 @@ export function encodeHead(job: JobState): string {
     g: job.run,
     z: job.purged && 1,
     u: job.submitted,
+  });
+  const details = job.attempts.map(({ error }) => encodeDetails(error));
+  return annotate(text, {
+    e: encodeDetails(job.error),
+    a: details.some(Boolean) ? details : undefined,
     i: job.changedBy,
     d: job.cancelledBy,
   });
@@ -83,15 +90,15 @@ export function decodeHead(
   text: string,
   { spec, createdAtMs }: { readonly spec: JobSpec; readonly createdAtMs: number },
 ): JobState {
-  const fields = new Fields(parseJson(text, WHAT), { what: WHAT, known: KNOWN });
+  const { fields, annotations } = parseAnnotated(text, { what: WHAT, known: KNOWN });
   const state = STATES[fields.number("s", -1)];
   if (state === undefined) throw fields.wrong("s", "state");
   const startedMs = fields.number("b", null);
   const finishedMs = fields.number("f", null);
   const newsVersion = fields.number("n", null);
   const run = fields.number("g", null);
-  const changedBy = fields.text("i", null);
-  const cancelledBy = fields.text("d", null);
+  const changedBy = annotations.text("i", fields.text("i", null));
+  const cancelledBy = annotations.text("d", fields.text("d", null));
   return {
     spec,
     createdAtMs,
@@ -107,8 +114,12 @@ export function decodeHead(
     progress: fields.number("p", null),
     checkpoint: fields.text("k", "null"),
     result: fields.text("v", "null"),
-    error: fields.raw("e") === undefined ? null : decodeError(fields.list("e")),
-    attempts: fields.list("a").map((attempt) => decodeAttempt(attempt, createdAtMs)),
+    error: fields.raw("e") === undefined
+      ? null
+      : decodeError(fields.list("e"), annotations.raw("e")),
+    attempts: fields.list("a").map((attempt, at) =>
+      decodeAttempt(attempt, createdAtMs, annotations.list("a")[at])
+    ),
     breached: fields.list("x").map(decodeBreach),
     ...(newsVersion !== null && { newsVersion }),
     ...(run !== null && { run }),
@@ -153,7 +164,7 @@ function encodeAttempt(attempt: AttemptRecord, birthMs: number): readonly unknow
   return error === null ? known : [...known, encodeError(error)];
 }
 
-function decodeAttempt(value: unknown, birthMs: number): AttemptRecord {
+function decodeAttempt(value: unknown, birthMs: number, details: unknown): AttemptRecord {
   const list: readonly unknown[] = Array.isArray(value) ? value : [];
   const [number, node, startedMs, finishedMs, end, error] = list;
   const outcome = typeof end === "number" ? ENDS[end] : undefined;
@@ -167,7 +178,7 @@ function decodeAttempt(value: unknown, birthMs: number): AttemptRecord {
     startedAtMs: birthMs + startedMs,
     finishedAtMs: birthMs + finishedMs,
     outcome,
-    error: error === undefined ? null : decodeError(error),
+    error: error === undefined ? null : decodeError(error, details),
   };
 }
 

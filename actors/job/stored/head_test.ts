@@ -41,8 +41,9 @@ const FORMS = [
         errors: [{ name: "Error", message: "one" }],
       },
     }),
-    '{"s":5,"c":3,"f":999,"e":["TypeError","fetch failed",null,{"c":"E1","d":{"status":502},' +
-    '"u":["Error","refused","at net()",{"c":111}],"s":[["Error","one"]]}]}',
+    '{"s":{"e":{"c":"E1","d":{"status":502},' +
+    '"u":["Error","refused","at net()",{"c":111}],"s":[["Error","one"]]}},' +
+    '"s":5,"c":3,"f":999,"e":["TypeError","fetch failed"]}',
   ],
   [jobIn("pending", { waiting: "key", run: 2 }), '{"s":1,"h":2,"g":2}'],
   [jobIn("cancelled", { purged: true }), '{"s":6,"f":999,"z":1}'],
@@ -50,6 +51,13 @@ const FORMS = [
 
 Deno.test("encodeHead() writes every kind of job in the form that stores hold", () => {
   for (const [job, text] of FORMS) assert.equal(encodeHead(job), text);
+});
+
+Deno.test("decodeHead() reads annotations as fields too", () => {
+  const error = { name: "Error", message: "no", code: 7 };
+  const job = jobIn("cancelled", { error, changedBy: "a", cancelledBy: "b" });
+  const text = '{"s":6,"f":999,"e":["Error","no",null,{"c":7}],"i":"a","d":"b"}';
+  assert.deepEqual(decodeHead(text, { spec: job.spec, createdAtMs: BIRTH_MS }), job);
 });
 
 Deno.test("decodeHead() reads every form that stores hold (job.C2)", () => {

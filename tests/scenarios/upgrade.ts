@@ -1,0 +1,139 @@
+/**
+ * Upgrade: nodes of the previous release and of this one replace each other in turn, under load, with a schedule, and
+ * a flow whose slow job lasts through all of it. Nothing is lost or done twice, and no node meets data or messages that
+ * it can't read.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { Client } from "../support/client.ts";
+import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
+import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
+import { eventually } from "../support/eventually.ts";
+import { PersistentLoad } from "../support/persistent_load.ts";
+import { previousRelease } from "../support/previous_release.ts";
+import { Receiver } from "../support/receiver.ts";
+import { ask, DECLINED_HANDLER, mixedTraffic, reach } from "./mixed_traffic.ts";
+
+export interface UpgradeOptions {
+  readonly names: readonly string[];
+  /** The nodes that begin with this version. */
+  readonly upgraded: readonly string[];
+  /** The nodes that change their version, in this order. */
+  readonly turns: readonly string[];
+  readonly jobsPerSecond: number;
+}
+
+/** Three nodes are upgraded, and taken back. */
+export const THERE_AND_BACK = { names: [..."abc"], upgraded: [], turns: [..."abcabc"] };
+
+const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
+/** Events of the log that mean that a node didn't understand another. */
+const MISUNDERSTOOD =
+  /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
+
+/** Runs it on a cluster of its own; rejects when a promise is broken. */
+export async function upgrade(
+  options: UpgradeOptions,
+): Promise<DeliveryReport & { readonly seconds: number }> {
+  const [previous, upgraded] = [await previousRelease(), new Set(options.upgraded)];
+  await using receiver = Receiver.start();
+  await using rig = await ClusterRig.start([], {
+    ...{ handlers: ["ledger"], config: configOf(receiver), key: ADMIN_KEY },
+    sourceOf: (name) => upgraded.has(name) ? undefined : previous,
+  });
+  // The previous release doesn't know `grace`.
+  const ledger = await Deno.readTextFile(rig.workspace.path("handlers/ledger.ts"));
+  await rig.workspace.writeHandler("ledger", ledger.replace(/grace: .*/, ""));
+  await rig.workspace.writeHandler("declined", DECLINED_HANDLER);
+  await Promise.all(options.names.map((name) => rig.add(name)));
+  await rig.untilBalanced();
+  const [{ client }] = rig.nodes as [RigNode];
+  await beginLastingWork(client, receiver);
+  const { jobsPerSecond } = options;
+  const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, jobsPerSecond });
+  const [submitting, beganMs] = [load.run(), performance.now()];
+  const ended: RigNode[] = [];
+  for (const [turn, name] of options.turns.entries()) {
+    const pair = [true, false].flatMap((isNew) =>
+      rig.nodes.find((node) => upgraded.has(node.name) === isNew) ?? []
+    );
+    if (pair.length === 2) await cross(pair, { receiver, turn });
+    const node = rig.nodes.find((one) => one.name === name) as RigNode;
+    assert.equal((await node.process.end()).code, 0);
+    ended.push({ ...node });
+    if (!upgraded.delete(name)) upgraded.add(name);
+    await rig.restart(node);
+    await rig.untilBalanced();
+  }
+  load.stop();
+  await submitting;
+  const seconds = (performance.now() - beganMs) / 1_000;
+  await endLastingWork(rig, receiver);
+  const report = await assertDelivered(rig, load);
+  const all = [...ended, ...rig.nodes];
+  const lines = all.flatMap(({ process }) => process.lines);
+  assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);
+  // A busy machine can hold up a node beyond its session, or an attempt beyond the drain.
+  const { interrupted = 0 } = report.outcomes;
+  if (takenForDead(all).size === 0) assert.ok(report.repeatedStarts <= interrupted);
+  return { ...report, seconds };
+}
+
+function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
+  const hash = (key: string) => createHash("sha256").update(key).digest("hex");
+  const scopes = ["read", "write"];
+  return {
+    timings: { drainTimeout: "1s" },
+    security: {
+      audit: "none",
+      keys: [
+        { name: "admin", sha256: hash(ADMIN_KEY), scopes: [...scopes, "admin"] },
+        { name: "team", sha256: hash(TEAM_KEY), scopes, namespaces: ["team"] },
+      ],
+    },
+    webhooks: { allowPrivate: true, allowHttp: true },
+    alerts: {
+      channels: { ops: { type: "webhook", url: `${receiver.url}/ops`, allowPrivate: true } },
+      rules: [{ on: ["job.failed"], channels: ["ops"], group: "50ms" }],
+    },
+  };
+}
+
+/** Mixed traffic between two nodes, in both directions. */
+async function cross(
+  pair: readonly RigNode[],
+  { receiver, turn }: { readonly receiver: Receiver; readonly turn: number },
+): Promise<void> {
+  await Promise.all(pair.map(({ client: from, process, name }, at) => {
+    const [to, team] = [pair[1 - at]!.client, new Client(() => process.url, TEAM_KEY)];
+    return mixedTraffic({ from, to, team, receiver, id: `${name}${turn}` });
+  }));
+}
+
+async function beginLastingWork(client: Client, receiver: Receiver): Promise<void> {
+  const job = { name: "ledger", queue: "lasting" };
+  const hook = { url: `${receiver.url}/hook`, states: ["completed"], queues: ["hooked*"] };
+  await ask(client, "POST /webhook", { id: "hook", ...hook });
+  const misfire = { policy: "catch-up", window: "1h" };
+  await ask(client, "PUT /schedule/tick", { every: "1s", overlap: "allow", misfire, job });
+  const slow = { key: "slow", job: { ...job, timeout: "1h", payload: { until: "end" } } };
+  const jobs = [slow, { key: "last", job, dependsOn: ["slow"] }];
+  await ask(client, "POST /flow", { id: "lasting", jobs });
+}
+
+async function endLastingWork(rig: ClusterRig, receiver: Receiver): Promise<void> {
+  const [{ client }] = rig.nodes as [RigNode];
+  await rig.workspace.open("end");
+  await reach(client, "/flow/lasting", "completed");
+  await ask(client, "POST /schedule/tick/pause");
+  let times: number[] = [];
+  await eventually(async () => {
+    const ticks = await client.list("scheduleId=tick&state=completed");
+    times = ticks.map(({ id }) => Date.parse(id.slice("tick@".length))).sort();
+    return times.length > 1 && times.every((ms, at) => ms === times[0]! + at * 1_000) || undefined;
+  }, { what: () => `one job for each second: ${times}` });
+  await eventually(() => receiver.requests.find(({ path }) => path === "/ops"), {
+    what: "an alert",
+  });
+}
