@@ -8,6 +8,7 @@
  * @module
  */
 import type { Executor } from "./actors/executor/port.ts";
+import type { HistoryDriver } from "./actors/history/history_driver.ts";
 import type { PermitsDriver } from "./actors/limiter/local/permits_driver.ts";
 import type { RetryPolicy } from "./actors/job/spec.ts";
 import type { Dispatcher } from "./actors/dispatch/dispatcher_driver.ts";
@@ -127,9 +128,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   await reload(parts);
   const gateway = gatewayOf(parts, { url: served.url, options });
   front.handOver(gateway);
-  parts.system.start();
-  parts.watch.start();
-  others?.cluster.start();
+  for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
   const ready = becomeReady(parts, { url: served.url, options });
   const endCollecting = collectWhenIdle(parts.clock, {
     worked: () => parts.system.load().writes,
@@ -204,6 +203,7 @@ interface Parts {
   /** Sends alerts. */
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
+  readonly history: HistoryDriver;
   readonly guard: NodeSecurity;
 }
 
@@ -233,7 +233,7 @@ function assemble(
     shards: config.shards,
     subscribers: [metrics?.jobs ?? {}, { changed: (event) => feed.publish(jobChangeOf(event)) }],
     alerts: told.watch,
-    webhooks: told.webhooks,
+    ...{ webhooks: told.webhooks, history: told.history },
   });
   others?.cluster.join(system);
   const guard = openSecurity({ config, clock, log, loadKeys, gateways: others?.gateways, system });
@@ -366,7 +366,7 @@ async function stop(
   await executor.close();
   await rest(TELL_MS_MAX);
   permits.close();
-  await system.close();
+  await Promise.all([parts.history.close(), system.close()]);
   await others?.cluster.leave();
   await others?.close();
   parts.metrics?.close();

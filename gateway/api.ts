@@ -13,6 +13,7 @@ import { eventRoutes } from "./events/event_routes.ts";
 import { FlowParser } from "./flows/flow_parser.ts";
 import { flowRoutes } from "./flows/flow_routes.ts";
 import { type GraphqlDeps, graphqlRoute } from "./graphql/graphql_route.ts";
+import { historyRoute } from "./history/history_route.ts";
 import type { BodyReader } from "./http/body.ts";
 import type { Deadlines } from "./http/deadlines.ts";
 import type { Lifecycle } from "./http/lifecycle.ts";
@@ -63,6 +64,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...flowRoutes(new FlowParser(defaultsOf(parts))),
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
+    historyRoute(services.history),
     ...operationRoutes(services.node),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),

@@ -25,9 +25,11 @@ import { Requester, type RequesterOptions } from "./client/requester.ts";
 import { Flows, Keys, NodeHandlers, type Query, Queues, Schedules } from "./client/resources.ts";
 import type {
   HandlerSource,
+  HistoryQuery,
   Job,
   JobCounts,
   JobEvent,
+  JobHistory,
   Page,
   PayloadOf,
   ResultOf,
@@ -57,9 +59,11 @@ export type {
 } from "./client/resources.ts";
 export type {
   AsJson,
+  HistoryQuery,
   Job,
   JobCounts,
   JobEvent,
+  JobHistory,
   JobStateName,
   JobUpdate,
   LogPage,
@@ -199,6 +203,13 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   async counts({ queue }: { readonly queue?: string } = {}): Promise<JobCounts> {
     const path = `/jobs/counts${queue === undefined ? "" : `?${new URLSearchParams({ queue })}`}`;
     return (await this.#requester.send<JobCounts>({ path })).body;
+  }
+
+  /** Throughput, failures, start lag and run times of the last hour, day or week. */
+  async history(query: HistoryQuery = {}): Promise<JobHistory> {
+    const given = Object.entries(query).filter(([, value]) => value !== undefined);
+    const path = `/history?${new URLSearchParams(given)}`;
+    return (await this.#requester.send<JobHistory>({ path })).body;
   }
 
   /**

@@ -34,6 +34,7 @@ import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
 import { healthRoutes } from "./routes/operations.ts";
 import type { AlertService } from "../services/alerts/service.ts";
 import type { FlowService } from "../services/flows/service.ts";
+import type { HistoryService } from "../services/history/history_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { WebhookService } from "../services/webhooks/service.ts";
@@ -88,6 +89,7 @@ export interface GatewayServices {
   readonly schedules: ScheduleService;
   readonly calendars: CalendarService;
   readonly flows: FlowService;
+  readonly history: HistoryService;
   readonly alerts: AlertService;
   readonly webhooks: WebhookService;
   readonly keys: KeyService;

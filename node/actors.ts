@@ -39,6 +39,8 @@ import {
 import { performUniqueKeys } from "../actors/unique/unique_key_driver.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
+import type { HistoryDriver } from "../actors/history/history_driver.ts";
+import { historyBehaviour } from "../actors/history/behaviour.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
 import type { Claimant, Store } from "../runtime/store/port.ts";
@@ -80,6 +82,7 @@ export interface ActorsOptions {
   readonly subscribers: readonly JobSubscriber[];
   readonly alerts: NodeAlerts;
   readonly webhooks: NodeWebhooks;
+  readonly history: HistoryDriver;
   /** Absent: tracing is off. */
   readonly traces?: NodeTraces | undefined;
   /**
@@ -99,7 +102,7 @@ export function hostActors(options: ActorsOptions): {
   const { webhooks, traces, quotas } = options;
   const events = new JobEvents([
     ...options.subscribers,
-    ...[alerts.jobs, webhooks.jobs, traces?.jobs ?? {}],
+    ...[alerts.jobs, webhooks.jobs, options.history.recorder, traces?.jobs ?? {}],
     observersOn(() => system),
   ]);
   const dispatcher: Dispatcher = dispatcherOf(options, { events, system: () => system });
@@ -128,6 +131,7 @@ export function hostActors(options: ActorsOptions): {
   system.register(calendarBehaviour, () => {});
   system.register(apiKeyBehaviour, () => {});
   system.register(sessionBehaviour, () => {});
+  system.register(historyBehaviour, () => {});
   system.register(uniqueKeyBehaviour, performKeys(system));
   const { reportMissed, reportPaused } = alerts;
   const beginTrace = traces?.beginTrace;

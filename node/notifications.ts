@@ -1,28 +1,35 @@
 /**
- * Notifications of a node: alerts, webhooks, and the event feed of clients.
+ * Notifications of a node: alerts, webhooks, history, and the event feed of clients.
  * @module
  */
+import { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Config } from "../config/schema.ts";
 import { BufferedFeed, type WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
+import type { Store } from "../runtime/store/port.ts";
 import { NodeAlerts, type NodeAlertsOptions } from "./alerts.ts";
 import type { NodeCluster } from "./cluster.ts";
 import { NodeWebhooks } from "./webhooks.ts";
 
-/** Alerts and webhooks as configured. */
+/** Alerts and webhooks as configured, and the history. */
 export function notificationsOf(
   { config, ...parts }:
-    & { readonly config: Config }
+    & { readonly config: Config; readonly store: Store }
     & Omit<NodeAlertsOptions, "rules" | "channels" | "node" | "publicUrl">,
-): { readonly watch: NodeAlerts; readonly webhooks: NodeWebhooks } {
+): {
+  readonly watch: NodeAlerts;
+  readonly webhooks: NodeWebhooks;
+  readonly history: HistoryDriver;
+} {
   const { clock, system } = parts;
   const { id: node, hosts: { publicUrl } } = config.node;
   const watch = new NodeAlerts({ ...config.alerts, ...parts, node, publicUrl });
   const report = watch.reportEvent;
   return {
     watch,
+    history: new HistoryDriver(parts),
     webhooks: new NodeWebhooks({ settings: config.webhooks, clock, report, system }),
   };
 }

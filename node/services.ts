@@ -3,6 +3,7 @@
  * @module
  */
 import type { Executor } from "../actors/executor/port.ts";
+import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { Recurrences } from "../actors/schedule/recurrence/recurrences.ts";
@@ -13,6 +14,7 @@ import type { CalendarCache } from "../services/calendars/calendar_cache.ts";
 import { createCalendarService } from "../services/calendars/calendar_service.ts";
 import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
+import { HistoryService } from "../services/history/history_service.ts";
 import type { GatewayServices } from "../gateway/gateway.ts";
 import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
@@ -38,6 +40,7 @@ export interface ServicesOptions {
   readonly config: Config;
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
+  readonly history: HistoryDriver;
   /** The limit that has lately refused jobs of a lane on this node. */
   readonly refusalOf: (lane: string) => Refusal | null;
   /** The other nodes; undefined: this one is alone. */
@@ -68,6 +71,11 @@ export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "nod
       clock,
       cache: calendars,
       broadcast: (update) => others?.broadcastCalendar(update),
+    }),
+    history: new HistoryService({
+      system,
+      clock,
+      unstored: () => options.history.recorder.unstored(),
     }),
     alerts: watch.service(ids),
     webhooks: options.webhooks.service(),

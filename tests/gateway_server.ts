@@ -17,6 +17,7 @@ import { keyServiceFor } from "../gateway/testing/keys.ts";
 import { webhookServiceOn } from "../gateway/testing/webhooks.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import { redact } from "../runtime/telemetry/redact.ts";
+import { HistoryService } from "../services/history/history_service.ts";
 
 /** A served gateway and its fakes. */
 export interface GatewayServer extends AsyncDisposable {
@@ -48,7 +49,8 @@ export function startServer(
   const node = new FakeNode();
   const webhooks = webhookServiceOn(system, systemClock);
   const keys = keyServiceFor(options.security, systemClock);
-  const services = { jobs, node, schedules, flows, calendars, alerts, webhooks, keys };
+  const history = new HistoryService({ system, clock: systemClock, unstored: () => [] });
+  const services = { jobs, history, node, schedules, flows, calendars, alerts, webhooks, keys };
   const gateway = createGateway(services, {
     clock: systemClock,
     hosts: servedHosts("127.0.0.1") ?? [],

@@ -25,6 +25,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "cancel-all": inQueue,
   "retry-all": inQueue,
   "purge-all": inQueue,
+  "history": inQueue,
   "import": () => [FILE],
   "queue": (_, queue) => [queue, "--pause"],
   "schedule create": (id, queue) => ["mail", "--id", id, "--queue", queue, "--every", "1h"],

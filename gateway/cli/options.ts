@@ -64,6 +64,7 @@ export const OPTIONS = {
   "from": text("TIME", "with the first event since then"),
   "sequence": text("N", "with the event of this number"),
   "name": text("NAME", "only those of this name"),
+  "by": text("name|queue", "a row for each handler, or for each queue; default name"),
   "all": flag("all there are, without a filter"),
   "order": text("newest|oldest", "which come first"),
   "limit": text("N", "at most so many"),

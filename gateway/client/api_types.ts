@@ -141,6 +141,70 @@ export interface JobLog {
   readonly next: number;
 }
 
+/** `JobHistory` of the OpenAPI document. */
+export interface JobHistory {
+  readonly from: string;
+  readonly to: string;
+  /** From one point to the next, ms. */
+  readonly step: number;
+  readonly total: JobStats;
+  /** Oldest first. The last step is under way. */
+  readonly points: readonly HistoryPoint[];
+  /** With `by`: busiest first, 500 names at most. */
+  readonly groups: readonly HistoryGroup[];
+}
+
+/** `JobStats` of the OpenAPI document. */
+export interface JobStats {
+  readonly completed: number;
+  /** Jobs that failed for good. */
+  readonly failed: number;
+  readonly cancelled: number;
+  /** Attempts that failed or were lost, and are repeated. */
+  readonly retried: number;
+  /** From due to started; null: nothing started. */
+  readonly lag: Durations | null;
+  /** Of attempts that returned, threw or timed out. */
+  readonly runTime: Durations | null;
+}
+
+/** Of `count` attempts, in ms. Percentiles are estimates. */
+export interface Durations {
+  readonly count: number;
+  readonly mean: number;
+  readonly p50: number;
+  readonly p95: number;
+  readonly p99: number;
+  readonly max: number;
+}
+
+/** `HistoryPoint` of the OpenAPI document. */
+export interface HistoryPoint {
+  /** When the step begins. */
+  readonly at: string;
+  readonly completed: number;
+  /** Jobs that failed for good. */
+  readonly failed: number;
+  readonly cancelled: number;
+  /** Attempts that failed or were lost, and are repeated. */
+  readonly retried: number;
+  /** From due to started; null: nothing started. */
+  readonly lag: Durations | null;
+  /** Of attempts that returned, threw or timed out. */
+  readonly runTime: Durations | null;
+}
+
+/** `HistoryGroup` of the OpenAPI document. */
+export interface HistoryGroup {
+  /** The handler or queue; null: all that there was no room for. */
+  readonly key: string | null;
+  readonly total: JobStats;
+  /** For each of the points. */
+  readonly completed: readonly number[];
+  /** For each of the points. */
+  readonly failed: readonly number[];
+}
+
 /** `JobRequest` of the OpenAPI document. */
 export interface JobRequest {
   /** The handler's name. */

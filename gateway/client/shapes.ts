@@ -63,6 +63,7 @@ export type {
   Attempt as AttemptRecord,
   ErrorReport,
   JobCounts,
+  JobHistory,
   JobStateName,
 } from "./api_types.ts";
 
@@ -95,6 +96,15 @@ export interface JobEvent extends
     api.JobEvent,
     "jobId" | "version" | "state" | "name" | "queue" | "attempt" | "progress" | "at"
   > {}
+
+/** Which history is asked for: by default that of all jobs in the last hour. */
+export type HistoryQuery = {
+  readonly range?: "hour" | "day" | "week";
+  readonly name?: string;
+  readonly queue?: string;
+  /** Also the figures of each handler, or of each queue. */
+  readonly by?: "name" | "queue";
+};
 
 /** A page of a job's log. */
 export interface LogPage extends api.JobLog {}

@@ -3,6 +3,7 @@
  * @module
  */
 import type { z } from "../../deps.ts";
+import { historyResponseSchema } from "../history/history_view.ts";
 import { jobRequestSchema } from "../jobs/job_request.ts";
 import { jobUpdateSchema } from "../jobs/job_update_request.ts";
 import { countsResponseSchema, logResponseSchema } from "../jobs/job_responses.ts";
@@ -26,6 +27,7 @@ export function apiTypesText(): string {
     }
   };
   write("output", [jobResponseSchema, jobEventSchema, countsResponseSchema, logResponseSchema]);
+  write("output", [historyResponseSchema]);
   write("input", [jobRequestSchema, jobUpdateSchema]);
   return HEADER + [...types.values()].join("");
 }

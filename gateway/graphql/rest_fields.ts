@@ -39,6 +39,7 @@ export const QUERIES: RestFields = {
   job: { request: ({ id }) => get(one("job", id)), orNull: true },
   jobs: { request: (args) => get("/jobs", args), pick: pageOf("jobs") },
   counts: { request: (args) => get("/jobs/counts", args), pick: countsOf },
+  history: { request: (args) => get("/history", args) },
   queue: { request: ({ name }) => get(one("queue", name)) },
   schedule: { request: ({ id }) => get(one("schedule", id)), orNull: true },
   schedules: { request: (args) => get("/schedules", args), pick: pageOf("schedules") },

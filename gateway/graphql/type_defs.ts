@@ -7,6 +7,7 @@
  */
 import { alertResponseSchema } from "../alerts/alert_schemas.ts";
 import { flowResponseSchema } from "../flows/flow_responses.ts";
+import { historyResponseSchema } from "../history/history_view.ts";
 import { jobRequestSchema } from "../jobs/job_request.ts";
 import { jobUpdateSchema } from "../jobs/job_update_request.ts";
 import { queueSettingsSchema } from "../queues/queue_settings.ts";
@@ -33,6 +34,10 @@ const NAMES: TypeHints["names"] = {
   ErrorReport: "JobError",
   "JobError.code": "String",
   Attempt: "Attempt",
+  Durations: "Durations",
+  JobStats: "JobStats",
+  HistoryPoint: "HistoryPoint",
+  HistoryGroup: "HistoryGroup",
   "Job.submittedBy": "ID",
   "Job.submitted": "ID",
   "Job.traceId": "String",
@@ -108,6 +113,7 @@ function apiTypes(): string {
     .type("Backfilled", { schema: backfillResponseSchema })
     .input("ScheduleInput", { schema: scheduleRequestSchema })
     .type("Flow", { schema: flowResponseSchema })
+    .type("JobHistory", { schema: historyResponseSchema })
     .type("Queue", { schema: queueResponseSchema })
     .input("QueueInput", { schema: queueSettingsSchema })
     .type("Incident", { schema: alertResponseSchema })
@@ -125,6 +131,8 @@ const SCALARS = /* GraphQL */ `
 
   enum JobState { scheduled pending running retrying completed failed cancelled }
   enum Order { newest oldest }
+  enum HistoryRange { hour day week }
+  enum HistoryGrouping { name queue }
 `;
 
 /** Lists in place of pages and of objects whose keys are data, which GraphQL cannot select from. */
@@ -151,6 +159,7 @@ const ROOTS = /* GraphQL */ `
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
       from: DateTime to: DateTime order: Order limit: Int cursor: String
     ): JobPage
+    history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
     counts(queue: String): Counts
     queue(name: ID!): Queue
     schedule(id: ID!): Schedule

@@ -151,10 +151,11 @@ function handlers({ node }: NodeService, status: HandlersStatus) {
     file,
     ...(warnings !== undefined && { warnings }),
   }));
-  const problems = status.problems.map(({ file, problem, handler }) => ({
+  const problems = status.problems.map(({ file, problem, handler, names }) => ({
     file,
     problem,
     handler,
+    names,
   }));
   return { node, handlers: list, problems, loading: status.loading };
 }

@@ -61,7 +61,12 @@ Deno.test("GET /handlers lists what is loaded, and what is wrong with which file
     (await ask("GET /handlers")).json,
   );
   assert.deepEqual([node, loading], ["a", ["slow.ts"]]);
-  assert.deepEqual(problems, [{ file: "mail.ts", problem: "broken", handler: "mail" }]);
+  assert.deepEqual(problems, [{
+    file: "mail.ts",
+    problem: "broken",
+    handler: "mail",
+    names: ["mail"],
+  }]);
   assert.deepEqual(handlers.map(({ name, timeout }) => [name, timeout]), [
     ["noop", null],
     ["mail", 30],

@@ -68,6 +68,7 @@ export const handlersResponseSchema = z.strictObject({
     handler: z.string().nullable().describe(
       "The handler that the file gave before, and that goes on with the code that worked",
     ),
+    names: z.array(z.string()).describe("The handlers in the file, as far as they were found"),
   })),
   loading: z.array(z.string()).describe("Files that are still being read"),
 }).meta({ id: "Handlers" });

@@ -8,6 +8,7 @@ import { IdMaker } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { createAlertService } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
+import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway, type GatewayOptions } from "../gateway.ts";
 import { FakeCalendarService } from "./fake_calendars.ts";
 import { FakeNode } from "./fake_node.ts";
@@ -77,7 +78,8 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   const webhookSystem = new FakeSystem(clock.wallMs());
   const webhooks = webhookServiceOn(webhookSystem, clock);
   const keys = keyServiceFor(options.security, clock);
-  const services = { jobs, node, schedules, calendars, flows, alerts, webhooks, keys };
+  const history = new HistoryService({ system: flowSystem, clock, unstored: () => [] });
+  const services = { jobs, history, node, schedules, calendars, flows, alerts, webhooks, keys };
   const gateway = createGateway(services, { clock, log, ...options });
   const fetch = async (request: string, ask: TestRequest = {}): Promise<Response> =>
     await gateway.fetch(newRequest(request, ask));

@@ -82,7 +82,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     claimant: { node: config.node.id as NodeName, boot: BOOT },
     subscribers: [{ changed: (event) => feed.publish(jobChangeOf(event)) }],
     alerts: told.watch,
-    webhooks: told.webhooks,
+    ...{ webhooks: told.webhooks, history: told.history },
   });
   const retries = new Map<string, RetryPolicy>();
   const submissions = submissionsOf({ config, retries, quotas, system, clock, feed, queues });
@@ -109,6 +109,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     },
   });
   system.start();
+  told.history.start();
   return {
     ...{ clock, store, system, gateway },
     working: () => executor.running,

@@ -79,6 +79,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/schedule/recurrence/*.ts",
       "actors/schedule/run/*.ts",
       "actors/flow/*.ts",
+      "actors/history/*.ts",
       "actors/webhook/*.ts",
       "actors/executor/port.ts",
       "actors/dispatch/step_journal.ts",

@@ -1,0 +1,65 @@
+/**
+ * Recorder: counts the changes of this node's jobs, and keeps the deltas until they are stored.
+ *
+ * Intuition: a job's owner counts what it commits, so each change is counted once in the cluster. That costs two
+ * look-ups and a few additions.
+ * @module
+ */
+import type { JobEvent, JobSubscriber } from "../job/events.ts";
+import type { Delta } from "./behaviour.ts";
+import { MINUTE_MS } from "./ranges.ts";
+import { SeriesTable } from "./series_table.ts";
+
+/** Deltas that wait in memory while the store takes none, one a minute; beyond that the oldest is dropped. */
+const UNSTORED_MAX = 120;
+
+/** The counts of one instance. */
+export class Recorder implements JobSubscriber {
+  #open: SeriesTable | undefined;
+  #minuteMs = 0;
+  #sequence = 0;
+  #closed: Delta[] = [];
+
+  constructor(private readonly boot: string) {}
+
+  changed(event: Pick<JobEvent, "atMs" | "before" | "after">): void {
+    const { atMs, before, after } = event;
+    if (after.state === before.state) return;
+    // Changes are heard of slightly out of order: only a clock that was set back opens an earlier minute.
+    if (Math.abs(atMs - this.#minuteMs) >= MINUTE_MS) this.#close();
+    if (this.#open === undefined) {
+      this.#open = new SeriesTable();
+      this.#minuteMs = atMs - atMs % MINUTE_MS;
+      this.#sequence++;
+    }
+    this.#open.of(after.spec.queue, after.spec.name).observe(event);
+  }
+
+  /** All that is not known to be stored, oldest first. The last may still grow. */
+  unstored(): Delta[] {
+    const table = this.#open?.encode();
+    if (table === undefined) return [...this.#closed];
+    const open = { boot: this.boot, sequence: this.#sequence, minuteMs: this.#minuteMs, table };
+    return [...this.#closed, open];
+  }
+
+  /** The delta to store next, which does not change any more; the same until it is {@link stored}. */
+  next(): Delta | undefined {
+    if (this.#closed.length === 0) this.#close();
+    return this.#closed[0];
+  }
+
+  /** How many deltas wait. */
+  get size(): number {
+    return this.#closed.length + (this.#open === undefined ? 0 : 1);
+  }
+
+  stored(delta: Delta): void {
+    this.#closed = this.#closed.filter((one) => one !== delta);
+  }
+
+  #close(): void {
+    this.#closed = this.unstored().slice(-UNSTORED_MAX);
+    this.#open = undefined;
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * HistoryView: the history as the API shows it.
+ * @module
+ */
+import type { Histogram } from "../../actors/history/histogram.ts";
+import type { JobStats } from "../../actors/history/job_stats.ts";
+import { OTHER } from "../../actors/history/series_table.ts";
+import { z } from "../../deps.ts";
+import { GROUPS_MAX, type History } from "../../services/history/history_service.ts";
+
+const durationsSchema = z.object({
+  count: z.number(),
+  mean: z.number(),
+  p50: z.number(),
+  p95: z.number(),
+  p99: z.number(),
+  max: z.number(),
+}).meta({ id: "Durations", description: "Of `count` attempts, in ms. Percentiles are estimates." });
+
+const statsShape = {
+  completed: z.number(),
+  failed: z.number().describe("Jobs that failed for good."),
+  cancelled: z.number(),
+  retried: z.number().describe("Attempts that failed or were lost, and are repeated."),
+  lag: durationsSchema.nullable().describe("From due to started; null: nothing started."),
+  runTime: durationsSchema.nullable().describe("Of attempts that returned, threw or timed out."),
+};
+const statsSchema = z.object(statsShape).meta({ id: "JobStats" });
+
+const pointSchema = z.object({
+  at: z.iso.datetime().describe("When the step begins."),
+  ...statsShape,
+}).meta({ id: "HistoryPoint" });
+
+const groupSchema = z.object({
+  key: z.string().nullable().describe(
+    "The handler or queue; null: all that there was no room for.",
+  ),
+  total: statsSchema,
+  completed: z.array(z.number()).describe("For each of the points."),
+  failed: z.array(z.number()).describe("For each of the points."),
+}).meta({ id: "HistoryGroup" });
+
+/** The answer of `GET /history`. */
+export const historyResponseSchema = z.object({
+  from: z.iso.datetime(),
+  to: z.iso.datetime(),
+  step: z.int().describe("From one point to the next, ms."),
+  total: statsSchema,
+  points: z.array(pointSchema).describe("Oldest first. The last step is under way."),
+  groups: z.array(groupSchema).describe(`With \`by\`: busiest first, ${GROUPS_MAX} names at most.`),
+}).meta({ id: "JobHistory" });
+
+/** `history` as JSON. */
+export function historyView(history: History): z.output<typeof historyResponseSchema> {
+  const { fromMs, toMs, stepMs, total, steps, groups } = history;
+  const iso = (ms: number) => new Date(ms).toISOString();
+  return {
+    from: iso(fromMs),
+    to: iso(toMs),
+    step: stepMs,
+    total: statsView(total),
+    points: steps.map((stats, at) => ({ at: iso(fromMs + at * stepMs), ...statsView(stats) })),
+    groups: [...groups].sort(([, a], [, b]) => b.total.events - a.total.events).map((
+      [key, group],
+    ) => ({ key: key === OTHER ? null : key, ...group, total: statsView(group.total) })),
+  };
+}
+
+function statsView(stats: JobStats): z.output<typeof statsSchema> {
+  const { completed, failed, cancelled, retried } = stats;
+  const [lag, runTime] = [durationsView(stats.lag), durationsView(stats.runTime)];
+  return { completed, failed, cancelled, retried, lag, runTime };
+}
+
+function durationsView(histogram: Histogram): z.output<typeof durationsSchema> | null {
+  const { count, sumMs, maxMs } = histogram;
+  if (count === 0) return null;
+  return {
+    count,
+    mean: Math.round(sumMs / count * 10) / 10,
+    p50: histogram.quantile(0.5),
+    p95: histogram.quantile(0.95),
+    p99: histogram.quantile(0.99),
+    max: maxMs,
+  };
+}
