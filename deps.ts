@@ -8,6 +8,7 @@
 export { CronDate, CronPattern } from "croner";
 export { Hono } from "hono";
 export type { Context } from "hono";
+export { TrieRouter } from "hono/router/trie-router";
 export { parse as parseCookie, serialize as cookieText } from "hono/utils/cookie";
 export { z } from "zod";
 export { configureSync, getLogger } from "@logtape/logtape";

@@ -145,11 +145,11 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     const bigint = holdsBigInt(payload, "payload");
     const request = {
       ...{ method: "POST", path: "/job", json: { name, payload, ...how } } as const,
-      ...(key !== undefined && { headers: { "idempotency-key": key } }),
+      headers: { prefer: "return=minimal", ...(key !== undefined && { "idempotency-key": key }) },
       ...{ repeatable: true, signal },
     };
     try {
-      const { body, headers } = await this.#requester.send<Job>(request);
+      const { body, headers } = await this.#requester.send<Pick<Job, "id" | "warnings">>(request);
       const deduplicated = headers.get("deduplicated") as Deduplicated | null;
       const { id, warnings } = body;
       return new JobHandle(this.#requester, id, { bigint, deduplicated, warnings });

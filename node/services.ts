@@ -21,6 +21,7 @@ import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import type { Clock } from "../runtime/clock.ts";
+import { IdRuns } from "../runtime/store/redis/id_runs.ts";
 import { IdMaker } from "../runtime/ids.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
 import type { NodeAlerts } from "./alerts.ts";
@@ -54,13 +55,16 @@ export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "nod
   const { system, clock, feed, queues, recurrences, calendars, executor, watch, others } = options;
   const { refusalOf, metrics, quotas } = options;
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));
+  const { store, shards } = options.config;
+  // The embedded store has one due index for all shards, and gains nothing by runs.
+  const jobIds = store.url.startsWith("redis") ? new IdRuns(ids, shards) : ids;
   const handlers = () => executor.handlers();
   const missing = () => missingHandlerExplainer(options.config.node.id, () => executor.status());
   const submitted: JobServiceDeps["submitted"] = metrics &&
     ((outcome) => metrics.jobs.submitted(outcome));
   return {
     jobs: createJobService({
-      ...{ system, clock, ids, feed, queues, quotas, handlers, missing },
+      ...{ system, clock, ids: jobIds, feed, queues, quotas, handlers, missing },
       refusalOf,
       submitted,
     }),

@@ -32,6 +32,7 @@ export const ID_CHARS_MAX = 200;
 export const ACTOR_ID_CHARS_MAX = ID_CHARS_MAX + 40;
 const ID_PATTERN = /^[A-Za-z0-9._:@/~+=-]+$/;
 const CROCKFORD = "0123456789abcdefghjkmnpqrstvwxyz";
+const UNITS = Uint8Array.from(CROCKFORD, (char) => char.charCodeAt(0));
 const TIME_CHARS = 9;
 const COUNTER_CHARS = 4;
 const RANDOM_CHARS = 7;
@@ -55,23 +56,59 @@ export function actorId(text: string): ActorId {
 
 /** The shard of `id` among `shards` (ids.I1). FNV-1a over the UTF-16 units up to `@` or `/`. */
 export function shardOf(id: ActorId, shards: number): ShardId {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < id.length; at++) {
-    const unit = id.charCodeAt(at);
+  return shardOfHash(hashOf(id), shards);
+}
+
+function hashOf(text: string): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
     if (unit === 0x40 || unit === 0x2f) break;
-    hash = Math.imul(hash ^ unit, 0x01000193);
+    hash = hashWith(hash, unit);
   }
+  return hash;
+}
+
+function hashWith(hash: number, unit: number): number {
+  return Math.imul(hash ^ unit, 0x01000193);
+}
+
+function shardOfHash(hash: number, shards: number): ShardId {
   // FNV's low bits mix poorly for short ids; one avalanche step improves them.
-  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
-  return (((hash ^ (hash >>> 13)) >>> 0) % shards) as ShardId;
+  const mixed = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
+  const bits = mixed ^ (mixed >>> 13);
+  // The same remainder for a power of two, without a division.
+  return ((shards & (shards - 1)) === 0
+    ? bits & (shards - 1)
+    : (bits >>> 0) % shards | 0) as ShardId;
+}
+
+/**
+ * A generated id with its last three characters counted up until it is one of `shard`; unchanged if it never is.
+ * Cost: some 2 ns for each of `shards`.
+ */
+export function movedToShard(id: ActorId, shard: number, shards: number): ActorId {
+  const stem = id.slice(0, -3);
+  const hash = hashOf(stem);
+  const from = 32 * CROCKFORD.indexOf(id.at(-3)!) + CROCKFORD.indexOf(id.at(-2)!);
+  for (let pair = from; pair < from + 32 * 32; pair++) {
+    const first = UNITS[(pair >> 5) & 31]!;
+    const second = UNITS[pair & 31]!;
+    const before = hashWith(hashWith(hash, first), second);
+    for (let at = 0; at < 32; at++) {
+      if (shardOfHash(hashWith(before, UNITS[at]!), shards) !== shard) continue;
+      return stem + String.fromCharCode(first, second, UNITS[at]!) as ActorId;
+    }
+  }
+  return id;
 }
 
 /** Generates ids that sort by time (ids.I2): 9 characters of ms, 4 of a counter, 7 random ones. */
 export class IdMaker {
   #lastMs = 0;
   #counter = 0;
-  /** {@link base32} of `#lastMs`, computed once per millisecond. */
-  #time = base32(0, TIME_CHARS);
+  /** The characters of the last id: a text that is made of them at once needs no joining later. */
+  readonly #units = new Array<number>(TIME_CHARS + COUNTER_CHARS + RANDOM_CHARS).fill(UNITS[0]!);
   #pool: Uint8Array = new Uint8Array(0);
   #used = 0;
 
@@ -82,33 +119,27 @@ export class IdMaker {
   next(nowMs: number): ActorId {
     if (nowMs > this.#lastMs) this.#tick(nowMs);
     else if (++this.#counter === COUNTER_MAX) this.#tick(this.#lastMs + 1);
-    return (this.#time + base32(this.#counter, COUNTER_CHARS) + this.#random()) as ActorId;
+    this.#write(this.#counter, TIME_CHARS, COUNTER_CHARS);
+    if (this.#used === this.#pool.length) {
+      this.#pool = this.randomBytes(POOL_BYTES);
+      this.#used = 0;
+    }
+    for (let at = TIME_CHARS + COUNTER_CHARS; at < this.#units.length; at++) {
+      this.#units[at] = UNITS[(this.#pool[this.#used++] ?? 0) & 31]!;
+    }
+    return String.fromCharCode(...this.#units) as ActorId;
   }
 
   #tick(nowMs: number): void {
     this.#lastMs = nowMs;
     this.#counter = 0;
-    this.#time = base32(nowMs, TIME_CHARS);
+    this.#write(nowMs, 0, TIME_CHARS);
   }
 
-  #random(): string {
-    if (this.#used === this.#pool.length) {
-      this.#pool = this.randomBytes(POOL_BYTES);
-      this.#used = 0;
+  #write(value: number, from: number, chars: number): void {
+    for (let at = from + chars - 1; at >= from; at--) {
+      this.#units[at] = UNITS[value & 31]!;
+      value = Math.floor(value / 32);
     }
-    let text = "";
-    for (const end = this.#used + RANDOM_CHARS; this.#used < end; this.#used++) {
-      text += CROCKFORD[(this.#pool[this.#used] ?? 0) & 31];
-    }
-    return text;
   }
-}
-
-function base32(value: number, chars: number): string {
-  let text = "";
-  for (let at = 0; at < chars; at++) {
-    text = CROCKFORD[value % 32] + text;
-    value = Math.floor(value / 32);
-  }
-  return text;
 }

@@ -59,8 +59,10 @@ export function draftOfDeadline(
     readonly version?: number;
   },
 ): Omit<Draft, "shard"> | undefined {
-  const moments = [...Object.values(deadlinesOf(spec)), expiresAtMs(spec)]
-    .filter((ms) => ms !== null);
+  const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
+  const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec)].filter((ms) =>
+    ms !== null
+  );
   if (moments.length === 0) return undefined;
   const mark = version === undefined ? "" : `-${version.toString(36)}`;
   return draftOfEntry(DEADLINES, {

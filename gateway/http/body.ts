@@ -17,7 +17,9 @@ import { Problem } from "./problem.ts";
 /** What JSON is called. */
 export const JSON_TYPES: readonly string[] = ["application/json"];
 
-const DECODER = new TextDecoder("utf-8", { fatal: true });
+const DECODER = new TextDecoder();
+/** Several times slower: only for text in which the other one may have replaced something. */
+const STRICT_DECODER = new TextDecoder("utf-8", { fatal: true });
 const TOO_SLOW = new Problem("too-slow", "the whole body must arrive within the time limit");
 const BROKEN = new Problem("body-broken", "the body ended before its announced length");
 const MISSING = new Problem("not-json", "a JSON body is required", {
@@ -106,7 +108,8 @@ export class BodyReader {
 /** `bytes` as text, or why they are none. */
 export function decodeUtf8(bytes: Uint8Array): string | Problem {
   try {
-    return DECODER.decode(bytes);
+    const text = DECODER.decode(bytes);
+    return text.includes("\uFFFD") ? STRICT_DECODER.decode(bytes) : text;
   } catch {
     return new Problem("not-json", "the body is not UTF-8", {
       errors: [{ path: "", message: "must be UTF-8" }],

@@ -21,7 +21,13 @@ import { Problem, problemResponse } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
 import { responseOf } from "./reply.ts";
 import { type BodyOptions, callHandler, type Route } from "./route.ts";
-import { honoPath, noRouteProblem, pathBeforeProxy, RouteIndex } from "./route_index.ts";
+import {
+  FixedPathRouter,
+  honoPath,
+  noRouteProblem,
+  pathBeforeProxy,
+  RouteIndex,
+} from "./route_index.ts";
 
 /** What the platform knows of a request beside itself. */
 export interface Connection {
@@ -43,7 +49,7 @@ export interface MountOptions extends BodyOptions {
 /** Puts `routes` on an app (http.M1, http.M2). */
 export function mount(routes: readonly Route[], options: MountOptions): Hono {
   const { guard, unexpected, hint, routed } = options;
-  const app = new Hono();
+  const app = new Hono({ router: new FixedPathRouter() });
   const index = new RouteIndex(routes);
   for (const route of routes) {
     app.on(route.method, [honoPath(route.path)], (context: Context) => {

@@ -41,15 +41,12 @@ export function jsonText(
     headers?: Readonly<Record<string, string>>;
   } = {},
 ): Response {
-  return new Response(text, {
-    status,
-    headers: {
-      "content-type": "application/json",
-      "x-content-type-options": "nosniff",
-      ...(status === 200 && { "cache-control": "no-store" }),
-      ...headers,
-    },
-  });
+  const all: Record<string, string> = {
+    "content-type": "application/json",
+    "x-content-type-options": "nosniff",
+  };
+  if (status === 200) all["cache-control"] = "no-store";
+  return new Response(text, { status, headers: Object.assign(all, headers) });
 }
 
 /** The text of a JSON object, with `warnings` where there are any: they are for whoever has just asked. */

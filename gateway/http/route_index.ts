@@ -2,11 +2,33 @@
  * RouteIndex: which methods each path offers, and what is said where there is none.
  * @module
  */
+import { TrieRouter } from "../../deps.ts";
 import { Problem } from "./problem.ts";
 import type { Route } from "./route.ts";
 
 /** Parts of a path behind its first: ids with more slashes are not looked for. */
 const PARTS_MAX = 8;
+
+type Match<Handler> = ReturnType<TrieRouter<Handler>["match"]>;
+
+/** Hono's router, which looks for each route without parameters only once. Routes are added before any is asked for. */
+export class FixedPathRouter<Handler> extends TrieRouter<Handler> {
+  /** By method and path; null: not asked for yet. */
+  readonly #fixed = new Map<string, Map<string, Match<Handler> | null>>();
+
+  override add(method: string, path: string, handler: Handler): void {
+    super.add(method, path, handler);
+    this.#fixed.set(method, (this.#fixed.get(method) ?? new Map()).set(path, null));
+  }
+
+  override match(method: string, path: string): Match<Handler> {
+    const paths = this.#fixed.get(method);
+    const known = paths?.get(path);
+    const found = known ?? super.match(method, path);
+    if (known === null) paths?.set(path, found);
+    return found;
+  }
+}
 
 /** Tells which methods the table offers for a path; empty when it knows no such path. */
 export class RouteIndex {

@@ -25,7 +25,7 @@ import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
-import { type FieldError, refused } from "../schemas/validate.ts";
+import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
 /** Longest time-out of an attempt, ms: a week, well within one platform timer. */
 export const TIMEOUT_MS_MAX = 7 * 86_400_000;
@@ -139,6 +139,13 @@ export const jobRequestSchema = z.strictObject({
   checkDedup(request, refuse);
 }).meta({ id: "JobRequest" });
 
+let compiled: typeof jobRequestSchema | undefined;
+
+/** Checks a job's request, by code that is generated from its schema at the first call. */
+export function checkJobRequest(value: unknown): Checked<JobRequest> {
+  return check(compiled ??= z.compile(jobRequestSchema), value);
+}
+
 /** What they are once they are validated: durations are ms. */
 type DedupRequest = z.output<z.ZodObject<typeof dedupShape>>;
 
@@ -155,9 +162,9 @@ function checkDedup(
   request: DedupRequest & Beside,
   refuse: (path: string, message: string) => void,
 ): void {
+  if ((request.unique ?? request.debounce ?? request.throttle) === undefined) return;
   const [first, second] = (["unique", "debounce", "throttle"] as const)
     .filter((mode) => request[mode] !== undefined);
-  if (first === undefined) return;
   const exclude = (path: keyof Beside) => {
     if (request[path] !== undefined) refuse(path, `${first} and ${path} exclude each other`);
   };
@@ -234,12 +241,11 @@ export type TemplateResult =
 export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
   const made = jobTemplate(request, context);
   if (!made.ok) return made;
-  const spec: JobSpec = {
-    ...made.template,
+  const spec: JobSpec = Object.assign(made.template, {
     runAtMs: request.runAt ?? context.nowMs + (request.delay ?? 0),
     traceId: context.traceId,
     fingerprint: context.fingerprint,
-  };
+  });
   return { ok: true, spec };
 }
 

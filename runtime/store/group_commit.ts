@@ -95,8 +95,8 @@ export class GroupCommit {
       return done(new Fault("store.apply", "overloaded", { message }));
     }
     this.#pending++;
-    const [number, chars, weight] = [++this.#submitted, charsOf(write), writesOf(write)];
-    this.#queue.push({ number, write, chars, weight, done });
+    const number = ++this.#submitted;
+    this.#queue.push({ number, write, chars: charsOf(write), weight: writesOf(write), done });
     this.#schedule();
   }
 
@@ -146,11 +146,21 @@ export class GroupCommit {
     return this.#queue.length - this.#first >= (this.#inFlight === 0 ? 1 : BATCH_BEHIND_WRITES_MIN);
   }
 
+  /**
+   * How many of the waiting writes the next batch may take. A store that likes small commits gets two halves when it is
+   * idle, so that it works on one while the node answers the other; else they would take turns.
+   */
+  #share(): number {
+    const waiting = this.#queue.length - this.#first;
+    const splits = this.#store.commitWritesMax !== undefined && this.#inFlight === 0;
+    return splits && waiting >= 2 * BATCH_BEHIND_WRITES_MIN ? Math.ceil(waiting / 2) : waiting;
+  }
+
   /** The next batch (store.G1, store.G3). */
   #take(): Waiting[] {
     let end = this.#first;
     let [chars, writes] = [0, 0];
-    for (; end < this.#queue.length; end++) {
+    for (const last = end + this.#share(); end < last; end++) {
       const next = this.#queue[end] as Waiting;
       chars += next.chars;
       writes += next.weight;

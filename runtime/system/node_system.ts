@@ -184,15 +184,16 @@ export class NodeSystem implements ActorSystem {
   }
 
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {
-    const whole: Draft = { ...draft, shard: this.shardOf(draft.id) };
+    const { id, kind, createdAtMs, head, body, index } = draft;
+    const shard = this.shardOf(id);
+    const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
     const { loader } = this.#directory;
     loader.expect(draft.id);
     return new Promise((resolve, reject) => {
-      this.#commits.submit({ kind: "insert", draft: whole }, (outcome) => {
+      this.#commits.submit({ kind: "insert", draft: snapshot }, (outcome) => {
         if (outcome instanceof Fault || outcome.kind !== "applied") loader.unexpect(draft.id);
         if (outcome instanceof Fault) return reject(outcome);
         if (outcome.kind !== "applied") return resolve({ kind: "exists" });
-        const snapshot: Snapshot = { ...whole, version: 1 };
         this.#inserted(snapshot);
         resolve({ kind: "created", snapshot });
       });

@@ -11,13 +11,12 @@ import { fieldProblem, keyReused } from "../../http/refusals.ts";
 import { type Fingerprints, fingerprintsOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
+  checkJobRequest,
   dedupRuleOf,
   type JobDefaults,
   type JobRequest,
-  jobRequestSchema,
   jobSpec,
 } from "../job_request.ts";
-import { check } from "../../schemas/validate.ts";
 import type { JobNaming, SubmitOutcome } from "../../../services/jobs/service.ts";
 
 /** A job that may be submitted. */
@@ -45,7 +44,7 @@ export class SubmissionParser {
 
   /** One of many; `value` is parsed JSON of bounded depth. */
   parse(value: unknown, context: SubmissionContext): Submission | Problem {
-    const checked = check(jobRequestSchema, value);
+    const checked = checkJobRequest(value);
     if (!checked.ok) return invalid(checked.errors);
     return checked.value.schedule === undefined
       ? this.submission(checked.value, { ...context, sent: value })
@@ -72,7 +71,8 @@ export class SubmissionParser {
     const prints = idempotencyKey === null ? undefined : fingerprintsOf(sent);
     const made = jobSpec(request, {
       nowMs: this.clock.wallMs(),
-      ...this.defaults,
+      retention: this.defaults.retention,
+      retryOf: this.defaults.retryOf,
       queue,
       traceId,
       fingerprint: prints?.exact ?? null,

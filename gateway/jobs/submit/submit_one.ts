@@ -15,9 +15,8 @@ import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
 import { submitResponseSchema } from "../job_responses.ts";
-import { type JobRequest, jobRequestSchema } from "../job_request.ts";
+import { checkJobRequest, type JobRequest, jobRequestSchema } from "../job_request.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
-import { check } from "../../schemas/validate.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { JobRecord, SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
@@ -71,7 +70,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       const body = await bodies.json(raw, { bytesMax: deps.bodyBytesMax });
       if (body instanceof Problem) return body;
       const sent = body.value;
-      const asked = check(jobRequestSchema, sent);
+      const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
       if (asked.value.schedule !== undefined) {
         return idempotencyKeyProblem(raw.headers) ??
@@ -79,9 +78,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const queue = caller.principal.limits?.queue;
-      const submission = submissions.submission(asked.value, {
-        ...{ sent, idempotencyKey, traceId, queue },
-      });
+      const context = { sent, idempotencyKey, traceId, queue };
+      const submission = submissions.submission(asked.value, context);
       if (submission instanceof Problem) return submission;
       const outcome = await caller.jobs.submit(submission.spec, submission.naming);
       return answer(outcome, { minimal, nowMs: clock.wallMs(), warnings: jobWarnings(sent) });
@@ -131,7 +129,8 @@ function show(
   { minimal, nowMs, warnings }: Shown,
   { status = 200, headers = {} }: { status?: number; headers?: Record<string, string> },
 ): Response {
-  const text = minimal ? JSON.stringify({ id: record.id }) : jobText(record, nowMs);
+  // No character of an id needs escaping in JSON.
+  const text = minimal ? `{"id":"${record.id}"}` : jobText(record, nowMs);
   const location = `/job/${encodeURIComponent(record.id)}`;
   return jsonText(withWarnings(text, warnings), { status, headers: { ...headers, location } });
 }

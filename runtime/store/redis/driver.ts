@@ -134,6 +134,9 @@ export class RedisStore implements Store {
 
   async apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     checkBatch(batch, this.#spread.shards);
+    if (this.#groups.length === 1 && batch.length > 0) {
+      return (await this.#group(0).apply(batch.map((write) => ({ write, serial: 0 })))).outcomes;
+    }
     const parts = this.#spread.parts(this.#numbered(batch), ({ write }) => {
       return this.#spread.ofShard(write.kind === "insert" ? write.draft.shard : write.shard);
     });
@@ -146,7 +149,6 @@ export class RedisStore implements Store {
 
   /** Gives inserts their serials, later than all known ones (redis.SG3). */
   #numbered(batch: readonly Write[]): NumberedWrite[] {
-    if (this.#groups.length === 1) return batch.map((write) => ({ write, serial: 0 }));
     return batch.map((write) => {
       const [inserts, serial] = [insertsOf(write), this.#newest + 1];
       this.#newest += inserts;

@@ -4,9 +4,11 @@
  *
  * Intuition: Redis runs one script at a time for all nodes. So scripts return the entries of each place as they are
  * stored, and the node sorts them. It reads a little more of each place than an even distribution needs. If a place may
- * have further entries, those behind its last one are uncertain and left to the next round.
+ * have further entries, those behind its last one are uncertain. Where entries come in runs that share a shard
+ * (id_runs.ts, a flow's jobs), it reads more of those places whose turn is first.
  * @module
  */
+import { ID_RUN_MAX } from "./id_runs.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import { REDIS_ENTRIES_MAX, REDIS_IDS_MAX, REDIS_PLACES_MAX } from "../../limits.ts";
 import type { DueEntry } from "../../snapshot.ts";
@@ -43,10 +45,24 @@ interface Entry extends Position {
   readonly group: number;
 }
 
+/** The first entries of a place, of which at most `most` were read. */
+interface PlaceRead<Item> {
+  entries: readonly Item[];
+  most: number;
+}
+
+interface Place extends PlaceRead<Entry> {
+  readonly group: number;
+  readonly shard: ShardId;
+}
+
 const SERIAL_BYTES = 5;
 const [SPACE, ZERO] = [0x20, 0x30];
 
 export class LaneReader {
+  /** The lane that was last seen to have long runs: the first entry of each place tells which are worth reading. */
+  #inRuns: string | undefined;
+
   constructor(private readonly groups: readonly LaneSource[]) {}
 
   /** See `Store.dueInLane`. Changes between two of its scripts may be missed. */
@@ -82,15 +98,41 @@ export class LaneReader {
     query: Omit<PlacesQuery, "most">,
     { shards, room }: { readonly shards: readonly GroupPart<ShardId>[]; readonly room: number },
   ): Promise<{ readonly entries: readonly Entry[]; readonly more: boolean }> {
-    const places = shards.reduce((sum, { items }) => sum + items.length, 0);
-    const most = mostOf(room, places);
-    const reads = shards.flatMap(({ group, items }) => {
-      return inParts(items, REDIS_PLACES_MAX).map(async (some) => {
-        const texts = await this.#group(group).places({ ...query, most }, some);
-        return texts.map((text) => entriesIn(text, group));
+    const places = shards.flatMap(({ group, items }) => {
+      return items.map((shard): Place => ({ group, shard, entries: [], most: 0 }));
+    });
+    const first = query.lane === this.#inRuns ? 1 : mostOf(room, places.length);
+    await this.#fill(places, { ...query, most: first });
+    let page = firstOf(places, room);
+    for (let boost = 1; page.more && page.entries.length < room; boost *= 2) {
+      const missing = room - page.entries.length;
+      const next = places.filter(isCut)
+        .sort((one, other) => inOrder(one.entries.at(-1)!, other.entries.at(-1)!))
+        .slice(0, boost * (Math.ceil(missing / ID_RUN_MAX) + 1));
+      const most = next[0]!.most + Math.max(boost * ID_RUN_MAX, Math.ceil(missing / next.length));
+      if (most > REDIS_ENTRIES_MAX) break;
+      await this.#fill(next.filter((place) => place.most < most), { ...query, most });
+      page = firstOf(places, room);
+    }
+    if (hasLongRuns(places, page.entries)) this.#inRuns = query.lane;
+    else if (query.lane === this.#inRuns) this.#inRuns = undefined;
+    return page;
+  }
+
+  /** Reads the first entries of `places`, in place of those that they have. */
+  async #fill(places: readonly Place[], query: PlacesQuery): Promise<void> {
+    const { most } = query;
+    const each = Math.min(REDIS_PLACES_MAX, Math.ceil(REDIS_ENTRIES_MAX / most));
+    const reads = [...placesBy(places, ({ group }) => group)].flatMap(([group, all]) => {
+      return inParts(all.map((at) => places[at]!), each).map(async (some) => {
+        const texts = await this.#group(group).places(query, some.map(({ shard }) => shard));
+        some.forEach((place, at) => {
+          place.entries = entriesIn(texts[at]!, group);
+          place.most = most;
+        });
       });
     });
-    return firstOf((await Promise.all(reads)).flat(), { most, room });
+    await Promise.all(reads);
   }
 
   async #idsOf(entries: readonly Entry[]): Promise<(ActorId | undefined)[]> {
@@ -139,22 +181,35 @@ function mostOf(room: number, places: number): number {
   return Math.min(likely, Math.ceil(REDIS_ENTRIES_MAX / Math.min(places, REDIS_PLACES_MAX)));
 }
 
+/** Tells whether a place may have more entries than were read. */
+function isCut({ entries, most }: PlaceRead<unknown>): boolean {
+  return entries.length >= most;
+}
+
+/** Tells whether a page came from only some of the places, with many entries of each. */
+function hasLongRuns(places: readonly Place[], page: readonly Entry[]): boolean {
+  const last = page.at(-1);
+  if (last === undefined) return false;
+  const used = places.filter(({ entries }) => entries[0] && inOrder(entries[0], last) <= 0).length;
+  return used < places.length && page.length > used * ID_RUN_MAX / 2;
+}
+
 /**
- * The first `room` entries of all places, of which at most `most` were read each; `more`: others may follow. A place
- * with `most` entries may have further ones, so nothing behind its last entry is returned.
+ * The first `room` entries of all places; `more`: others may follow. Nothing is returned from behind the last entry of
+ * a place that may have further ones.
  */
 export function firstOf<Item extends Position>(
-  places: readonly (readonly Item[])[],
-  { most, room }: { readonly most: number; readonly room: number },
+  places: readonly PlaceRead<Item>[],
+  room: number,
 ): { readonly entries: readonly Item[]; readonly more: boolean } {
   let end: Item | undefined;
   for (const place of places) {
-    const last = place.length < most ? undefined : place.at(-1);
+    const last = isCut(place) ? place.entries.at(-1) : undefined;
     if (last !== undefined && (end === undefined || inOrder(last, end) < 0)) end = last;
   }
   const entries: Item[] = [];
   for (const place of places) {
-    for (const entry of place) {
+    for (const entry of place.entries) {
       if (end !== undefined && inOrder(entry, end) > 0) break;
       entries.push(entry);
     }

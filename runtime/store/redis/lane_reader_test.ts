@@ -112,15 +112,33 @@ Deno.test("first() of an even backlog reads each place once, with few entries to
   assert.ok(asked[0]! <= 150, `${asked[0]} of each place`);
 });
 
+Deno.test("first() of a backlog in runs needs few reads, whatever their length", async () => {
+  const shards = Array.from({ length: 64 }, (_, shard) => shard as ShardId);
+  const part = { group: 0, items: shards, places: [...shards] };
+  for (const run of [4, 20, 32, 100, 5_000]) {
+    const all = Array.from({ length: 5_000 }, (_, serial) => {
+      return { serial, timeMs: serial >> 6, rank: 0, shard: Math.floor(serial / run) % 64 };
+    });
+    const asked: number[] = [];
+    const reader = new LaneReader([source(all, new Set(), asked)]);
+    for (const limit of [300, 300, 10]) {
+      const found = await reader.first({ lane: "job/q", untilMs: 1e9, limit }, [part]);
+      assert.deepEqual(found.map(({ id }) => id), all.slice(0, limit).map((_, at) => idOf(at)));
+      assert.ok(asked.splice(0).length <= 6, `runs of ${run}`);
+    }
+  }
+});
+
 Deno.test("firstOf() leaves out entries that unread ones may precede", () => {
   const at = (...times: number[]) => times.map((timeMs) => ({ timeMs, serial: timeMs }));
   const read = (room: number) => {
-    const { entries, more } = firstOf([at(1, 2, 5), at(3, 4, 9), at(7)], { most: 3, room });
+    const places = [at(1, 2, 5), at(3, 4, 9), at(7)].map((entries) => ({ entries, most: 3 }));
+    const { entries, more } = firstOf(places, room);
     return [entries.map(({ timeMs }) => timeMs), more];
   };
   assert.deepEqual(read(9), [[1, 2, 3, 4, 5], true]);
   assert.deepEqual(read(2), [[1, 2], true]);
-  assert.deepEqual(firstOf([at(1), at(), at(0)], { most: 2, room: 2 }), {
+  assert.deepEqual(firstOf([at(1), at(), at(0)].map((entries) => ({ entries, most: 2 })), 2), {
     entries: at(0, 1),
     more: false,
   });

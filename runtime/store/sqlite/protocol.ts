@@ -10,6 +10,7 @@
 import { Fault, type FaultCode, invariant, InvariantError, unreachable } from "../../fault.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import type { Draft, Indexing, Snapshot } from "../../snapshot.ts";
+import { haveSameShape } from "../batch.ts";
 import type { TransitionWrites, Write, WriteOutcome } from "../port.ts";
 import type { Engine } from "./engine/engine.ts";
 
@@ -62,18 +63,19 @@ export function unpackError(response: Response): Error {
 
 /** A batch, flat. */
 export function packWrites(batch: readonly Write[]): Flat {
-  const flat: Flat = [];
+  const writer = new Writer();
+  const { flat } = writer;
   for (const write of batch) {
     switch (write.kind) {
       case "insert":
         flat.push("i");
-        packDraft(flat, write.draft);
+        packDraft(writer, write.draft);
         break;
       case "transition":
         flat.push(write.carries === undefined ? "t" : "c", write.id, write.shard, write.epoch);
         flat.push(write.expectedVersion, write.head);
-        packIndexing(flat, write.index);
-        if (write.carries !== undefined) packAtomicWrites(flat, write.carries);
+        writer.indexing(write.index);
+        if (write.carries !== undefined) packAtomicWrites(writer, write.carries);
         break;
       case "append":
         flat.push("a", write.id, write.shard, write.epoch, write.stream, write.lines.length);
@@ -102,7 +104,7 @@ function unpackWrite(reader: Reader): Write {
   const epoch = reader.number();
   if (kind === "t" || kind === "c") {
     const [expectedVersion, head] = [reader.number(), reader.text()];
-    const index = unpackIndexing(reader);
+    const index = reader.indexing();
     const write = { kind: "transition", id, shard, epoch, expectedVersion, head, index } as const;
     return kind === "t" ? write : { ...write, carries: unpackAtomicWrites(reader) };
   }
@@ -110,21 +112,25 @@ function unpackWrite(reader: Reader): Write {
   return { kind: "append", id, shard, epoch, stream: reader.text(), lines: reader.texts() };
 }
 
-function packDraft(flat: Flat, { id, shard, kind, createdAtMs, head, body, index }: Draft): void {
-  flat.push(id, shard, kind, createdAtMs, head, body);
-  packIndexing(flat, index);
+function packDraft(
+  writer: Writer,
+  { id, shard, kind, createdAtMs, head, body, index }: Draft,
+): void {
+  writer.flat.push(id, shard, kind, createdAtMs, head, body);
+  writer.indexing(index);
 }
 
 function unpackDraft(reader: Reader): Draft {
   const [id, shard] = [reader.text() as ActorId, reader.number() as ShardId];
   const [kind, createdAtMs] = [reader.text(), reader.number()];
   const [head, body] = [reader.text(), reader.text()];
-  return { id, shard, kind, createdAtMs, head, body, index: unpackIndexing(reader) };
+  return { id, shard, kind, createdAtMs, head, body, index: reader.indexing() };
 }
 
-function packAtomicWrites(flat: Flat, { body, inserts = [], lines }: TransitionWrites): void {
+function packAtomicWrites(writer: Writer, { body, inserts = [], lines }: TransitionWrites): void {
+  const { flat } = writer;
   flat.push(body ?? null, inserts.length);
-  for (const draft of inserts) packDraft(flat, draft);
+  for (const draft of inserts) packDraft(writer, draft);
   flat.push(lines?.stream ?? null);
   if (lines !== undefined) flat.push(lines.texts.length, ...lines.texts);
 }
@@ -177,7 +183,8 @@ const OUTCOMES: readonly WriteOutcome["kind"][] = [
 
 /** Snapshots, flat; null where there is none. */
 export function packSnapshots(snapshots: readonly (Snapshot | undefined)[]): Flat {
-  const flat: Flat = [];
+  const writer = new Writer();
+  const { flat } = writer;
   for (const snapshot of snapshots) {
     if (snapshot === undefined) {
       flat.push(null);
@@ -185,7 +192,7 @@ export function packSnapshots(snapshots: readonly (Snapshot | undefined)[]): Fla
     }
     const { id, shard, kind, version, createdAtMs, head, body, index } = snapshot;
     flat.push(id, shard, kind, version, createdAtMs, head, body);
-    packIndexing(flat, index);
+    writer.indexing(index);
   }
   return flat;
 }
@@ -206,23 +213,27 @@ function unpackSnapshot(id: ActorId, reader: Reader): Snapshot {
   const [shard, kind] = [reader.number() as ShardId, reader.text()];
   const [version, createdAtMs] = [reader.number(), reader.number()];
   const [head, body] = [reader.text(), reader.text()];
-  return { id, shard, kind, version, createdAtMs, head, body, index: unpackIndexing(reader) };
+  return { id, shard, kind, version, createdAtMs, head, body, index: reader.indexing() };
 }
 
-function packIndexing(flat: Flat, index: Indexing): void {
-  flat.push(index.wakeAtMs, index.lane, index.rank, index.expireAtMs, index.tally);
-  flat.push(index.labels.length, ...index.labels);
-}
+/** Fills a flat array. */
+class Writer {
+  readonly flat: Flat = [];
+  #last: Indexing | undefined;
 
-function unpackIndexing(reader: Reader): Indexing {
-  const [wakeAtMs, lane] = [reader.maybe() as number | null, reader.text()];
-  const [rank, expireAtMs] = [reader.number(), reader.maybe() as number | null];
-  return { wakeAtMs, lane, rank, expireAtMs, tally: reader.text(), labels: reader.texts() };
+  /** Its times, and then the rest, or null where that is as in the one before. */
+  indexing(index: Indexing): void {
+    const { wakeAtMs, expireAtMs, lane, rank, tally, labels } = index;
+    if (this.#last && haveSameShape(index, this.#last)) this.flat.push(wakeAtMs, expireAtMs, null);
+    else this.flat.push(wakeAtMs, expireAtMs, lane, rank, tally, labels.length, ...labels);
+    this.#last = index;
+  }
 }
 
 /** Reads a flat array from its start to its end. */
 class Reader {
   #at = 0;
+  #shape: Omit<Indexing, "wakeAtMs" | "expireAtMs"> | undefined;
 
   constructor(private readonly flat: Flat) {}
 
@@ -240,6 +251,17 @@ class Reader {
 
   number(): number {
     return this.maybe() as number;
+  }
+
+  indexing(): Indexing {
+    const wakeAtMs = this.maybe() as number | null;
+    const expireAtMs = this.maybe() as number | null;
+    const given = this.maybe() as string | null;
+    if (given !== null) {
+      this.#shape = { lane: given, rank: this.number(), tally: this.text(), labels: this.texts() };
+    }
+    const { lane, rank, tally, labels } = this.#shape!;
+    return { wakeAtMs, lane, rank, expireAtMs, labels, tally };
   }
 
   /** Reads a count, and then that many texts. */

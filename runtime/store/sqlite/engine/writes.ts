@@ -9,6 +9,7 @@ import { unreachable } from "../../../fault.ts";
 import type { ShardId } from "../../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../limits.ts";
 import type { Draft, Indexing } from "../../../snapshot.ts";
+import { haveSameShape } from "../../batch.ts";
 import type { Append, Transition, Write, WriteOutcome } from "../../port.ts";
 import type { Database, Row, Statement } from "./database.ts";
 import type { TimeIndex } from "./time_index.ts";
@@ -31,6 +32,17 @@ export interface WriteContext {
   epochOf(shard: ShardId): number;
 }
 
+/** The terms of an indexing, for actors of one kind. */
+interface Shape {
+  readonly index: Indexing;
+  readonly kind: number;
+  /** As in an actor's row. */
+  readonly lane: number;
+  readonly tally: number;
+  readonly labels: readonly number[];
+  readonly labelsColumn: string;
+}
+
 /** Applies writes, and gives inserts their serials. */
 export class Writer {
   readonly #insertActor: Statement;
@@ -46,6 +58,9 @@ export class Writer {
   readonly #lastSeq: Statement;
   readonly #context: WriteContext;
   #nextSeq = 1;
+  /** Of the batch's last write, and most often of the next. Terms may be deleted between batches. */
+  #shape: Shape | undefined;
+  #parsed: { readonly column: string; readonly labels: readonly number[] } | undefined;
 
   constructor(database: Database, context: WriteContext) {
     this.#context = context;
@@ -88,6 +103,7 @@ export class Writer {
   /** Applies a batch, write by write, in order (store.S5). */
   apply(batch: readonly Write[]): WriteOutcome[] {
     const before = this.#nextSeq;
+    this.#shape = undefined;
     const outcomes = batch.map((write) => this.#write(write));
     if (this.#nextSeq > before) this.#context.marks.flush(this.lastSeq);
     this.#context.postings.flush();
@@ -119,34 +135,35 @@ export class Writer {
   #insert(draft: Draft): WriteOutcome {
     const { terms, marks, postings } = this.#context;
     const { index } = draft;
-    const kind = terms.intern(draft.kind, { space: SPACE.kind, scope: 0 });
-    const lane = terms.intern(index.lane, { space: SPACE.lane, scope: 0 });
-    const tally = terms.intern(index.tally, { space: SPACE.tally, scope: kind });
-    const labels = this.#labels(index, kind);
+    const kind = this.#shape !== undefined && terms.word(this.#shape.kind) === draft.kind
+      ? this.#shape.kind
+      : terms.intern(draft.kind, { space: SPACE.kind, scope: 0 });
+    const { lane, tally, labels, labelsColumn } = this.#shapeOf(index, kind);
     const seq = this.#nextSeq;
     const { wakeAtMs: wake, expireAtMs: expire, rank } = index;
     const apart = draft.body.length > BODY_INLINE_CHARS;
     const added = this.#insertActor.run(
-      ...[
-        seq,
-        draft.id,
-        kind,
-        laneColumn(lane, index.lane),
-        rank,
-        wake,
-        expire,
-        draft.createdAtMs,
-        tally,
-      ],
-      labels.join(","),
+      seq,
+      draft.id,
+      kind,
+      lane,
+      rank,
+      wake,
+      expire,
+      draft.createdAtMs,
+      tally,
+      labelsColumn,
       draft.head,
       apart ? null : draft.body,
     );
     if (added === 0) return EXISTS; // (store.S3)
     this.#nextSeq++;
     if (apart) this.#insertBody.run(seq, draft.body);
-    for (const label of labels) postings.add(label, seq);
-    for (const term of [kind, lane, tally, ...labels]) terms.use(term, 1);
+    for (const label of labels) {
+      postings.add(label, seq);
+      terms.use(label, 1);
+    }
+    for (const term of [kind, Math.abs(lane), tally]) terms.use(term, 1);
     marks.note(draft.createdAtMs);
     return APPLIED;
   }
@@ -157,12 +174,8 @@ export class Writer {
       return { kind: "conflict", version: version as number };
     }
     const { index } = write;
-    const { terms } = this.#context;
-    const term = terms.intern(index.lane, { space: SPACE.lane, scope: 0 });
-    const lane = laneColumn(term, index.lane);
-    const tally = terms.intern(index.tally, { space: SPACE.tally, scope: kind as number });
-    const carried = this.#labels(index, kind as number);
-    const labels = carried.join(",");
+    const shape = this.#shapeOf(index, kind as number);
+    const { lane, tally, labelsColumn: labels } = shape;
     const same = lane === oldLane && tally === oldTally && labels === oldLabels &&
       rank === index.rank && wake === index.wakeAtMs && expire === index.expireAtMs;
     if (same) {
@@ -170,15 +183,20 @@ export class Writer {
       return APPLIED;
     }
     this.#updateActor.run(
-      ...[version as number + 1, lane, index.rank, index.wakeAtMs, index.expireAtMs, tally],
+      version as number + 1,
+      lane,
+      index.rank,
+      index.wakeAtMs,
+      index.expireAtMs,
+      tally,
       labels,
       write.head,
       seq as number,
     );
-    this.#recount(Math.abs(oldLane as number), term);
+    this.#recount(Math.abs(oldLane as number), Math.abs(lane));
     this.#recount(oldTally as number, tally);
     if (labels !== oldLabels) {
-      this.#repost(seq as number, { from: oldLabels as string, to: carried });
+      this.#repost(seq as number, { from: oldLabels as string, to: shape.labels });
     }
     return APPLIED;
   }
@@ -204,9 +222,14 @@ export class Writer {
     return APPLIED;
   }
 
-  #labels(index: Indexing, kind: number): number[] {
+  #shapeOf(index: Indexing, kind: number): Shape {
+    if (this.#shape?.kind === kind && haveSameShape(index, this.#shape.index)) return this.#shape;
+    const { terms } = this.#context;
+    const lane = laneColumn(terms.intern(index.lane, { space: SPACE.lane, scope: 0 }), index.lane);
+    const tally = terms.intern(index.tally, { space: SPACE.tally, scope: kind });
     const place = { space: SPACE.label, scope: kind };
-    return index.labels.map((label) => this.#context.terms.intern(label, place));
+    const labels = index.labels.map((label) => terms.intern(label, place));
+    return this.#shape = { index, kind, lane, tally, labels, labelsColumn: labels.join(",") };
   }
 
   #recount(from: number, to: number): void {
@@ -217,7 +240,10 @@ export class Writer {
 
   #repost(seq: number, change: { from: string; to: readonly number[] }): void {
     const { postings, terms } = this.#context;
-    const from = parseLabels(change.from);
+    if (this.#parsed?.column !== change.from) {
+      this.#parsed = { column: change.from, labels: parseLabels(change.from) };
+    }
+    const from = this.#parsed.labels;
     for (const label of from) {
       if (change.to.includes(label)) continue;
       postings.remove(label, seq);
