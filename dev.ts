@@ -71,6 +71,10 @@ async function main(): Promise<void> {
     readFile: readTextFileIfAny,
   });
   const configured = configure(sources);
+  if (configured.config.node.processes !== 1) {
+    console.error("orrery dev runs one process: leave out --processes, or use orrery node");
+    Deno.exit(2);
+  }
   if (hasOwnStore) makeOwnDir();
   const paint: Paint = Deno.stdout.isTerminal() && !Deno.env.has("NO_COLOR") ? COLOURS : PLAIN;
   let last: string | undefined;

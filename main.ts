@@ -13,6 +13,8 @@ import {
   type LoadOutcome,
 } from "./config/load.ts";
 import { StartGivenUp } from "./node/store_retry.ts";
+import { configOfProcess, type Layout, LAYOUT_VARIABLE } from "./node/processes/layout.ts";
+import type { joinSupervisor } from "./node/processes/supervisor_driver.ts";
 import { machineProcesses } from "./node/signals/processes.ts";
 import { type SignalActions, Signals } from "./node/signals/signals.ts";
 import { WrapperWatch } from "./node/signals/wrappers.ts";
@@ -81,12 +83,31 @@ function catchTheRest(): void {
   });
 }
 
+/** Passes on the signals of the process, and the end of its wrappers. */
+function listenTo(signals: Signals): void {
+  for (const signal of ["SIGTERM", "SIGINT"] as const) {
+    Deno.addSignalListener(signal, () => signals.stop(signal));
+  }
+  const wrappers = new WrapperWatch({
+    ...{ clock: systemClock, processes: machineProcesses, pid: Deno.pid },
+    ended: (wrapper, how) => signals.orphaned(wrapper, how),
+  });
+  Deno.addSignalListener("SIGHUP", () => {
+    wrappers.hangUp();
+    signals.hangUp();
+  });
+  // Both kinds of wrappers pass on the folder in which they were called.
+  if (Deno.env.has("INIT_CWD")) void wrappers.watch();
+}
+
 /** Runs a node until it is stopped, which ends the process. `write` receives its log, instead of standard output. */
 export function runNode(
   { config, warnings }: Configured,
-  { sources, write }: {
+  { sources, write, supervised }: {
     readonly sources: ConfigSources;
     readonly write?: LogOptions["write"];
+    /** For one of several processes: the ids of all, and the link to their supervisor. */
+    readonly supervised?: { readonly ids: readonly string[]; readonly join: typeof joinSupervisor };
   },
 ): Promise<RunningNode> {
   catchTheRest();
@@ -102,30 +123,60 @@ export function runNode(
     inTerminal: Deno.stdout.isTerminal(),
     actions: signalActions(() => started, giveUp),
   });
+  const report = supervised?.join(() => signals.drain());
   const started = startNode({
     ...{ config, log, traces },
-    onDrain: () => signals.drain(),
+    siblings: supervised?.ids,
+    // One process that drains alone would refuse its share of the requests to the port.
+    onDrain: () => report ? report("drain") : signals.drain(),
     giveUp: giveUp.signal,
     loadKeys: () => loadKeys(sources),
   });
-  started.catch(fail);
-  for (const signal of ["SIGTERM", "SIGINT"] as const) {
-    Deno.addSignalListener(signal, () => signals.stop(signal));
-  }
-  const wrappers = new WrapperWatch({
-    ...{ clock: systemClock, processes: machineProcesses, pid: Deno.pid },
-    ended: (wrapper, how) => signals.orphaned(wrapper, how),
-  });
-  Deno.addSignalListener("SIGHUP", () => {
-    wrappers.hangUp();
-    signals.hangUp();
-  });
-  // Both kinds of wrappers pass on the folder in which they were called.
-  if (Deno.env.has("INIT_CWD")) void wrappers.watch();
+  started.then(() => report?.("started"), fail);
+  listenTo(signals);
   return started;
+}
+
+/** Runs the supervisor of several processes, or one of them. */
+async function runProcesses(
+  { config, ...rest }: Configured,
+  sources: ConfigSources,
+): Promise<void> {
+  const driver = await import("./node/processes/supervisor_driver.ts");
+  const layout: Layout | null = JSON.parse(sources.env[LAYOUT_VARIABLE] ?? "null");
+  if (layout !== null) {
+    Deno.env.delete(LAYOUT_VARIABLE);
+    const supervised = { ids: layout.nodes.map(({ id }) => id), join: driver.joinSupervisor };
+    return void runNode({ ...rest, config: configOfProcess(config, layout) }, {
+      sources,
+      supervised,
+    });
+  }
+  catchTheRest();
+  configureLog({ level: config.log.level, service: { version: VERSION, node: config.node.id } });
+  const supervisor = driver.superviseProcesses(config, { log, onDrain: () => signals.drain() });
+  const signals: Signals = new Signals({
+    ...{ clock: systemClock, log, drainTimeoutMs: config.timings.drainTimeoutMs },
+    inTerminal: Deno.stdout.isTerminal(),
+    actions: {
+      drain: () => supervisor.drain(),
+      endNow: () => {
+        supervisor.signal("SIGKILL");
+        Deno.exit(EXIT_FAILED);
+      },
+      // Each process does all three on its own SIGHUP.
+      readKeys: () => supervisor.signal("SIGHUP"),
+      reopenAudit: () => {},
+      reload: () => Promise.resolve(),
+    },
+  });
+  listenTo(signals);
 }
 
 if (import.meta.main) {
   const sources = { args: Deno.args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
-  void runNode(configure(sources), { sources });
+  const configured = configure(sources);
+  if (configured.config.node.processes === 1 && !(LAYOUT_VARIABLE in sources.env)) {
+    void runNode(configured, { sources });
+  } else runProcesses(configured, sources).catch(fail);
 }

@@ -26,7 +26,7 @@ import {
   serveGateway,
   StartupResponder,
 } from "./gateway/serve.ts";
-import type { NodeService, NodeView } from "./services/jobs/service.ts";
+import { nodeServiceOf } from "./node/processes/node_service.ts";
 import { hostActors } from "./node/actors.ts";
 import type { NodeAlerts } from "./node/alerts.ts";
 import { NodeCalendars } from "./node/calendars.ts";
@@ -62,6 +62,8 @@ export interface NodeOptions {
   readonly giveUp?: AbortSignal;
   /** Reads the present keys of the configuration file; absent: they stay as they are. */
   readonly loadKeys?: NodeSecurityOptions["loadKeys"];
+  /** Ids of the nodes that share its HTTP port; absent: the port is its own. */
+  readonly siblings?: readonly string[] | undefined;
 }
 
 /** A running node and the services behind its API, for programs that embed a node. */
@@ -98,7 +100,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { config, log } = options;
   const calendars = new NodeCalendars({ paths: config.calendars, log });
   const front = new StartupResponder(config.node.id);
-  const served = serve(front, config);
+  const served = serve(front, options);
   const undo: (() => unknown)[] = [() => served.stop()];
   /** The result of a step; if it fails, everything that was opened before it is closed. */
   const orUndo = <Result>(step: Promise<Result>): Promise<Result> =>
@@ -154,9 +156,13 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
 }
 
 /** Answers requests from now on; the path of the public URL is removed from theirs. */
-function serve(front: StartupResponder, { node: { http, hosts } }: Config): ServedGateway {
+function serve(front: StartupResponder, { config, siblings }: NodeOptions): ServedGateway {
+  const { http, hosts } = config.node;
   const fetch = behindPublicUrl(hosts.publicUrl, (...asked) => front.fetch(...asked));
-  return serveGateway({ fetch, stop: () => front.stop() }, http);
+  return serveGateway({ fetch, stop: () => front.stop() }, {
+    ...http,
+    reusePort: siblings !== undefined,
+  });
 }
 
 /**
@@ -270,34 +276,9 @@ function gatewayOf(
   { url, options }: { readonly url: string; readonly options: NodeOptions },
 ): Gateway {
   const { config, log } = options;
-  const { services, system, slots, retries, executor, clock, others, metrics } = parts;
+  const { services, retries, clock } = parts;
   const { guard: { security, audit } } = parts;
-  const { id, roles } = config.node;
-  const load = () => ({ running: slots.running, slots: slots.total });
-  const alone = (): NodeView => ({
-    id,
-    state: system.readiness().reasons.includes("draining") ? "draining" : "alive",
-    roles,
-    http: url,
-    peer: null,
-    load: load(),
-    shards: system.owned().length,
-  });
-  const node: NodeService = {
-    node: id,
-    readiness: () => system.readiness(),
-    shards: () => system.shards(),
-    load,
-    nodes: () => Promise.resolve(others?.views() ?? [alone()]),
-    metrics: metrics && (() => metrics.render()),
-    handlers: () => executor.status(),
-    reloadHandlers: () => executor.reload(),
-    drain: (name) => {
-      if (name !== id) return others?.drain(name) ?? Promise.resolve(false);
-      options.onDrain?.();
-      return Promise.resolve(true);
-    },
-  };
+  const node = nodeServiceOf(parts, { url, options });
   const { names, publicUrl } = config.node.hosts;
   const hosts = servedHosts(config.node.http.host, names);
   return createGateway({ ...services, node }, {

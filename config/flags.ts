@@ -55,6 +55,11 @@ export const FLAGS: readonly Flag[] = [
     about: "the node's share of the work, relative to the others",
   }),
   flag("slots", "N", { form: "integer", field: ["node", "slots"], about: "jobs that run at once" }),
+  flag("processes", "N", {
+    form: "integer",
+    field: ["node", "processes"],
+    about: "nodes that share the HTTP port, on Redis; auto: one for each core",
+  }),
   flag("store", "URL", {
     field: ["store", "url"],
     about: "sqlite:PATH, or redis://HOST:PORT for a cluster",

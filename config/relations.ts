@@ -26,6 +26,7 @@ export function checkRelations(config: KnownSections): Problem[] {
     ...exposureProblems(config),
     ...signInProblems(config),
     ...contradictions(config),
+    ...processProblems(config),
     ...alertProblems(config),
     ...keyProblems(config),
   ];
@@ -93,6 +94,22 @@ function* contradictions({ node, store, security }: KnownSections): Generator<Pr
     yield {
       path: "node.peer",
       message: `other machines can reach ${formatEndpoint(node.peer)} and no key is asked for: ` +
+        "set security.curve (orrery keygen makes keys)",
+    };
+  }
+}
+
+/** Several processes are a cluster, also without `node.peer`. */
+function* processProblems({ node, store, security }: KnownSections): Generator<Problem> {
+  if (node === undefined || node.processes === 1 || node.peer !== null) return;
+  const path = "node.processes";
+  if (store !== undefined && !store.url.startsWith("redis")) {
+    yield { path, message: "several processes share one store: set --store redis://HOST:PORT" };
+  }
+  if (security !== undefined && security.curve === null && requiresAuthentication(security)) {
+    yield {
+      path,
+      message: "the API asks for keys, but any program on this machine could join the processes: " +
         "set security.curve (orrery keygen makes keys)",
     };
   }

@@ -16,3 +16,11 @@ export function hasRole({ node }: Pick<Config, "node">, role: Role): boolean {
 export function slotsOf(config: Pick<Config, "node">): number {
   return hasRole(config, "worker") ? config.node.slots : 0;
 }
+
+/** The most nodes that one command starts: each has a link to every other. */
+export const PROCESSES_MAX = 64;
+
+/** How many nodes the command starts. */
+export function processCount({ processes }: Config["node"]): number {
+  return processes === "auto" ? Math.min(navigator.hardwareConcurrency, PROCESSES_MAX) : processes;
+}

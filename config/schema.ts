@@ -10,6 +10,7 @@ import { z } from "../deps.ts";
 import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
 import { hosts } from "./hosts.ts";
+import { PROCESSES_MAX } from "./roles.ts";
 import { security } from "./security.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
@@ -58,6 +59,15 @@ const node = z.strictObject({
     unit: "jobs",
     relation: "`queues.*.concurrency` limits single queues.",
   }),
+  processes: field(
+    z.union([z.literal("auto"), z.int().min(1).max(PROCESSES_MAX)], {
+      error: `must be auto, or a number from 1 to ${PROCESSES_MAX}`,
+    }).default(1),
+    {
+      description: "How many nodes to start, on one HTTP port; `auto`: one for each core.",
+      relation: "Needs Redis. Each has `node.slots`, and a port from `node.peer` upwards.",
+    },
+  ),
 }).prefault({});
 
 const store = z.strictObject({

@@ -23,6 +23,8 @@ export interface ServeOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
+  /** Share the port with other processes. */
+  readonly reusePort?: boolean;
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
 }
@@ -74,10 +76,10 @@ export function serveGateway(
 
 function listen(
   gateway: Pick<Gateway, "fetch">,
-  { host, port }: ServeOptions,
+  { host, port, reusePort = false }: ServeOptions,
   signal: AbortSignal,
 ): Deno.HttpServer<Deno.NetAddr> {
-  const options = { hostname: host, port, signal, onListen: () => {} };
+  const options = { hostname: host, port, reusePort, signal, onListen: () => {} };
   try {
     return Deno.serve(options, (request, connection) => gateway.fetch(request, connection));
   } catch (error) {

@@ -1,0 +1,55 @@
+/**
+ * What the API tells about the node's process, and does to it: readiness, load, metrics, handlers and drains.
+ * @module
+ */
+import type { Slots } from "../../actors/dispatch/slots.ts";
+import type { Executor } from "../../actors/executor/port.ts";
+import type { NodeOptions } from "../../node.ts";
+import type { NodeSystem } from "../../runtime/system/node_system.ts";
+import type { NodeService, NodeView } from "../../services/jobs/service.ts";
+import type { NodeCluster } from "../cluster.ts";
+import type { Metrics } from "../metrics/metrics.ts";
+import { forSharedPort } from "./shared_port.ts";
+
+/** The service of the node that listens at `url`. */
+export function nodeServiceOf(
+  { system, slots, executor, others, metrics }: {
+    readonly system: NodeSystem;
+    readonly slots: Slots;
+    readonly executor: Executor;
+    readonly others: NodeCluster | undefined;
+    readonly metrics: Metrics | undefined;
+  },
+  { url, options }: { readonly url: string; readonly options: NodeOptions },
+): NodeService {
+  const { config, siblings } = options;
+  const { id, roles } = config.node;
+  const load = () => ({ running: slots.running, slots: slots.total });
+  const alone = (): NodeView => ({
+    id,
+    state: system.readiness().reasons.includes("draining") ? "draining" : "alive",
+    roles,
+    http: url,
+    peer: null,
+    load: load(),
+    shards: system.owned().length,
+  });
+  const node: NodeService = {
+    node: id,
+    readiness: () => system.readiness(),
+    shards: () => system.shards(),
+    load,
+    nodes: () => Promise.resolve(others?.views() ?? [alone()]),
+    metrics: metrics && (() => metrics.render()),
+    handlers: () => executor.status(),
+    reloadHandlers: () => executor.reload(),
+    drain: (name) => {
+      if (name !== id) return others?.drain(name) ?? Promise.resolve(false);
+      options.onDrain?.();
+      return Promise.resolve(true);
+    },
+  };
+  return siblings && others
+    ? forSharedPort(node, { ids: siblings, cluster: others.cluster })
+    : node;
+}
