@@ -8,15 +8,25 @@
 /** A program that tests start. */
 export interface Program {
   readonly name: string;
+  /** Programs that do as well. */
+  readonly or?: readonly string[];
   /** The package in Debian; most other systems use the same name. */
   readonly package: string;
   /** The tests that need it. */
   readonly tests: string;
 }
 
+/** The headless shell opens a page in a third of the processor time that the whole browser takes. */
+export const BROWSER = {
+  name: "chromium-headless-shell",
+  or: ["chromium", "chromium-browser", "google-chrome"],
+  package: "chromium-headless-shell",
+  tests: "the dashboard in a browser",
+} as const satisfies Program;
+
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
-  { name: "chromium", package: "chromium", tests: "the dashboard in a browser" },
+  BROWSER,
   { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },
   {
     name: "openssl",
@@ -33,10 +43,15 @@ export const PROGRAMS: readonly Program[] = [
 ];
 
 /** Tells whether a program is on the path. */
-export function isInstalled(name: string, path: string = Deno.env.get("PATH") ?? ""): boolean {
-  return path.split(":").some((folder) => {
+export function isInstalled(name: string, path?: string): boolean {
+  return findProgram(name, path) !== undefined;
+}
+
+/** The file of a program on the path. */
+export function findProgram(name: string, path = Deno.env.get("PATH") ?? ""): string | undefined {
+  return path.split(":").map((folder) => `${folder}/${name}`).find((file) => {
     try {
-      return Deno.statSync(`${folder}/${name}`).isFile;
+      return Deno.statSync(file).isFile;
     } catch {
       return false;
     }
@@ -45,7 +60,7 @@ export function isInstalled(name: string, path: string = Deno.env.get("PATH") ??
 
 /** A line for each program that `has` doesn't find, with the tests that are skipped. */
 export function skippedParts(has: (name: string) => boolean = isInstalled): string[] {
-  const missing = PROGRAMS.filter(({ name }) => !has(name));
+  const missing = PROGRAMS.filter(({ name, or = [] }) => ![name, ...or].some((one) => has(one)));
   if (missing.length === 0) return [];
   return [
     ...missing.map(({ name, tests }) => `skipped without ${name}: ${tests}`),

@@ -3,11 +3,11 @@
  *
  * @module
  */
+import { BROWSER, findProgram } from "../../tools/programs.ts";
 import { HANGS_AFTER_MS } from "./eventually.ts";
 import { LONG } from "./test_length.ts";
 import { type Browser, chromium, type Page } from "../browser/deps.ts";
 
-const PROGRAMS = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 const AXE = new URL(import.meta.resolve("axe-core")).pathname;
 
 /** The folder for screenshots, in long tests, to be viewed. */
@@ -21,12 +21,12 @@ export interface Look {
 }
 
 /** The browser's path; when there is none, prints what is skipped. */
-export async function findBrowser(): Promise<string | undefined> {
-  for (const path of PROGRAMS) {
-    if (await Deno.stat(path).then(() => true, () => false)) return path;
+export function findBrowser(): Promise<string | undefined> {
+  const path = [BROWSER.name, ...BROWSER.or].map((name) => findProgram(name)).find(Boolean);
+  if (path === undefined) {
+    console.warn(`Skipped without a browser: apt-get install ${BROWSER.package}`);
   }
-  console.warn("No chromium: tests of the dashboard are skipped. apt-get install chromium");
-  return undefined;
+  return Promise.resolve(path);
 }
 
 /** Starts it. Its own sandbox needs permissions that CI machines don't give. */

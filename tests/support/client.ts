@@ -67,6 +67,14 @@ export const FINAL_STATES: ReadonlySet<string> = new Set(["completed", "failed",
 /** A request is given up after this long without an answer, ms. */
 const REQUEST_MS_MAX = 30_000;
 
+/** Repeats a request while it is answered with 503, as it may be whenever the machine holds up a node or its store. */
+function untilAvailable<Body>(ask: () => Promise<Answer<Body>>): Promise<Answer<Body>> {
+  let last: Answer<Body> | undefined;
+  return eventually(async () => (last = await ask()).status === 503 ? undefined : last, {
+    what: () => `another answer than ${JSON.stringify(last?.body)}`,
+  });
+}
+
 /** A client of the node at `url()`, which may change when the node is restarted. */
 export class Client {
   /** `key`: sent with every request. */
@@ -85,6 +93,11 @@ export class Client {
     const type = response.headers.get("content-type") ?? "";
     const body = type.includes("json") && !type.includes("ndjson") ? JSON.parse(text) : text;
     return { status: response.status, headers: response.headers, body: body as Body };
+  }
+
+  /** `GET`, repeated while the node is unavailable. */
+  get<Body = unknown>(path: string): Promise<Answer<Body>> {
+    return untilAvailable(() => this.request<Body>(path));
   }
 
   /** Sends JSON. */
@@ -111,7 +124,7 @@ export class Client {
 
   /** `POST /job` that must be accepted; returns the job. */
   async submit(job: unknown, headers: Readonly<Record<string, string>> = {}): Promise<JobView> {
-    const { status, body } = await this.post(job, headers);
+    const { status, body } = await untilAvailable(() => this.post(job, headers));
     if (status !== 202) throw new Error(`not accepted: ${status} ${JSON.stringify(body)}`);
     return body;
   }
@@ -123,20 +136,14 @@ export class Client {
 
   /** `DELETE /job/{id}` until it is answered: while a job's shard moves to another node the answer is 503. */
   async cancel(id: string): Promise<void> {
-    let last: unknown;
-    await eventually(async () => {
-      const { status, body } = await this.request(`/job/${encodeURIComponent(id)}`, {
-        method: "DELETE",
-      });
-      last = body;
-      if (status >= 300 && status !== 503) throw new Error(`${status} ${JSON.stringify(body)}`);
-      return status < 300 || undefined;
-    }, { what: () => `${id} cancelled: ${JSON.stringify(last)}` });
+    const path = `/job/${encodeURIComponent(id)}`;
+    const { status, body } = await untilAvailable(() => this.request(path, { method: "DELETE" }));
+    if (status >= 300) throw new Error(`${status} ${JSON.stringify(body)}`);
   }
 
   /** `GET /job/{id}` of an existing job. */
   async job(id: string): Promise<JobView> {
-    const { status, body } = await this.request<JobView>(`/job/${encodeURIComponent(id)}`);
+    const { status, body } = await this.get<JobView>(`/job/${encodeURIComponent(id)}`);
     if (status !== 200) throw new Error(`no job ${id}: ${status} ${JSON.stringify(body)}`);
     return body;
   }
@@ -170,7 +177,7 @@ export class Client {
     let cursor: string | null = null;
     do {
       const next: string = cursor === null ? "" : `&cursor=${encodeURIComponent(cursor)}`;
-      const { status, body } = await this.request<{ jobs: JobView[]; cursor: string | null }>(
+      const { status, body } = await this.get<{ jobs: JobView[]; cursor: string | null }>(
         `/jobs?limit=500&${query}${next}`,
       );
       if (status !== 200) throw new Error(`list: ${status} ${JSON.stringify(body)}`);

@@ -156,7 +156,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
 
   /** The cluster as `node` sees it. */
   async view(node: RigNode): Promise<ClusterView> {
-    return (await node.client.request<ClusterView>("/cluster")).body;
+    return (await node.client.get<ClusterView>("/cluster")).body;
   }
 
   /** Job ids beginning with `prefix` whose shards `owner` owns now; a new node is given some shards first. */
