@@ -33,6 +33,7 @@ export const PROGRAMS: readonly Program[] = [
     package: "openssl",
     tests: "servers with certificates of their own, and signing in",
   },
+  { name: "pg_ctlcluster", package: "postgresql", tests: "importing from pg-boss" },
   { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
   { name: "promtool", package: "prometheus", tests: "metrics and rules, read by Prometheus" },
   {

@@ -20,6 +20,7 @@ import {
 } from "./command.ts";
 import { helpOf, overview, type Section } from "./help.ts";
 import { HISTORY_COMMAND } from "./history/history_command.ts";
+import { IMPORT_COMMAND } from "./migrate/import_command.ts";
 import { completionScript, SHELLS } from "./offline/completion.ts";
 import { INIT_COMMAND } from "./offline/init_command.ts";
 import { KEY_COMMAND } from "./offline/key_command.ts";
@@ -62,13 +63,13 @@ const COMPLETION_COMMAND: ProgramCommand = {
   },
 };
 
-const { watch, import: importJobs, apply, bench } = RUN_COMMANDS;
+const { watch, apply, bench } = RUN_COMMANDS;
 
 const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Your project", commands: { init: INIT_COMMAND, ...START_COMMANDS } },
   {
     title: "Jobs",
-    commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: importJobs },
+    commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: IMPORT_COMMAND },
   },
   { title: "Queues", commands: { queue: QUEUE_COMMAND } },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },

@@ -2,6 +2,7 @@
  * ErrorText: a job's error for people: in a line, or with all that is known of it.
  * @module
  */
+import type { ItemProblem } from "../client/bulk.ts";
 import { errorText } from "../client/failures.ts";
 import type { ErrorReport } from "../client/shapes.ts";
 
@@ -32,4 +33,11 @@ function brief({ name, message, cause }: ErrorReport): ErrorReport {
 /** Who may write but not read is told less. */
 function isReport(error: unknown): error is ErrorReport {
   return typeof error === "object" && error !== null && "message" in error;
+}
+
+/** Why one of many things was refused, in a line. */
+export function problemText({ status, title, detail, errors }: ItemProblem): string {
+  // The detail repeats the first field.
+  const fields = (errors ?? []).map(({ path, message }) => `${path || "job"}: ${message}`);
+  return `${status} ${title}: ${fields.length === 0 ? detail : fields.join("; ")}`;
 }

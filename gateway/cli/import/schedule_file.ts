@@ -24,13 +24,11 @@ export interface FileSchedule {
 
 /** A line of crontab(5): when, then a command. No line of JSON or YAML begins so. */
 const CRONTAB = /^(?:@[a-z]+|[\d*][\d*,/-]*(?:[ \t]+[\w*,/-]+){4})[ \t]+\S/m;
-const AS_SCHEDULE =
-  '{"id": "backup", "cron": "0 3 * * *", "job": {"name": "command", "payload": {"argv": ["backup.sh"]}}}';
 
 /** The schedules of `text`. Rejects with a {@link FileError}. */
 export async function schedulesOf(path: string, text: string): Promise<readonly FileSchedule[]> {
   if (CRONTAB.test(text)) {
-    throw new FileError(`is a crontab: make each line a schedule, such as ${AS_SCHEDULE}`);
+    throw new FileError("is a crontab: orrery import FILE --source crontab reads it");
   }
   const values = await valuesOf(path, text);
   if (values.length === 0) throw new FileError("has no schedule");

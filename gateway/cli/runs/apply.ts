@@ -84,7 +84,7 @@ async function put(
   { id, spec, paused }: FileSchedule,
 ): Promise<Applied> {
   try {
-    const before = await found(client, id);
+    const before = await storedSchedule(client, id);
     const made = await client.schedules.put(id, spec);
     const isHeld = before === undefined && paused !== null;
     const after = isHeld ? await client.schedules.pause(id, paused.note ?? undefined) : made;
@@ -129,7 +129,11 @@ function refused(id: string, error: unknown): Applied {
   return { id, outcome: "refused", nextAt: null, why };
 }
 
-async function found(client: Client<AnyHandlers>, id: string): Promise<Document | undefined> {
+/** The schedule, if there is one. */
+export async function storedSchedule(
+  client: Client<AnyHandlers>,
+  id: string,
+): Promise<Document | undefined> {
   try {
     return await client.schedules.get(id);
   } catch (error) {

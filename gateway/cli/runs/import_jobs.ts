@@ -11,10 +11,11 @@
  * @module
  */
 import { TextError } from "../../../runtime/files/text.ts";
-import type { AnyHandlers, BulkJob, BulkOutcome, ItemProblem } from "../../client.ts";
+import type { AnyHandlers, BulkJob, BulkOutcome } from "../../client.ts";
 import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../client/bulk.ts";
 import { EXIT, readCount, type RunProgram, type Values } from "../command.ts";
 import { connect } from "../connection.ts";
+import { problemText } from "../error_text.ts";
 import { FileError } from "../import/file_error.ts";
 import { type FileJob, type FileOptions, jobsOf } from "../import/job_file.ts";
 import type { JobTable, TableOptions } from "../import/job_table.ts";
@@ -75,7 +76,10 @@ export const importJobs: RunProgram = async (plan, world) => {
     const excel = /\.csv$/i.test(path) && error instanceof TextError
       ? " (in Excel: CSV UTF-8)"
       : "";
-    throw new Error(`${path}: ${error.message}${excel}${before}`);
+    const other = /cron|schedul|sidekiq|^-$/i.test(path) && before === ""
+      ? "\nFor schedules, add --source crontab or --source sidekiq."
+      : "";
+    throw new Error(`${path}: ${error.message}${excel}${before}${other}`);
   } finally {
     progress.end();
   }
@@ -199,12 +203,6 @@ function refuse(
 ): void {
   report.refused++;
   if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, ...why });
-}
-
-function problemText({ status, title, detail, errors }: ItemProblem): string {
-  // The detail repeats the first field.
-  const fields = (errors ?? []).map(({ path, message }) => `${path || "job"}: ${message}`);
-  return `${status} ${title}: ${fields.length === 0 ? detail : fields.join("; ")}`;
 }
 
 function summary({ accepted, existing, refused }: ImportReport): string {

@@ -5,7 +5,6 @@
 import type { ProgramCommand } from "../command.ts";
 import { apply } from "./apply.ts";
 import { bench } from "./bench.ts";
-import { importJobs } from "./import_jobs.ts";
 import { watch } from "./watch.ts";
 
 /** More files than that are better kept in a folder. */
@@ -21,22 +20,6 @@ export const RUN_COMMANDS = {
     meanings: { count: "stop after so many changes" },
     examples: ["watch order-7", "watch --queue mail --state failed --json"],
     run: watch,
-  },
-  import: {
-    operands: [1, 1],
-    takes: "FILE",
-    summary: "submit the jobs of a file: JSON, YAML, or a table as CSV; - is stdin",
-    options: ["dry-run", "name", "timezone", "decimal", "text", "batch", "id-prefix"],
-    meanings: {
-      "dry-run": "say how the columns of a table would be taken, and submit nothing",
-      name: "the handler of all jobs of a table; a column name is the payload's then",
-      timezone: "whose clock the times of a table are of, where they have no zone",
-    },
-    examples: [
-      "import jobs.ndjson --id-prefix nightly-2027-01-01-",
-      "import customers.csv --name send-invoice --dry-run",
-    ],
-    run: importJobs,
   },
   apply: {
     operands: [1, FILES_MAX],

@@ -1,0 +1,20 @@
+/**
+ * The clients of other schedulers' stores; each is loaded when its store is read.
+ * @module
+ */
+export type { Redis } from "ioredis";
+
+/** What is used of a connection to PostgreSQL; the package has no types. */
+export interface Postgres {
+  connect(): Promise<unknown>;
+  query<Row>(text: string, values?: readonly unknown[]): Promise<{ readonly rows: Row[] }>;
+  escapeIdentifier(name: string): string;
+  on(event: "error", listener: () => void): unknown;
+  end(): Promise<void>;
+}
+
+/** The client of Redis. */
+export const redisClient = () => import("ioredis");
+/** The client of PostgreSQL. */
+export const postgresClient = (): Promise<{ Client: new (options: object) => Postgres }> =>
+  import("pg");

@@ -1,0 +1,66 @@
+/**
+ * ImportCommand: `import FILE|URL`: a file of jobs, or what another scheduler holds.
+ * @module
+ */
+import type { ProgramCommand, RunProgram } from "../command.ts";
+import type { OptionName } from "../options.ts";
+import { importJobs } from "../runs/import_jobs.ts";
+
+/** The options of each source, beside `--source`, `--dry-run` and `--id-prefix`. */
+const SOURCE_OPTIONS = {
+  "jobs": ["name", "timezone", "decimal", "text", "batch"],
+  "crontab": ["timezone", "queue", "user", "home"],
+  "sidekiq": ["timezone"],
+  "bullmq": ["timezone", "queue", "name", "prefix", "force"],
+  "pg-boss": ["queue", "name", "prefix", "force"],
+} as const satisfies Readonly<Record<string, readonly OptionName[]>>;
+
+const SOURCES = Object.keys(SOURCE_OPTIONS) as (keyof typeof SOURCE_OPTIONS)[];
+const ALL_OPTIONS = [...new Set(Object.values(SOURCE_OPTIONS).flat())];
+
+const run: RunProgram = async (plan, world) => {
+  const { operands: [operand = "-"], values } = plan;
+  const source = SOURCES.find((known) => known === (values.source ?? sourceOf(operand)));
+  if (source === undefined) throw new Error(`--source takes ${SOURCES.join(", ")}`);
+  const own: readonly string[] = SOURCE_OPTIONS[source];
+  const stray = ALL_OPTIONS.find((option) => option in values && !own.includes(option));
+  if (stray !== undefined) throw new Error(`import takes no --${stray} with --source ${source}`);
+  if (operand.includes("://") && source !== sourceOf(operand)) {
+    throw new Error(`that is no URL of --source ${source}`);
+  }
+  if (source === "jobs") return await importJobs(plan, world);
+  const { migrate } = await import("./migrate.ts");
+  return await migrate(source, plan, world);
+};
+
+/** No message repeats a URL: it may hold a password. */
+function sourceOf(operand: string): keyof typeof SOURCE_OPTIONS {
+  if (/^rediss?:\/\//.test(operand)) return "bullmq";
+  if (/^postgres(ql)?:\/\//.test(operand)) return "pg-boss";
+  if (!operand.includes("://")) return "jobs";
+  throw new Error("import reads files, and URLs of redis://, rediss:// and postgres://");
+}
+
+/** The command. */
+export const IMPORT_COMMAND: ProgramCommand = {
+  operands: [1, 1],
+  takes: "FILE|URL",
+  summary: "import jobs from JSON, YAML or CSV, or from cron, Sidekiq, BullMQ or pg-boss",
+  options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],
+  meanings: {
+    "dry-run": "say what becomes what, and what can't; import nothing",
+    "id-prefix": "what ids begin with; with it, a second run of a file of jobs makes none twice",
+    name: "the handler of all jobs; a table's column name is the payload's then",
+    timezone: "whose clock times and rules go by, where they name no zone",
+    queue: "only this queue of BullMQ or pg-boss; the queue for a crontab's jobs",
+  },
+  examples: [
+    "import jobs.ndjson --id-prefix nightly-2027-01-01-",
+    "import customers.csv --name send-invoice --dry-run",
+    "import redis://localhost:6379 --timezone UTC --dry-run",
+    "import postgres://app@localhost/shop",
+    "import config/schedule.yml --source sidekiq --timezone UTC",
+    "import - --source crontab --timezone Europe/Berlin",
+  ],
+  run,
+};

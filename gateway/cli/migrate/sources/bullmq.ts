@@ -1,0 +1,180 @@
+/**
+ * BullMq: reads the queues of BullMQ 5 and 6 from their Redis (migrate.M3).
+ *
+ * Intuition: a queue's lists of ids are read in one transaction, so a job that changes its state meanwhile is seen
+ * exactly once. The jobs themselves are read a page at a time.
+ *
+ * Not here: what they become (bullmq_entries.ts).
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { type Redis, redisClient } from "../deps.ts";
+import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
+import { ranked } from "../fields.ts";
+import {
+  type Hash,
+  jobEntry,
+  type Listed,
+  queueEntries,
+  type Repeat,
+  repeatEntry,
+  urgencyOf,
+} from "./bullmq_entries.ts";
+
+const PAGE_JOBS = 500;
+const SCAN_KEYS = 5_000;
+const ANSWER_MS_MAX = 30_000;
+/** The score of a delayed job is its time multiplied by this, plus a counter. */
+const DELAY_SCALE = 0x1000;
+
+/** The entries of all queues. Rejects with {@link SourceUnreachable}, or with what is wrong with the options. */
+export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGenerator<Entry> {
+  const { Redis } = await redisClient();
+  const redis = new Redis(url.href, {
+    ...{ lazyConnect: true, retryStrategy: () => null, commandTimeout: ANSWER_MS_MAX },
+    ...(url.protocol === "rediss:" && { tls: { servername: url.hostname } }),
+  });
+  let failure: Error | undefined;
+  redis.on("error", (error: Error) => failure ??= error);
+  try {
+    await redis.connect();
+    // A database that doesn't exist is only an event, after which the first one would be read.
+    if (failure !== undefined) throw failure;
+    yield* entriesOf(redis, options);
+  } catch (error) {
+    const { name, message } = failure ?? error as Error;
+    const isLost = name !== "ReplyError" && (redis.status !== "ready" || /timed out/.test(message));
+    throw new (isLost ? SourceUnreachable : Error)(`Redis at ${url.host}: ${message}`);
+  } finally {
+    if (redis.status !== "end") redis.disconnect();
+  }
+}
+
+async function* entriesOf(redis: Redis, options: StoreOptions): AsyncGenerator<Entry> {
+  const { prefix = "bull", queue: only } = options;
+  const found = new Set<string>();
+  for await (const keys of redis.scanStream({ match: "*:*:meta", count: SCAN_KEYS })) {
+    for (const key of keys as string[]) found.add(key.slice(0, -":meta".length));
+  }
+  const queues = [...found].filter((key) => key.startsWith(`${prefix}:`))
+    .map((key) => key.slice(prefix.length + 1)).filter((name) => name === (only ?? name)).sort();
+  if (queues.length === 0) {
+    const others = found.size === 0 ? "" : `, but ${[...found].sort().slice(0, 10).join(", ")}`;
+    throw new Error(
+      `there is no queue ${prefix}:${
+        only ?? "*"
+      }${others}: check --prefix, --queue and the URL's database`,
+    );
+  }
+  yield* workersOf(redis, { prefix, queues });
+  if ((await redis.info("cluster").catch(() => "")).includes("cluster_enabled:1")) {
+    const text = "only this node's queues are read: import from each primary of the cluster";
+    yield { kind: "note", from: "Redis", text };
+  }
+  for (const queue of queues) yield* queueOf(redis, { ...options, prefix, queue });
+}
+
+/** Workers name their connections after their queue. Some hosts don't allow the question. */
+async function* workersOf(
+  redis: Redis,
+  { prefix, queues }: { readonly prefix: string; readonly queues: readonly string[] },
+): AsyncGenerator<Entry> {
+  const list = await redis.client("LIST").then(String, () => null);
+  if (list === null) {
+    yield { kind: "note", from: "Redis", text: "doesn't tell whether workers are still connected" };
+    return;
+  }
+  const clients = list.split("\n").filter((line) => line.includes(` db=${redis.options.db} `));
+  const worked = queues.filter((queue) => {
+    const name = ` name=${prefix}:${Buffer.from(queue).toString("base64")}`;
+    return clients.some((line) => line.includes(`${name} `) || line.includes(`${name}:w:`));
+  });
+  if (worked.length === 0) return;
+  const text = `workers of ${worked.join(", ")} are connected: stop them, or jobs run twice`;
+  yield { kind: "in-use", text };
+}
+
+async function* queueOf(
+  redis: Redis,
+  options: StoreOptions & { readonly queue: string },
+): AsyncGenerator<Entry> {
+  const { prefix, queue, nowMs } = options;
+  const key = (name: string) => `${prefix}:${queue}:${name}`;
+  const { listed, repeated } = await listsOf(redis, { key, nowMs });
+  const repeats = new Map<string, Repeat>();
+  for (const [id, nextMs] of repeated) {
+    repeats.set(id, { id, nextMs, hash: await redis.hgetall(key(`repeat:${id}`)) });
+  }
+  const levels = new Set<number>();
+  const outline = ({ id }: Listed) => ["hmget", key(id), "priority", "rjk"];
+  for await (const [{ id }, [priority, rjk]] of paged<(string | null)[]>(redis, listed, outline)) {
+    levels.add(urgencyOf(priority));
+    const repeat = repeats.get(rjk ?? "");
+    if (repeat === undefined || !id.endsWith(`:${repeat.nextMs}`)) continue;
+    repeats.set(repeat.id, { ...repeat, next: { id, hash: await redis.hgetall(key(id)) } });
+  }
+  const context = { ...options, levels: ranked(levels), repeats };
+  yield* queueEntries(queue, await redis.hgetall(key("meta")));
+  for (const repeat of repeats.values()) yield repeatEntry(repeat, context);
+  for await (const [job, hash] of paged<Hash>(redis, listed, ({ id }) => ["hgetall", key(id)])) {
+    const isRunning = job.state === "stalled" && await redis.exists(key(`${job.id}:lock`)) === 1;
+    yield jobEntry({ ...job, hash, isRunning }, context);
+  }
+  for (const state of ["completed", "failed"]) {
+    const count = await redis.zcard(key(state));
+    const text = `${state} jobs are not imported`;
+    if (count > 0) yield { kind: "note", from: `${queue} (${count})`, text };
+  }
+}
+
+/** The unfinished jobs, and the next time of each repeat. Those that wait get past times in their order. */
+async function listsOf(
+  redis: Redis,
+  { key, nowMs }: { readonly key: (name: string) => string; readonly nowMs: number },
+) {
+  const [active = [], paused = [], wait = [], prioritized = [], parents = [], delayed, repeat] =
+    await answers<string[]>(redis.multi([
+      ...["active", "paused", "wait"].map((name) => ["lrange", key(name), 0, -1]),
+      ...["prioritized", "waiting-children"].map((name) => ["zrange", key(name), 0, -1]),
+      ...["delayed", "repeat"].map((name) => ["zrange", key(name), 0, -1, "WITHSCORES"]),
+    ]));
+  // Ids that begin with `0:` are markers, which wake workers.
+  const waiting = [...paused.reverse(), ...wait.reverse(), ...prioritized]
+    .filter((id) => !id.startsWith("0:"));
+  const firstMs = nowMs - waiting.length;
+  const listed = [
+    ...active.map((id): Listed => ({ id, state: "stalled", atMs: firstMs - 1 })),
+    ...waiting.map((id, at): Listed => ({ id, state: "waiting", atMs: firstMs + at })),
+    ...parents.map((id): Listed => ({ id, state: "waiting-children", atMs: nowMs })),
+    ...scored(delayed).map(([id, score]): Listed => {
+      return { id, state: "delayed", atMs: Math.floor(score / DELAY_SCALE) };
+    }),
+  ];
+  return { listed, repeated: scored(repeat) };
+}
+
+function scored(answer: readonly unknown[] = []): (readonly [string, number])[] {
+  const flat = answer.flat();
+  return flat.flatMap((id, at) =>
+    at % 2 === 0 ? [[String(id), Number(flat[at + 1])] as const] : []
+  );
+}
+
+/** Each job with the answer to its command. */
+async function* paged<Answer>(
+  redis: Redis,
+  ...[jobs, command]: [jobs: readonly Listed[], command: (job: Listed) => string[]]
+): AsyncGenerator<readonly [Listed, Answer]> {
+  for (let from = 0; from < jobs.length; from += PAGE_JOBS) {
+    const page = jobs.slice(from, from + PAGE_JOBS);
+    const found = await answers<Answer>(redis.pipeline(page.map(command)));
+    yield* page.map((job, at) => [job, found[at]!] as const);
+  }
+}
+
+async function answers<Answer>(commands: ReturnType<Redis["pipeline"]>): Promise<Answer[]> {
+  return (await commands.exec() ?? []).map(([error, answer]) => {
+    if (error !== null) throw error;
+    return answer as Answer;
+  });
+}

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { crontabEntries } from "./crontab.ts";
+
+const OPTIONS = { idPrefix: "", timezone: "UTC", home: "/srv" };
+
+/** Of each line: its rule, zone and command, or why it is skipped. */
+function read(text: string, options = {}): string[] {
+  return crontabEntries(text, { ...OPTIONS, ...options }).map((entry) => {
+    if (entry.kind !== "schedule") return "why" in entry ? entry.why : entry.kind;
+    const { argv } = entry.job.payload as { argv: string[] };
+    return [entry.timing["cron"], entry.timing["timezone"], argv[2]!.split("\n")[1]].join("|");
+  });
+}
+
+Deno.test("crontabEntries() reads any command back, however the line is spaced", () => {
+  const commands = fc.string().map((text) => `run ${text.replaceAll("\\", "")}.`);
+  fc.assert(
+    fc.property(commands, fc.constantFrom(" ", "\t", " \t "), (command, gap) => {
+      const line = ["", "5", "*/2", "*", "jan", "1-5", command.replaceAll("%", "\\%")].join(gap);
+      assert.deepEqual(read(`# a\r\n${line}\r\n`), [`5 */2 * jan 1-5|UTC|${command}`]);
+    }),
+    { seed: 1 },
+  );
+});
+
+Deno.test("crontabEntries() applies variables to the lines below them, and keeps passwords out", () => {
+  const text = "@daily a\nCRON_TZ=Asia/Tokyo\nPGPASSWORD=hunter2\nDB=pg://a:hunter2@b\n@midnight b";
+  assert.deepEqual(read(text), ["@daily|UTC|a", "@daily|Asia/Tokyo|b"]);
+  const written = JSON.stringify(crontabEntries(text, OPTIONS));
+  assert.ok(written.includes('{"secret":"PGPASSWORD"}') && !written.includes("hunter2"));
+});
+
+Deno.test("crontabEntries() guesses no user, zone, home or sixth field", () => {
+  const system = "@daily root a\n@daily app b";
+  assert.throws(() => read(system), /line 1 names a user/);
+  assert.deepEqual(read(system, { user: "app" }), ["is not of the user app", "@daily|UTC|b"]);
+  assert.match(read("@daily a", { timezone: undefined })[0]!, /--timezone/);
+  assert.match(read("@daily a", { home: undefined })[0]!, /--home/);
+  assert.match(read("0 0 3 * * MON-FRI a")[0]!, /more than five/);
+  assert.throws(() => read("export A=1\n@daily a"), /line 1 is neither/);
+});
