@@ -5,6 +5,8 @@
 import manifest from "../deno.json" with { type: "json" };
 import { RETENTION_DEFAULT } from "../actors/job/spec.ts";
 import { alertRoutes } from "./alerts/alert_routes.ts";
+import { alertSettingsRoutes } from "./alerts/settings_routes.ts";
+import { failureRoutes } from "./jobs/failure_routes.ts";
 import type { Audit } from "./audit/audit.ts";
 import { keyRoutes } from "./keys/key_routes.ts";
 import { signInRoutes } from "./auth/oidc/sign_in_routes.ts";
@@ -62,6 +64,8 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...jobsRoutes(services, parts),
     ...schedulesRoutes(services, parts),
     ...flowRoutes(new FlowParser(defaultsOf(parts))),
+    ...failureRoutes(alerts.settings, clock),
+    ...alertSettingsRoutes(alerts.settings, parts.webhooks ?? NO_WEBHOOK_RULES),
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
     historyRoute(services.history),

@@ -17,12 +17,21 @@
  */
 import { type BulkItemOutcome, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { RefusedError } from "./client/failures.ts";
+import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox/calls.ts";
 import { follow } from "./client/event_source.ts";
 import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_handle.ts";
 import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
 import { newKey } from "./client/random_key.ts";
 import { Requester, type RequesterOptions } from "./client/requester.ts";
-import { Flows, Keys, NodeHandlers, type Query, Queues, Schedules } from "./client/resources.ts";
+import {
+  type Document,
+  Flows,
+  Keys,
+  NodeHandlers,
+  type Query,
+  Queues,
+  Schedules,
+} from "./client/resources.ts";
 import type {
   HandlerSource,
   HistoryQuery,
@@ -45,6 +54,13 @@ export {
 } from "./client/failures.ts";
 export type { ItemProblem } from "./client/bulk.ts";
 export type { ProblemDocument } from "./client/failures.ts";
+export type {
+  ActionCounts,
+  Alerts,
+  AlertSettings,
+  FailureInbox,
+  MatchingJobs,
+} from "./client/inbox/calls.ts";
 export { JobHandle } from "./client/job_handle.ts";
 export type { CallOptions, Deduplicated } from "./client/job_handle.ts";
 export type { RequesterOptions } from "./client/requester.ts";
@@ -115,6 +131,10 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   readonly flows: Flows;
   /** Queues, by name. */
   readonly queues: Queues;
+  /** Failed jobs, grouped by error. */
+  readonly failures: FailureInbox;
+  /** Rules and channels of alerts. */
+  readonly alerts: Alerts;
   /** API keys, by name. */
   readonly keys: Keys;
   /** The handlers of the node that is asked. */
@@ -126,6 +146,8 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     this.schedules = new Schedules(this.#requester);
     this.flows = new Flows(this.#requester);
     this.queues = new Queues(this.#requester);
+    this.failures = new FailureInbox(this.#requester);
+    this.alerts = new Alerts(this.#requester);
     this.keys = new Keys(this.#requester);
     this.handlers = new NodeHandlers(this.#requester);
   }
@@ -197,6 +219,11 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   async jobs(filter: Query = {}): Promise<Page<"jobs", Job>> {
     const path = `/jobs?${new URLSearchParams(filter)}`;
     return (await this.#requester.send<Page<"jobs", Job>>({ path })).body;
+  }
+
+  /** All jobs of a filter, to count them or to act on them; nothing is asked yet. */
+  matching(filter: Document): MatchingJobs {
+    return new MatchingJobs(this.#requester, filter);
   }
 
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */

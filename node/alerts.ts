@@ -3,7 +3,7 @@
  * @module
  */
 import { AlertDriver } from "../actors/alert/alert_driver.ts";
-import type { AlertChannel } from "../actors/alert/channel.ts";
+import { type AlertChannel, secretOfChannel } from "../actors/alert/channel.ts";
 import { deliveryHandler } from "../actors/alert/delivery/delivery_driver.ts";
 import { DELIVERY_HANDLER, DELIVERY_QUEUE } from "../actors/alert/delivery/job.ts";
 import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
@@ -18,6 +18,9 @@ import { alertEventsOf } from "../actors/alert/job_alert_events.ts";
 import { ALERT_OUTBOX, draftOfAlertEvents } from "../actors/alert/outbox.ts";
 import { type AlertRule, concerns } from "../actors/alert/rule.ts";
 import { missedEvent, pausedEvent } from "../actors/alert/schedule_alert_events.ts";
+import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
+import { failureOf } from "../actors/job/failure/group.ts";
+import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import type { InlineRun } from "../actors/executor/inline.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
@@ -55,6 +58,8 @@ export const DELIVERY_CAPACITY = { [laneOf(DELIVERY_QUEUE)]: DELIVERIES_MAX } as
 export interface NodeAlertsOptions {
   readonly rules: readonly AlertRule[];
   readonly channels: Readonly<Record<string, AlertChannel>>;
+  /** Whether channels that are set through the API may reach private addresses. */
+  readonly allowPrivate: boolean;
   /** The dashboard's address for users; null: none. */
   readonly publicUrl: string | null;
   readonly clock: Clock;
@@ -69,6 +74,7 @@ export interface NodeAlertsOptions {
 
 export class NodeAlerts {
   readonly #options: NodeAlertsOptions;
+  readonly #settings: AlertSettingsService;
   readonly #driver: AlertDriver;
   readonly #watch: MonitorDriver;
   readonly #resend: ResendDriver;
@@ -80,7 +86,16 @@ export class NodeAlerts {
   readonly handlers: ReadonlyMap<string, InlineRun>;
 
   constructor(options: NodeAlertsOptions) {
-    const { clock, rules, channels, log, system, publicUrl } = options;
+    const { clock, log, system, publicUrl } = options;
+    const { rules, channels } = this.#settings = new AlertSettingsService({
+      ...options,
+      clustered: options.cluster !== undefined,
+      prepare: () => this.#readInstallation(),
+      changed: () => {
+        this.#watch.useRules(this.#settings.rules());
+        this.#resend.start();
+      },
+    });
     this.#options = options;
     const admission = new WorkAdmission(REPORTS_AWAKE_MAX, () => system().capacityFreed());
     this.admissions = {
@@ -102,12 +117,17 @@ export class NodeAlerts {
   /** What alerts take of jobs' changes; where there is no rule, jobs cost nothing more. */
   get jobs(): JobSubscriber {
     const messages: JobSubscriber["messages"] = (event) => {
+      if (this.#settings.rules().length === 0) return undefined;
       const { id, version: nextVersion, atMs: nowMs } = event;
-      const entries = this.#report(alertEventsOf(event), { id, nextVersion, nowMs });
+      const events = alertEventsOf(event);
+      if (events.length === 0) return undefined;
+      const isSilent = this.#settings.silenceOf(failureOf(event.after) ?? "", nowMs) !== undefined;
+      const heard = events.filter(({ kind }) => !isSilent || kind !== "job.failed");
+      const entries = this.#report(heard, { id, nextVersion, nowMs });
       return entries.length === 0 ? undefined : { entries };
     };
     return {
-      messages: this.#options.rules.length === 0 ? undefined : messages,
+      messages,
       ended: ({ after }) => this.#watch.ended(after),
     };
   }
@@ -129,7 +149,8 @@ export class NodeAlerts {
     system: Pick<NodeSystem, "register" | "readAll" | "signal">,
     beginTrace?: BeginTrace,
   ): void {
-    const { rules } = this.#options;
+    const { rules } = this.#settings;
+    system.register(settingsBehaviour, (_, snapshot) => this.#settings.apply(snapshot));
     const incidents = new IncidentDriver({
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: INCIDENT_KIND, id }, message),
@@ -149,22 +170,27 @@ export class NodeAlerts {
 
   /** The service behind the API; `ids` generates ids of jobs. */
   service(ids: { next(nowMs: number): ActorId }): AlertService {
-    const { clock, node, channels, system } = this.#options;
+    const { clock, node, system } = this.#options;
     return createAlertService({
       system: system(),
       clock,
       ids,
       node,
       installation: () => this.#installation,
-      channels: Object.keys(channels),
+      settings: this.#settings,
       raised: () => this.#driver.raised,
     });
   }
 
-  /** Reads the name of this installation, if any alert needs it. Before the start. */
+  /** Reads the stored rules and channels, and the name of this installation if any alert needs it. Before the start. */
   async keepRead(): Promise<void> {
-    const { channels, clock, system } = this.#options;
-    if (Object.keys(channels).length === 0) return;
+    if (Object.keys(this.#options.channels).length > 0) await this.#readInstallation();
+    await this.#settings.keepRead();
+  }
+
+  async #readInstallation(): Promise<void> {
+    if (this.#installation !== undefined) return;
+    const { clock, system } = this.#options;
     const fresh = crypto.randomUUID().replaceAll("-", "").slice(0, INSTALLATION_CHARS);
     this.#installation = await installationOf(system(), { fresh, nowMs: clock.wallMs() });
   }
@@ -202,7 +228,7 @@ export class NodeAlerts {
     events: readonly AlertEvent[],
     context: Pick<ReducerContext, "id" | "nextVersion" | "nowMs">,
   ): readonly Omit<Draft, "shard">[] {
-    const { rules } = this.#options;
+    const rules = this.#settings.rules();
     const concerning = events.filter((event) => rules.some((rule) => concerns(rule, event)));
     return concerning.length === 0 ? [] : [draftOfAlertEvents(concerning, context)];
   }
@@ -238,7 +264,7 @@ export class NodeAlerts {
       const secrets = new Secrets(SECRET_STORE);
       try {
         await secrets.addresses(channel.url);
-        for (const source of secretsOf(channel)) await secrets.readIf(source);
+        await secrets.readIf(secretOfChannel(channel));
         if (channel.type === "pagerduty") {
           this.#routingKeys.seen(name, await secrets.readAll(channel.routingKey));
         }
@@ -251,20 +277,5 @@ export class NodeAlerts {
         });
       }
     }
-  }
-}
-
-function secretsOf(channel: AlertChannel) {
-  switch (channel.type) {
-    case "slack":
-      return [];
-    case "pagerduty":
-      return [channel.routingKey];
-    case "email":
-      return [channel.password];
-    case "webhook":
-      return [channel.secret];
-    case "alertmanager":
-      return [channel.token];
   }
 }

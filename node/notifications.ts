@@ -17,7 +17,7 @@ import { NodeWebhooks } from "./webhooks.ts";
 export function notificationsOf(
   { config, ...parts }:
     & { readonly config: Config; readonly store: Store }
-    & Omit<NodeAlertsOptions, "rules" | "channels" | "node" | "publicUrl">,
+    & Omit<NodeAlertsOptions, "rules" | "channels" | "node" | "publicUrl" | "allowPrivate">,
 ): {
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -25,7 +25,8 @@ export function notificationsOf(
 } {
   const { clock, system } = parts;
   const { id: node, hosts: { publicUrl } } = config.node;
-  const watch = new NodeAlerts({ ...config.alerts, ...parts, node, publicUrl });
+  const { allowPrivate } = config.webhooks;
+  const watch = new NodeAlerts({ ...config.alerts, ...parts, node, publicUrl, allowPrivate });
   const report = watch.reportEvent;
   return {
     watch,

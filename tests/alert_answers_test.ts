@@ -32,7 +32,7 @@ function telling(
   const lines: string[] = [];
   const run = deliveryHandler({
     clock: systemClock,
-    ...{ channels: { ops: channel }, publicUrl: null, routingKeys },
+    ...{ channels: () => ({ ops: channel }), publicUrl: null, routingKeys },
     secrets: { env: () => env, readFile: (path) => Deno.readTextFile(path) },
   });
   const attempt = async (): Promise<{ means: Meaning; waitMs?: number; error?: string }> => {

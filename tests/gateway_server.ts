@@ -3,6 +3,7 @@
  * @module
  */
 import { flowBehaviour } from "../actors/flow/behaviour.ts";
+import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import { createAlertService } from "../services/alerts/alert_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { FakeSystem } from "../gateway/testing/fake_system.ts";
@@ -42,7 +43,13 @@ export function startServer(
   const flows = createFlowService({ system, clock: systemClock, ids });
   const logged: string[] = [];
   const alerts = createAlertService({
-    ...{ system, clock: systemClock, ids, node: "a", channels: [] },
+    ...{ system, clock: systemClock, ids, node: "a" },
+    settings: new AlertSettingsService({
+      system: () => system,
+      clock: systemClock,
+      rules: [],
+      channels: {},
+    }),
     ...{ raised: () => new Map(), installation: () => undefined },
   });
   const calendars = new FakeCalendarService();

@@ -1,5 +1,5 @@
 /**
- * AlertDriver: brings events to the incidents that they belong to, by the rules of this node's configuration.
+ * AlertDriver: brings events to the incidents that they belong to, by this node's present rules.
  *
  * Intuition: what actors report is durable, and told by an outbox (alert.RP1). What the node itself notices is in
  * memory, goes the same way, and is tried for a while.
@@ -30,7 +30,7 @@ const TRIES_MAX = 600;
 /** What the driver needs of its node. */
 export interface AlertDriverOptions extends OutboxDriverOptions {
   readonly clock: Clock;
-  readonly rules: readonly AlertRule[];
+  readonly rules: () => readonly AlertRule[];
   readonly log: (
     level: "warn",
     message: string,
@@ -106,7 +106,7 @@ export class AlertDriver {
   countEnds({ queue, ok, failed }: EndCounts): void {
     const { rules, system, clock } = this.options;
     const about = { kind: "failure-rate", labels: { queue } } as const;
-    for (const rule of rules.filter((rule) => concerns(rule, about))) {
+    for (const rule of rules().filter((rule) => concerns(rule, about))) {
       const subject = subjectOf(rule, about);
       const message: IncidentMessage = { kind: "ends", ok, failed };
       const to = { kind: INCIDENT_KIND, id: incidentId(subject) };
@@ -139,7 +139,7 @@ export class AlertDriver {
   /** One for each incident that `event` belongs to: by every rule that it concerns, or by `rules`. */
   #itemsOf(
     event: AlertEvent,
-    rules = this.options.rules.filter((rule) => concerns(rule, event)),
+    rules = this.options.rules().filter((rule) => concerns(rule, event)),
   ): OutboxItem<IncidentEvent>[] {
     return rules.map((rule) => {
       const subject = subjectOf(rule, event);

@@ -18,7 +18,7 @@ function setup({ rules = [ruleOf()], ends = () => "handled" as End } = {}) {
   const existing = new Set<string>();
   const driver = new AlertDriver({
     clock,
-    rules,
+    rules: () => rules,
     admission: new WorkAdmission(512, () => heard.push("room")),
     system: () => ({
       router: {

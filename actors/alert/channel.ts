@@ -9,6 +9,9 @@ import type { SecretSource } from "../secret/source.ts";
 /** An address: many are secrets themselves. */
 export type AddressSource = { readonly kind: "plain"; readonly url: string } | SecretSource;
 
+/** The place of a secret; channels that were set through the API have the secret itself. */
+export type ChannelSecret = SecretSource | { readonly kind: "given"; readonly text: string };
+
 interface Shared {
   readonly url: AddressSource;
   /** Lets it reach private, loopback and link-local addresses. */
@@ -25,7 +28,7 @@ export interface SlackChannel extends Shared {
 /** PagerDuty, Events API v2; below the routing key there may be those before it. */
 export interface PagerDutyChannel extends Shared {
   readonly type: "pagerduty";
-  readonly routingKey: SecretSource;
+  readonly routingKey: ChannelSecret;
 }
 
 /** Mail over SMTP: `smtp://` (STARTTLS where it is offered) or `smtps://`, a user in the address. */
@@ -33,7 +36,7 @@ export interface EmailChannel extends Shared {
   readonly type: "email";
   readonly from: string;
   readonly to: readonly string[];
-  readonly password: SecretSource | null;
+  readonly password: ChannelSecret | null;
   /** Refuses to send over a connection that is not encrypted. */
   readonly requireTls: boolean;
 }
@@ -41,14 +44,14 @@ export interface EmailChannel extends Shared {
 /** Any receiver of CloudEvents; signed as Standard Webhooks say, where there is a secret. */
 export interface WebhookChannel extends Shared {
   readonly type: "webhook";
-  readonly secret: SecretSource | null;
+  readonly secret: ChannelSecret | null;
 }
 
 /** Prometheus' Alertmanager, API v2; the address is that of its start page, or several with white space between. */
 export interface AlertmanagerChannel extends Shared {
   readonly type: "alertmanager";
   /** A bearer token. */
-  readonly token: SecretSource | null;
+  readonly token: ChannelSecret | null;
 }
 
 /** A channel. */
@@ -58,3 +61,19 @@ export type AlertChannel =
   | EmailChannel
   | WebhookChannel
   | AlertmanagerChannel;
+
+/** The secret that a channel has beside its address. */
+export function secretOfChannel(channel: AlertChannel): ChannelSecret | null {
+  switch (channel.type) {
+    case "slack":
+      return null;
+    case "pagerduty":
+      return channel.routingKey;
+    case "email":
+      return channel.password;
+    case "webhook":
+      return channel.secret;
+    case "alertmanager":
+      return channel.token;
+  }
+}

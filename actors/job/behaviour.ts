@@ -24,6 +24,7 @@ import { decodeJob, encodeJob, JOB_KIND } from "./codec.ts";
 import { cancel, runNow, supersede } from "./commands/commands.ts";
 import { adopted, ended } from "./ending.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
+import { reindex, setDismissed } from "./failure/dismiss.ts";
 import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { forgetParent, purge } from "./commands/purge.ts";
@@ -120,7 +121,10 @@ function receive(
     case "checkpoint":
       return checkpoint(job, message, context);
     case "adopted":
-      return adopted(job, context);
+      return message.reindex ? reindex(job) : adopted(job, context);
+    case "dismiss":
+    case "restore":
+      return setDismissed(job, message.kind === "dismiss");
     case "deadline":
       return deadline(job, message, context);
     case "handler-known":

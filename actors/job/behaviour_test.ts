@@ -10,13 +10,16 @@ import { JOB_STATES, type JobMessage, type JobStateName } from "./messages.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 import type { JobState } from "./state.ts";
 
+/** Dismissing changes no state: tests/failures_test.ts has it. */
+type Kind = Exclude<JobMessage["kind"], "dismiss" | "restore">;
+
 const behaviour = jobBehaviour();
 
 /**
  * Every state × every message. A cell is `next state · reply · effects`; `=` means the same object. The samples:
  * pending is due, scheduled and retrying are not due yet, running is on this node with TOKEN.
  */
-const MESSAGES: Record<JobMessage["kind"], JobMessage> = {
+const MESSAGES: Record<Kind, JobMessage> = {
   "start": { kind: "start" },
   "overdue": { kind: "overdue" },
   "ended": { kind: "ended", token: TOKEN, outcome: { kind: "ok", result: "7" } },
@@ -44,7 +47,7 @@ const MESSAGES: Record<JobMessage["kind"], JobMessage> = {
 const IGNORED = "= · done ·";
 const REFUSED = "= · refused ·";
 const DECLINED = "= · refused ·";
-const TABLE: Record<JobStateName, Record<JobMessage["kind"], string>> = {
+const TABLE: Record<JobStateName, Record<Kind, string>> = {
   scheduled: {
     "start": DECLINED,
     "overdue": IGNORED,
@@ -134,7 +137,7 @@ const TABLE: Record<JobStateName, Record<JobMessage["kind"], string>> = {
   cancelled: finishedRow("cancelled", "pending · done · changed"),
 };
 
-function finishedRow(state: JobStateName, retry: string): Record<JobMessage["kind"], string> {
+function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
   return {
     "start": DECLINED,
     "overdue": IGNORED,

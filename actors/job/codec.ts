@@ -10,11 +10,13 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decodeBody, encodeBody } from "./stored/body.ts";
 import { decodeHead, encodeHead } from "./stored/head.ts";
-import { indexingOf } from "./stored/indexing.ts";
+import { isDismissed } from "./failure/group.ts";
+import { failureIn, indexingOf } from "./stored/indexing.ts";
 import { type JobSpec, TAGS_MAX } from "./spec.ts";
 import type { JobState } from "./state.ts";
 
 export {
+  failureIn,
   label,
   LABEL_PARKED,
   laneOf,
@@ -31,10 +33,12 @@ export const JOB_KIND = "job";
 /** Reads a job's snapshot; throws a `corrupt` fault that names the field. */
 export function decodeJob(snapshot: Snapshot): JobState {
   const { createdAtMs } = snapshot;
-  return decodeHead(snapshot.head, {
+  const job = decodeHead(snapshot.head, {
     spec: decodeBody(snapshot.body, createdAtMs),
     createdAtMs,
   });
+  const dismissed = job.state === "failed" && isDismissed(failureIn(snapshot.index) ?? "");
+  return dismissed ? { ...job, dismissed } : job;
 }
 
 /** Writes the part of a job that changes. */

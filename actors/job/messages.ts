@@ -53,11 +53,17 @@ type JobOrder =
   /** The attempt `token` stores `value` (JSON text) for later attempts. */
   | { readonly kind: "checkpoint"; readonly token: string; readonly value: string }
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
-  | { readonly kind: "adopted" }
+  | {
+    readonly kind: "adopted";
+    /** Instead: it failed on an earlier version, and is in no group. An owner of such a version does nothing. */
+    readonly reindex?: true;
+  }
   /** One of its deadlines has passed, ms. */
   | { readonly kind: "deadline"; readonly atMs: number }
   /** A handler with its name was loaded. */
   | { readonly kind: "handler-known" }
+  /** A user takes a failed job out of the inbox, or puts it back. */
+  | Signed & { readonly kind: "dismiss" | "restore" }
   /** A user cancels it. */
   | Signed & { readonly kind: "cancel" }
   /**

@@ -66,6 +66,8 @@ export interface JobState {
   readonly run?: number;
   /** It was purged: its data is gone, and the row is deleted soon (purge.ts). */
   readonly purged?: true;
+  /** It is failed, and a user has taken it out of the inbox. Stored in its labels only. */
+  readonly dismissed?: true;
   /** Ids of the jobs that it submitted with its success; absent: none. */
   readonly submitted?: readonly string[];
   /** Who changed it last, or ran it again or at once, as in `JobSpec.submitter`; absent: unknown. */

@@ -6,9 +6,8 @@
  */
 import { TextError, trimmed } from "../../runtime/files/text.ts";
 import { readTextFile } from "../../runtime/files/text_file_driver.ts";
-import type { AddressSource } from "../alert/channel.ts";
+import type { AddressSource, ChannelSecret } from "../alert/channel.ts";
 import { Redactor } from "./redactor.ts";
-import type { SecretSource } from "./source.ts";
 
 /** Reads files and environment variables. */
 export interface SecretStore {
@@ -40,7 +39,8 @@ export class Secrets {
   constructor(private readonly store: SecretStore) {}
 
   /** The secret, without white space around it. Rejects with {@link SecretMissingError}. */
-  async read(source: SecretSource): Promise<string> {
+  async read(source: ChannelSecret): Promise<string> {
+    if (source.kind === "given") return this.keep(source.text);
     const text = trimmed(
       source.kind === "env" ? this.#variable(source.name) : await this.#file(source.path),
     );
@@ -52,7 +52,7 @@ export class Secrets {
   }
 
   /** Several, separated by white space; at least one. */
-  async readAll(source: SecretSource): Promise<readonly string[]> {
+  async readAll(source: ChannelSecret): Promise<readonly string[]> {
     const texts = (await this.read(source)).split(/\s+/);
     for (const text of texts) this.redactor.add(text);
     return texts;
@@ -70,7 +70,7 @@ export class Secrets {
   }
 
   /** The secret, if there is one. */
-  readIf(source: SecretSource | null): Promise<string | null> {
+  readIf(source: ChannelSecret | null): Promise<string | null> {
     return source === null ? Promise.resolve(null) : this.read(source);
   }
 

@@ -92,7 +92,7 @@ Deno.test("an alert delivery begins a trace, linked to the job of its event", ()
   assert.equal(event?.trace, PARENT);
   const rule = ruleOf({ gatherMs: 0 });
   const { jobs, origins } = made(
-    (beginTrace) => incidentBehaviour([rule], { beginTrace }),
+    (beginTrace) => incidentBehaviour(() => [rule], { beginTrace }),
     {
       draft: draftOfIncident(subjectOf(rule, eventOf()), NOW_MS),
       message: { kind: "events", events: [event!] },

@@ -10,7 +10,11 @@ import { name, type Secret, secretOf, secretVariable } from "../values.ts";
 
 const file = z.string().min(1).optional();
 const env = secretVariable().optional();
-const mailbox = z.string().regex(/^[^\r\n@]{1,200}@[^\r\n@]{1,200}$/, "must be a mail address");
+/** A mail address. */
+export const mailbox = z.string().regex(
+  /^[^\r\n@]{1,200}@[^\r\n@]{1,200}$/,
+  "must be a mail address",
+);
 
 const address = z.string().min(1).max(2_000);
 /** Several addresses are one text, as in a file. */
@@ -56,7 +60,7 @@ type ChannelRequest = z.output<typeof request>;
 type Texts = Readonly<Record<string, unknown>>;
 
 /** The address for PagerDuty's events. */
-const PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
+export const PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
 
 /** One channel, in the form of actors/alert/channel.ts. */
 const channel = request.superRefine((asked, context) => {

@@ -71,7 +71,8 @@ const threshold = z.strictObject({
   ageMs: age ?? null,
 }));
 
-const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;
+/** The names of weekdays, by their numbers. */
+export const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;
 const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)$/;
 const ISO = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/;
 
@@ -96,7 +97,8 @@ const silence = z.strictObject({
   return z.NEVER;
 });
 
-const rule = z.strictObject({
+/** One rule; the API takes the same. */
+export const rule = z.strictObject({
   name: field(name().optional(), {
     description:
       "The rule's name, by default made of `on` and `channels`. Changing it starts new incidents.",

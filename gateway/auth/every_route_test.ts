@@ -26,6 +26,8 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   retryJobs: ofQueue,
   cancelJobs: ofQueue,
   purgeJobs: ofQueue,
+  dismissJobs: ofQueue,
+  restoreJobs: ofQueue,
   updateJob: () => ({ priority: 9 }),
   setQueue: () => ({ paused: true }),
   createSchedule: (id, queue) => ({ id, every: "1h", job: job(queue) }),
@@ -97,7 +99,7 @@ Deno.test("every operation that is open to teams works for a team's own things",
     await furnish("blue");
     const { status, text } = await ask("blue", ...request("blue-one", "blue"));
     if (status === 403 && text.includes("a key without namespaces")) forAll.push(operationId);
-    else if (!operationId.endsWith("Calendar") && !FOR_BROWSERS.includes(operationId)) {
+    else if (!/(Calendar|Failure)$/.test(operationId) && !FOR_BROWSERS.includes(operationId)) {
       const isAnswered = status < 400 || status === 409;
       assert.ok(isAnswered, `${operationId}: ${status} ${text} (does it need a body in BODIES?)`);
     }

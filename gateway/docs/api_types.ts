@@ -3,6 +3,10 @@
  * @module
  */
 import type { z } from "../../deps.ts";
+import { channelResponseSchema, channelSchema } from "../alerts/channel_request.ts";
+import { ruleResponseSchema } from "../alerts/rule_view.ts";
+import { ruleSchema } from "../alerts/settings_routes.ts";
+import { failuresResponseSchema } from "../jobs/failure_routes.ts";
 import { historyResponseSchema } from "../history/history_view.ts";
 import { jobRequestSchema } from "../jobs/job_request.ts";
 import { jobUpdateSchema } from "../jobs/job_update_request.ts";
@@ -18,17 +22,29 @@ const HEADER = `/**
 
 /** The text of `gateway/client/api_types.ts`. */
 export function apiTypesText(): string {
+  return typesText({
+    output: [jobResponseSchema, jobEventSchema, countsResponseSchema, logResponseSchema, historyResponseSchema],
+    input: [jobRequestSchema, jobUpdateSchema],
+  });
+}
+
+/** The text of `gateway/client/inbox/api_types.ts`. */
+export function inboxTypesText(): string {
+  return typesText({
+    output: [failuresResponseSchema, ruleResponseSchema, channelResponseSchema],
+    input: [ruleSchema, channelSchema],
+  });
+}
+
+function typesText(schemas: Readonly<Record<"input" | "output", readonly z.ZodType[]>>): string {
   const types = new Map<string, string>();
-  const write = (io: "input" | "output", schemas: readonly z.ZodType[]) => {
-    for (const schema of schemas) {
+  for (const io of ["output", "input"] as const) {
+    for (const schema of schemas[io]) {
       for (const [name, one] of Object.entries(jsonSchemaOf(schema, io).named)) {
         types.set(name, declared(name, one));
       }
     }
-  };
-  write("output", [jobResponseSchema, jobEventSchema, countsResponseSchema, logResponseSchema]);
-  write("output", [historyResponseSchema]);
-  write("input", [jobRequestSchema, jobUpdateSchema]);
+  }
   return HEADER + [...types.values()].join("");
 }
 

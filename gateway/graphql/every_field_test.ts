@@ -33,6 +33,8 @@ const ARGUMENTS: Readonly<Record<string, (id: string, queue: string) => unknown>
   from: () => "2025-12-31T00:00:00Z",
   to: () => "2025-12-31T02:00:00Z",
   for: () => "1h",
+  rule: () => ({ on: ["job.failed"], channels: ["ops"] }),
+  channel: () => ({ type: "slack" }),
 };
 /** A root's field is something: what is below it may be gone, as the fires of a schedule that was deleted. */
 const ANSWERED = /"data":\{"\w+":[^n]/;
@@ -131,6 +133,7 @@ Deno.test("every GraphQL field that is open to teams works for a team's own thin
     await both.furnish("blue");
     const text = await ask("blue", request("blue-one", "blue"));
     if (text.includes("a key without namespaces")) forAll.push(name);
+    else if (name === "Mutation.silenceFailure") assert.match(text, /must be an id from/);
     else if (!text.includes('"code":"conflict"')) assert.match(text, ANSWERED, name);
   }
   assert.ok(forAll.includes("Query.nodes") && !forAll.includes("Query.job"), forAll.join());

@@ -32,7 +32,17 @@ export interface RestField {
 /** Fields by their names. */
 export type RestFields = Readonly<Record<string, RestField>>;
 
-const FILTER = ["state", "name", "queue", "tag", "scheduleId", "flowId"];
+const FILTER = [
+  "state",
+  "name",
+  "queue",
+  "tag",
+  "scheduleId",
+  "flowId",
+  "failure",
+  "search",
+  "ids",
+];
 
 /** The fields of `Query`. */
 export const QUERIES: RestFields = {
@@ -46,6 +56,10 @@ export const QUERIES: RestFields = {
   flow: { request: ({ id }) => get(one("flow", id)), orNull: true },
   flows: { request: (args) => get("/flows", args), pick: pageOf("flows") },
   alerts: { request: (args) => get("/alerts", args), pick: pageOf("alerts") },
+  alertRules: { request: () => get("/alerts/rules"), pick: ({ rules }) => rules },
+  alertChannels: { request: () => get("/alerts/channels"), pick: ({ channels }) => channels },
+  jobMatches: { request: (args) => get("/jobs/matches", actionOf(args)) },
+  failures: { request: (args) => get("/failures", args) },
   nodes: { request: () => get("/cluster"), pick: ({ nodes }) => nodes },
   handlers: { request: () => get("/handlers"), pick: ({ handlers }) => handlers },
   handlerProblems: { request: () => get("/handlers"), pick: ({ problems }) => problems },
@@ -72,6 +86,11 @@ export const MUTATIONS: RestFields = {
   cancelJobs: { request: (args) => post("/jobs/cancel", actionOf(args)) },
   retryJobs: { request: (args) => post("/jobs/retry", actionOf(args)) },
   purgeJobs: { request: (args) => post("/jobs/purge", actionOf(args)) },
+  dismissJobs: { request: (args) => post("/jobs/dismiss", actionOf(args)) },
+  restoreJobs: { request: (args) => post("/jobs/restore", actionOf(args)) },
+  silenceFailure: {
+    request: ({ id, ...how }) => post(`${one("failures", id)}/silence`, given(how)),
+  },
   createSchedule: { request: ({ schedule }) => post("/schedule", schedule) },
   putSchedule: {
     request: ({ id, schedule }) => ({ method: "PUT", path: one("schedule", id), body: schedule }),
@@ -99,6 +118,24 @@ export const MUTATIONS: RestFields = {
   closeAlert: {
     request: ({ id, note }) =>
       post(`/alerts/${encodeURIComponent(String(id))}/close`, note == null ? undefined : { note }),
+  },
+  putAlertRule: {
+    request: ({ name, rule }) => ({ method: "PUT", path: one("alerts/rules", name), body: rule }),
+  },
+  deleteAlertRule: {
+    request: ({ name }) => remove(one("alerts/rules", name)),
+    pick: ({ name }) => name,
+  },
+  putAlertChannel: {
+    request: ({ name, channel }) => ({
+      method: "PUT",
+      path: one("alerts/channels", name),
+      body: channel,
+    }),
+  },
+  deleteAlertChannel: {
+    request: ({ name }) => remove(one("alerts/channels", name)),
+    pick: ({ name }) => name,
   },
   reloadHandlers: { request: () => post("/handlers/reload") },
   drainNode: { request: ({ id }) => post(`/cluster/node/${encodeURIComponent(String(id))}/drain`) },
@@ -162,7 +199,7 @@ function remove(path: string): RestRequest {
   return { method: "DELETE", path };
 }
 
-function one(kind: "job" | "queue" | "schedule" | "flow", id: unknown): string {
+function one(kind: string, id: unknown): string {
   return `/${kind}/${encodeURIComponent(String(id))}`;
 }
 

@@ -6,6 +6,9 @@
  * @module
  */
 import { alertResponseSchema } from "../alerts/alert_schemas.ts";
+import { channelResponseSchema, channelSchema } from "../alerts/channel_request.ts";
+import { ruleResponseSchema } from "../alerts/rule_view.ts";
+import { failuresResponseSchema } from "../jobs/failure_routes.ts";
 import { flowResponseSchema } from "../flows/flow_responses.ts";
 import { historyResponseSchema } from "../history/history_view.ts";
 import { jobRequestSchema } from "../jobs/job_request.ts";
@@ -38,6 +41,7 @@ const NAMES: TypeHints["names"] = {
   JobStats: "JobStats",
   HistoryPoint: "HistoryPoint",
   HistoryGroup: "HistoryGroup",
+  FailureGroup: "FailureGroup",
   "Job.submittedBy": "ID",
   "Job.submitted": "ID",
   "Job.traceId": "String",
@@ -116,6 +120,10 @@ function apiTypes(): string {
     .type("JobHistory", { schema: historyResponseSchema })
     .type("Queue", { schema: queueResponseSchema })
     .input("QueueInput", { schema: queueSettingsSchema })
+    .type("FailureGroups", { schema: failuresResponseSchema })
+    .type("AlertRule", { schema: ruleResponseSchema })
+    .type("AlertChannel", { schema: channelResponseSchema })
+    .input("AlertChannelInput", { schema: channelSchema })
     .type("Incident", { schema: alertResponseSchema })
     .type("Node", { schema: clusterResponseSchema.shape.nodes.element })
     .type("NodeHandlers", { schema: handlersResponseSchema })
@@ -148,7 +156,11 @@ const LISTS = /* GraphQL */ `
   type QueueCount { queue: String! states: [StateCount!]! }
   type BulkAction { matched: Int done: Int refused: Int cursor: String }
   type Drained { id: ID state: String }
-  input JobFilter { state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID }
+  input JobFilter {
+    state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
+    failure: ID search: String ids: [ID!]
+  }
+  type JobMatches { total: Int states: JSON cursor: String }
 `;
 
 const ROOTS = /* GraphQL */ `
@@ -157,16 +169,20 @@ const ROOTS = /* GraphQL */ `
     job(id: ID!): Job
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-      from: DateTime to: DateTime order: Order limit: Int cursor: String
+      failure: ID search: String from: DateTime to: DateTime order: Order limit: Int cursor: String
     ): JobPage
     history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
     counts(queue: String): Counts
+    jobMatches(filter: JobFilter, cursor: String): JobMatches
+    failures(queue: String, dismissed: Boolean, limit: Int): FailureGroups
     queue(name: ID!): Queue
     schedule(id: ID!): Schedule
     schedules(state: String, name: String, limit: Int, cursor: String): SchedulePage
     flow(id: ID!): Flow
     flows(state: String, limit: Int, cursor: String): FlowPage
     alerts(status: String, limit: Int, cursor: String): IncidentPage
+    alertRules: [AlertRule!]
+    alertChannels: [AlertChannel!]
     nodes: [Node!]
     handlers: [Handler!]
     handlerProblems: [HandlerProblem!]
@@ -189,6 +205,9 @@ const ROOTS = /* GraphQL */ `
       filter: JobFilter all: Boolean fromStart: Boolean limit: Int cursor: String
     ): BulkAction
     purgeJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
+    dismissJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
+    restoreJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
+    silenceFailure(id: ID!, for: Duration!, note: String): FailureGroup
     "Creates it; an id that is taken is refused."
     createSchedule(schedule: ScheduleInput!): Schedule
     "Creates it, or replaces its whole spec; may be repeated."
@@ -205,6 +224,11 @@ const ROOTS = /* GraphQL */ `
     setQueue(name: ID!, settings: QueueInput!): Queue
     silenceAlert(id: ID!, for: Duration!, note: String): Incident
     closeAlert(id: ID!, note: String): Incident
+    "rule is the body of PUT /alerts/rules/{name}."
+    putAlertRule(name: ID!, rule: JSON!): AlertRule
+    deleteAlertRule(name: ID!): ID
+    putAlertChannel(name: ID!, channel: AlertChannelInput!): AlertChannel
+    deleteAlertChannel(name: ID!): ID
     "The node that is asked reads its handlers folder again."
     reloadHandlers: NodeHandlers
     drainNode(id: ID!): Drained

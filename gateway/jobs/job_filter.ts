@@ -2,6 +2,7 @@
  * JobFilter: which jobs a list, a bulk retry or a bulk cancel means.
  * @module
  */
+import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import type { JobFilter } from "../../services/jobs/service.ts";
@@ -16,6 +17,11 @@ import {
   wholeText,
 } from "../schemas/fields.ts";
 
+/** The id of a failure group. */
+export const failureId = z.string().regex(FAILURE_ID, "must be an id from GET /failures");
+
+const SEARCH_RULE = "must be 1 to 200 characters";
+
 const filterShape = {
   state: jobStateName.optional(),
   name: simpleName.optional(),
@@ -23,6 +29,9 @@ const filterShape = {
   tag: tagText.optional(),
   scheduleId: jobId.optional(),
   flowId: jobId.optional(),
+  failure: failureId.optional().meta({ description: "Only the jobs of this failure group." }),
+  search: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional()
+    .meta({ description: "A part of the payload, the error, the name or a tag, in any case." }),
   from: instant.optional().meta({ description: "Created at or after." }),
   to: instant.optional().meta({ description: "Created before." }),
 };
@@ -45,8 +54,14 @@ export const jobListQuery = z.strictObject({
   message: "cursor and before exclude each other",
 });
 
+/** The query of `GET /jobs/matches`. */
+export const matchesQuery = z.strictObject({ ...filterShape, cursor });
+
 const actionShape = {
   ...filterShape,
+  ids: z.array(jobId).min(1).max(ACTION_LIMIT_MAX).optional().meta({
+    description: "Only these jobs.",
+  }),
   all: z.boolean().optional().meta({ description: ALL_RULE }),
   limit: whole(1, ACTION_LIMIT_MAX).optional().meta({
     description: "Jobs that one call may touch.",
@@ -56,16 +71,27 @@ const actionShape = {
 
 /** All jobs are meant only where that is said. */
 function checkAll(
-  action: FilterFields & { readonly all?: boolean | undefined },
+  action: FilterFields & {
+    readonly all?: boolean | undefined;
+    readonly ids?: unknown;
+    readonly limit?: unknown;
+  },
   context: z.RefinementCtx,
 ): void {
-  const filtered = Object.keys(jobFilter(action)).length > 0;
+  const filtered = Object.keys(jobFilter(action)).length > 0 || action.ids !== undefined;
+  if (action.ids !== undefined && action.limit !== undefined) {
+    context.addIssue({
+      code: "custom",
+      path: ["limit"],
+      message: "ids and limit exclude each other",
+    });
+  }
   const refuse = (message: string) => context.addIssue({ code: "custom", path: ["all"], message });
   if (!filtered && action.all !== true) refuse(ALL_RULE);
   else if (filtered && action.all === true) refuse("all: true and a filter exclude each other");
 }
 
-/** The body of `POST /jobs/cancel` and `POST /jobs/purge`. */
+/** The body of `POST /jobs/cancel|purge|dismiss|restore`. */
 export const jobActionSchema = z.strictObject(actionShape).superRefine(checkAll)
   .meta({ id: "JobAction" });
 
@@ -94,6 +120,8 @@ export function jobFilter(fields: FilterFields): JobFilter {
     ...(fields.tag !== undefined && { tag: fields.tag }),
     ...(fields.flowId !== undefined && { flowId: fields.flowId }),
     ...(fields.scheduleId !== undefined && { scheduleId: fields.scheduleId }),
+    ...(fields.failure !== undefined && { failure: fields.failure }),
+    ...(fields.search !== undefined && { search: fields.search }),
     ...(fields.from !== undefined && { fromMs: fields.from }),
     ...(fields.to !== undefined && { toMs: fields.to }),
   };

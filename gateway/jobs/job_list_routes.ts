@@ -18,6 +18,7 @@ import {
   actionResponseSchema,
   countsResponseSchema,
   jobPageResponseSchema,
+  matchesResponseSchema,
 } from "./job_responses.ts";
 import {
   countsQuery,
@@ -25,20 +26,24 @@ import {
   jobFilter,
   jobListQuery,
   jobRetryActionSchema,
+  matchesQuery,
 } from "./job_filter.ts";
 import type { JobFilter, JobService } from "../../services/jobs/service.ts";
 import { jobText } from "./job_view.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
 import { BAD_CURSOR, pageResult } from "../routes/page.ts";
 
-/** `GET /jobs`, `GET /jobs/counts`, `POST /jobs/retry|cancel|purge`. */
+/** `GET /jobs`, `GET /jobs/counts|matches`, `POST /jobs/retry|cancel|purge|dismiss|restore`. */
 export function jobListRoutes(clock: Clock): Route[] {
   return [
     listRoute(clock),
     countsRoute(),
+    matchesRoute(),
     actionRoute("retry"),
     actionRoute("cancel"),
     actionRoute("purge"),
+    actionRoute("dismiss"),
+    actionRoute("restore"),
   ];
 }
 
@@ -86,6 +91,33 @@ function countsRoute(): Route {
   });
 }
 
+function matchesRoute(): Route {
+  return route({
+    method: "GET",
+    path: "/jobs/matches",
+    access: { scope: "read", over: "queues" },
+    id: "countMatchingJobs",
+    tag: "jobs",
+    summary: "Count the jobs of a filter",
+    description:
+      "Repeat it with the cursor of the answer until that is null, and add the counts up.",
+    query: matchesQuery,
+    responses: { 200: { description: "The counts", schema: matchesResponseSchema } },
+    handle: async ({ query }, { jobs }) => {
+      const filter = jobFilter(query);
+      const terms = JSON.stringify([filter, "count"]);
+      const cursor = query.cursor === undefined ? null : openCursor(query.cursor, terms);
+      if (cursor === undefined) return BAD_CURSOR;
+      const found = await jobs.matches({ filter, ...(cursor !== null && { cursor }) });
+      return {
+        states: { ...zeros(), ...Object.fromEntries(found.states) },
+        total: [...found.states.values()].reduce((sum, count) => sum + count, 0),
+        cursor: found.cursor === null ? null : sealCursor(found.cursor, terms),
+      };
+    },
+  });
+}
+
 /** Every state is told, the zeros too, so that clients need no defaults. */
 async function counts(
   jobs: JobService,
@@ -117,6 +149,8 @@ const ACTIONS = {
   retry: "Retry jobs by filter",
   cancel: "Cancel jobs by filter",
   purge: "Delete finished jobs for good by filter",
+  dismiss: "Take failed jobs out of the inbox; they stay failed",
+  restore: "Put dismissed jobs back into the inbox",
 } as const;
 
 /** One bounded call of the service; the client decides whether to go on. */
@@ -141,9 +175,11 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
       const terms = JSON.stringify([filter, command, ...(fromStart ? ["from start"] : [])]);
       const cursor = sealed === undefined ? null : openCursor(sealed, terms);
       if (cursor === undefined) return BAD_CURSOR;
-      noteForAudit(raw, { filter: { ...filter } });
+      // What is searched for is a part of payloads, which stay out of the log.
+      noteForAudit(raw, { filter: { ...filter, ...(filter.search && { search: true }) } });
       const { first, ...done } = await jobs.bulk({
         ...{ filter, command, limit },
+        ...(body.ids !== undefined && { ids: body.ids }),
         ...(fromStart && { fromStart }),
         ...(cursor !== null && { cursor }),
       });

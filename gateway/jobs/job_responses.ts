@@ -57,6 +57,13 @@ export const countsResponseSchema = z.strictObject({
   total: z.int(),
 }).meta({ id: "JobCounts" });
 
+/** How many jobs a filter means. */
+export const matchesResponseSchema = z.strictObject({
+  states: stateCounts,
+  total: z.int(),
+  cursor: cursorResponseSchema,
+}).meta({ id: "JobMatches" });
+
 /** A job that is deleted for good. */
 export const purgedResponseSchema = z.strictObject({ id: jobId }).meta({ id: "PurgedJob" });
 

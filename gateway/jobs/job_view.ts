@@ -9,6 +9,7 @@
  * @module
  */
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
+import { failureOf } from "../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
@@ -21,7 +22,8 @@ import { iso, isoOrNull } from "../schemas/moment.ts";
 import { jobId, jobStateName } from "../schemas/fields.ts";
 import { moment, ms, warnings } from "../schemas/responses.ts";
 
-const errorReport: z.ZodType<unknown> = z.strictObject({
+/** An error of a job. */
+export const errorReport: z.ZodType<unknown> = z.strictObject({
   name: z.string(),
   message: z.string(),
   stack: z.string().optional(),
@@ -102,6 +104,7 @@ export const jobResponseSchema = z.strictObject({
   result: z.unknown(),
   checkpoint: z.unknown(),
   error: errorReport.nullable(),
+  failure: z.string().nullable().meta({ description: "The failure group of a failed job." }),
   progress: z.number().nullable(),
   createdAt: moment,
   runAt: moment,
@@ -202,6 +205,7 @@ function remainder(record: JobRecord) {
   const attempts = job.attempts.map(attemptView);
   return {
     error: job.error,
+    failure: failureOf(job),
     progress: job.progress,
     createdAt: iso(job.createdAtMs),
     runAt: iso(job.runAtMs),

@@ -4,7 +4,7 @@
  * @module
  */
 import type { HandlerInfo } from "../../actors/executor/port.ts";
-import { newJob } from "../../actors/job/codec.ts";
+import { draftOfState, newJob } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
@@ -32,14 +32,20 @@ import type {
   RetryOptions,
   SubmitOutcome,
 } from "../../services/jobs/service.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { type FailureQuery, Failures } from "../../services/jobs/find/failures.ts";
+import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.ts";
+import { FakeSystem } from "./fake_system.ts";
 import { FakeFeed } from "./fake_feed.ts";
 
-type Command = "cancel" | "retry" | "run-now" | "purge";
+type Command = "cancel" | "retry" | "run-now" | BulkRequest["command"];
 
 const ALLOWED: Readonly<Record<Command, readonly JobStateName[]>> = {
   "cancel": ["scheduled", "pending", "retrying"],
   "retry": ["failed", "cancelled"],
   "run-now": ["scheduled", "retrying"],
+  "dismiss": ["failed"],
+  "restore": ["failed"],
   "purge": ["completed", "failed", "cancelled"],
 };
 
@@ -135,6 +141,20 @@ export class FakeJobService implements JobService {
       }
       return queues;
     });
+  }
+
+  matches(query: MatchQuery): ReturnType<JobService["matches"]> {
+    return countMatches(this.#asStored(), query);
+  }
+
+  failures(query: FailureQuery): ReturnType<JobService["failures"]> {
+    return new Failures(this.#asStored(), this.clock).list(query);
+  }
+
+  #asStored(): FakeSystem {
+    const system = new FakeSystem(this.clock.wallMs());
+    for (const { id, job } of this.records.values()) system.insert(draftOfState(job, actorId(id)));
+    return system;
   }
 
   command(

@@ -16,7 +16,8 @@ import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, type InstanceId, type NodeName, shardOf } from "../../runtime/ids.ts";
 import type { ShardId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import type { FindQuery, FoundPage, JournalLine } from "../../runtime/store/port.ts";
+import type { FindQuery, FoundPage, JournalLine, LabelsQuery } from "../../runtime/store/port.ts";
+import { countLabels } from "../../runtime/store/memory.ts";
 import type { ActorSystem, CreateOutcome, Readiness } from "../../runtime/system/actor_system.ts";
 
 /** A behaviour whose own types are its own affair. */
@@ -121,6 +122,10 @@ export class FakeSystem implements ActorSystem {
       if (snapshot !== undefined && matches(snapshot, query)) snapshots.push(snapshot);
     }
     return Promise.resolve({ snapshots, cursor: at < all.length ? String(at) : null });
+  }
+
+  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
+    return Promise.resolve(countLabels(this.#snapshots.values(), query));
   }
 
   tallies(kind: string): Promise<ReadonlyMap<string, number>> {

@@ -3,6 +3,8 @@
  * @module
  */
 import { incidentBehaviour } from "../../actors/alert/incident/behaviour.ts";
+import { settingsBehaviour } from "../../actors/alert/settings/behaviour.ts";
+import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
@@ -69,9 +71,22 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   const logged: string[] = [];
   const log = (level: string, message: string, fields: Readonly<Record<string, unknown>>): void =>
     void logged.push(`${level} ${message} ${JSON.stringify(redact(fields))}`);
-  const alertSystem = new FakeSystem(clock.wallMs()).host(incidentBehaviour([]));
+  const alertSystem = new FakeSystem(clock.wallMs()).host(incidentBehaviour(() => [])).host(
+    settingsBehaviour,
+  );
+  const ops = {
+    type: "slack",
+    url: { kind: "env", name: "ORRERY_OPS" },
+    allowPrivate: false,
+  } as const;
+  const settings = new AlertSettingsService({
+    system: () => alertSystem,
+    clock,
+    rules: [],
+    channels: { ops },
+  });
   const alerts = createAlertService({
-    ...{ system: alertSystem, clock, ids, node: "a", channels: ["ops"] },
+    ...{ system: alertSystem, clock, ids, node: "a", settings },
     installation: () => "prod",
     raised: () => new Map([["job.failed", 3]]),
   });

@@ -102,7 +102,8 @@ export function termsOf(asked: Settings): WebhookTerms {
   };
 }
 
-function addressProblem(text: string, allowHttp: boolean): string | null {
+/** Why nothing may be sent to an address; null: it may. */
+export function addressProblem(text: string, allowHttp: boolean): string | null {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || url.hostname === "" || !["http:", "https:"].includes(url.protocol)) {
     return "must begin with https:// and name a host";

@@ -48,6 +48,8 @@ function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
     get: (id) => jobs.get(id),
     list: (query) => jobs.list(query),
     counts: () => jobs.counts(),
+    matches: (query) => jobs.matches(query),
+    failures: (query) => jobs.failures(query),
     command: (id, command, terms) => jobs.command(id, command, terms),
     update: (id, changes, by) => jobs.update(id, changes, by),
     purge: (id) => jobs.purge(id),

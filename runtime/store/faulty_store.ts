@@ -16,6 +16,7 @@ import { BATCH_WRITES_MAX } from "../limits.ts";
 import type {
   Claimant,
   FindQuery,
+  LabelsQuery,
   LaneQuery,
   LanesQuery,
   RangeQuery,
@@ -83,6 +84,10 @@ export class FaultyStore implements Store {
 
   find(query: FindQuery) {
     return this.#pass("find", () => this.#inner.find(query));
+  }
+
+  labelCounts(query: LabelsQuery) {
+    return this.#pass("labelCounts", () => this.#inner.labelCounts(query));
   }
 
   tallies(kind: string) {

@@ -25,6 +25,7 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
@@ -81,6 +82,11 @@ export class MemoryStore implements Store {
 
   find(query: FindQuery): Promise<FoundPage> {
     return this.#answer("find", () => this.#find(query));
+  }
+
+  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
+    const snapshots = Array.from(this.#actors.values(), ({ snapshot }) => snapshot);
+    return this.#answer("labelCounts", () => countLabels(snapshots, query));
   }
 
   tallies(kind: string): Promise<ReadonlyMap<string, number>> {
@@ -271,6 +277,20 @@ export class MemoryStore implements Store {
   }
 }
 
+/** `Store.labelCounts` of `snapshots`. */
+export function countLabels(
+  snapshots: Iterable<Snapshot>,
+  { kind, prefix, limit }: LabelsQuery,
+): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const snapshot of snapshots) {
+    for (const label of snapshot.kind === kind ? snapshot.index.labels : []) {
+      if (label.startsWith(prefix)) counts.set(label, (counts.get(label) ?? 0) + 1);
+    }
+  }
+  return new Map([...counts].sort(([one], [other]) => one < other ? -1 : 1).slice(0, limit));
+}
+
 function addLines({ journals }: Kept, write: Pick<Append, "stream" | "lines">): void {
   const lines = journals.get(write.stream) ?? [];
   for (const text of write.lines) lines.push({ n: (lines.at(-1)?.n ?? 0) + 1, text });
@@ -282,6 +302,8 @@ function matches(snapshot: Snapshot, query: FindQuery): boolean {
   return snapshot.kind === query.kind &&
     snapshot.createdAtMs >= (query.fromMs ?? -Infinity) &&
     snapshot.createdAtMs < (query.toMs ?? Infinity) &&
+    (query.text === undefined ||
+      (snapshot.head + snapshot.body).toLowerCase().includes(query.text)) &&
     query.labels.every((label) => snapshot.index.labels.includes(label)) &&
     (query.anyOf?.some((label) => snapshot.index.labels.includes(label)) ?? true);
 }

@@ -93,6 +93,11 @@ export interface FindQuery {
   readonly fromMs?: number;
   /** Only actors created before (ms). */
   readonly toMs?: number;
+  /**
+   * A hint: only actors with this text in head or body are wanted, in any case. It is ASCII in lower case. A store may
+   * return others as well.
+   */
+  readonly text?: string;
   readonly order: "newest" | "oldest";
   /** 1 to `FIND_LIMIT_MAX`. */
   readonly limit: number;
@@ -104,6 +109,15 @@ export interface FindQuery {
 export interface FoundPage {
   readonly snapshots: readonly Snapshot[];
   readonly cursor: string | null;
+}
+
+/** Selects labels to count. Only those that begin with `#` can be: stores keep a list of these. */
+export interface LabelsQuery {
+  readonly kind: string;
+  /** ASCII. */
+  readonly prefix: `#${string}`;
+  /** If more labels have the prefix, the first in alphabetical order are counted. */
+  readonly limit: number;
 }
 
 /** One page of the lanes. */
@@ -210,6 +224,8 @@ export interface Store {
   find(query: FindQuery): Promise<FoundPage>;
   /** How many actors of `kind` are in each tally; zeros are left out. Cost: O(tallies). */
   tallies(kind: string): Promise<ReadonlyMap<string, number>>;
+  /** How many actors carry each of some labels; zeros are left out. No actor is read. */
+  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>>;
   /** Lines of one journal after line number `after` (0: from the start), oldest first. */
   journal(
     query: { id: ActorId; stream: string; after: number; limit: number },

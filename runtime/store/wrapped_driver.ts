@@ -20,6 +20,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     load: (ids) => around("load", () => inner.load(ids)),
     find: (query) => around("find", () => inner.find(query)),
     tallies: (kind) => around("tallies", () => inner.tallies(kind)),
+    labelCounts: (query) => around("labelCounts", () => inner.labelCounts(query)),
     journal: (query) => around("journal", () => inner.journal(query)),
     lanes: (query) => around("lanes", () => inner.lanes(query)),
     dueInLane: (query) => around("dueInLane", () => inner.dueInLane(query)),

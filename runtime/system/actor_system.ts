@@ -7,7 +7,7 @@
 import type { ActorRef } from "../actor/behaviour.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { FindQuery, FoundPage, JournalLine } from "../store/port.ts";
+import type { FindQuery, FoundPage, JournalLine, LabelsQuery } from "../store/port.ts";
 
 /** The outcome of a creation. */
 export type CreateOutcome =
@@ -42,6 +42,8 @@ export interface ActorSystem {
   find(query: FindQuery): Promise<FoundPage>;
   /** How many actors of `kind` are in each tally. */
   tallies(kind: string): Promise<ReadonlyMap<string, number>>;
+  /** How many actors carry each of some labels. */
+  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>>;
   /** Lines of one of an actor's journals. */
   journal(
     query: { id: ActorId; stream: string; after: number; limit: number },

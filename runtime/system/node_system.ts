@@ -18,7 +18,7 @@ import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
-import type { Claimant, FindQuery, Store } from "../store/port.ts";
+import type { Claimant, FindQuery, LabelsQuery, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
 import type { WakeAdmission } from "../wakeups/wake_admission.ts";
 import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
@@ -225,9 +225,8 @@ export class NodeSystem implements ActorSystem {
     return this.#options.store.find(query);
   }
 
-  tallies(kind: string) {
-    return this.#options.store.tallies(kind);
-  }
+  readonly labelCounts = (query: LabelsQuery) => this.#options.store.labelCounts(query);
+  readonly tallies = (kind: string) => this.#options.store.tallies(kind);
 
   journal(query: { id: ActorId; stream: string; after: number; limit: number }) {
     return this.#options.store.journal(query);

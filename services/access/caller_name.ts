@@ -33,6 +33,8 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     get: (id) => jobs.get(id),
     list: (query) => jobs.list(query),
     counts: () => jobs.counts(),
+    matches: (query) => jobs.matches(query),
+    failures: (query) => jobs.failures(query),
     purge: (id, asked) => jobs.purge(id, asked),
     logs: (id, query) => jobs.logs(id, query),
     steps: (id) => jobs.steps(id),

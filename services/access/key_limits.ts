@@ -73,10 +73,10 @@ function limitedJobs(
     bulk: async (request) => {
       const { command, filter: { name } } = request;
       if (command === "retry" && handlers !== null) {
-        if (name === undefined) {
-          throw new Refused("not-permitted", "the key must say a name in the filter");
-        }
-        assertHandler(name);
+        if (name !== undefined) assertHandler(name);
+        else if (request.ids !== undefined) {
+          await Promise.all(request.ids.map((id) => demandOf(id)));
+        } else throw new Refused("not-permitted", "the key must say a name in the filter");
       }
       return await jobs.bulk(request);
     },
@@ -84,6 +84,8 @@ function limitedJobs(
     get: (id) => jobs.get(id),
     list: (query) => jobs.list(query),
     counts: () => jobs.counts(),
+    matches: (query) => jobs.matches(query),
+    failures: (query) => jobs.failures(query),
     purge: (id, asked) => jobs.purge(id, asked),
     logs: (id, query) => jobs.logs(id, query),
     steps: (id) => jobs.steps(id),

@@ -42,8 +42,7 @@ export interface AlertServiceDeps {
   readonly node: string;
   /** The installation's name, once it is known. */
   readonly installation: () => string | undefined;
-  /** Names of the channels that this node knows. */
-  readonly channels: readonly string[];
+  readonly settings: AlertService["settings"];
   readonly raised: () => ReadonlyMap<AlertKind, number>;
 }
 
@@ -54,6 +53,10 @@ export function createAlertService(deps: AlertServiceDeps): AlertService {
 
 class Alerts implements AlertService {
   constructor(private readonly deps: AlertServiceDeps) {}
+
+  get settings() {
+    return this.deps.settings;
+  }
 
   async list(
     { status, limit, cursor }: Parameters<AlertService["list"]>[0],
@@ -99,7 +102,8 @@ class Alerts implements AlertService {
   }
 
   async test(channel: string): Promise<ChannelTest> {
-    const { channels, clock, ids, system } = this.deps;
+    const { settings, clock, ids, system } = this.deps;
+    const channels = Object.keys(settings.channels());
     if (!channels.includes(channel)) return { kind: "no-such-channel", channels };
     const nowMs = clock.wallMs();
     const id = ids.next(nowMs);

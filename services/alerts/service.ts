@@ -8,6 +8,7 @@ import type { AlertKind, AlertStatus } from "../../actors/alert/event.ts";
 import type { IncidentState } from "../../actors/alert/incident/state.ts";
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
+import type { AlertSettingsService } from "./settings_service.ts";
 
 /** An incident, as committed. */
 export interface IncidentRecord {
@@ -44,6 +45,8 @@ export type ChannelTest =
 
 /** The node's alerts. Methods that reach the store reject with `Fault`. */
 export interface AlertService {
+  /** Rules, channels and silenced failures. */
+  readonly settings: AlertSettingsService;
   /** Incidents that are or were open, the latest made first; `status`: only those. */
   list(
     query: { readonly status?: AlertStatus; readonly limit: number; readonly cursor?: string },

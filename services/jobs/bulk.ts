@@ -5,18 +5,20 @@
  * store's commits), `BULK_PAGES_MAX` pages of search; the cursor goes on from there.
  * @module
  */
-import { JOB_KIND } from "../../actors/job/codec.ts";
+import { ownJob } from "../../actors/ownership/ownership.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
+import type { FoundPage } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { AUDIT_IDS_MAX } from "../limits.ts";
-import type { JobFilter } from "./service.ts";
-import { searchOf } from "./search.ts";
+import type { BulkRequest } from "./service.ts";
+import { findJobs, isOfFilter } from "./find/find_jobs.ts";
+import { isJobId } from "./submit/job_ids.ts";
 
 /** Commands of one bulk request that wait for their commit. */
 export const BULK_COMMANDS_IN_FLIGHT_MAX = 128;
-/** Pages of one bulk request: each may be a time slice of the store (~20 ms) without a match. */
-const BULK_PAGES_MAX = 50;
+/** Pages of one bulk request: each may be five time slices of the store (~100 ms) without a match. */
+const BULK_PAGES_MAX = 10;
 
 const DONE: ReadonlySet<string> = new Set(["done", "stopping", "purged"]);
 
@@ -32,8 +34,8 @@ export interface BulkResult {
 
 /** Has `act` do it to up to `limit` jobs of `filter`, page by page. Rejects with `Fault` when a page can't be read. */
 export async function applyToAll(
-  system: Pick<ActorSystem, "find">,
-  request: { readonly filter: JobFilter; readonly limit: number; readonly cursor?: string },
+  system: Pick<ActorSystem, "find" | "tallies" | "readAll">,
+  request: BulkRequest,
   act: (ids: readonly ActorId[]) => Promise<readonly { readonly kind: string }[]>,
 ): Promise<BulkResult> {
   let matched = 0;
@@ -41,9 +43,8 @@ export async function applyToAll(
   const first: string[] = [];
   let cursor: string | null | undefined = request.cursor;
   for (let pages = 0; pages < BULK_PAGES_MAX && matched < request.limit; pages++) {
-    const page = await system.find({
-      kind: JOB_KIND,
-      ...searchOf(request.filter),
+    const page: FoundPage = request.ids ? await named(system, request) : await findJobs(system, {
+      filter: request.filter,
       order: "oldest",
       limit: Math.min(FIND_LIMIT_MAX, request.limit - matched),
       ...(cursor === undefined ? {} : { cursor }),
@@ -57,6 +58,18 @@ export async function applyToAll(
     if (cursor === null) break;
   }
   return { matched, done, refused: matched - done, cursor: cursor ?? null, first };
+}
+
+/** Those of `ids` that exist, are of the filter, and are the caller's. */
+async function named(
+  system: Pick<ActorSystem, "readAll">,
+  { ids, filter, onBehalfOf }: BulkRequest,
+): Promise<FoundPage> {
+  const read = await system.readAll([...new Set(ids)].filter(isJobId));
+  const snapshots = read.filter((one) => one !== undefined).filter((one) =>
+    isOfFilter(one, filter) && (onBehalfOf === undefined || ownJob(one, onBehalfOf) !== undefined)
+  );
+  return { snapshots, cursor: null };
 }
 
 /** Does `work` for each of `items`, a bounded number at a time; the results are in their order. */

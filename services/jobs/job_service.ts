@@ -28,7 +28,9 @@ import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf } from "./record.ts";
 import { reserveQuota } from "./reserve_quota.ts";
-import { queuesWithin, searchOf } from "./search.ts";
+import { type FailureGroups, type FailureQuery, Failures } from "./find/failures.ts";
+import { findJobs } from "./find/find_jobs.ts";
+import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
 import { type SubmissionDeps, submit } from "./submit/submission.ts";
 import type {
   BulkRequest,
@@ -45,9 +47,6 @@ import type {
   RetryOptions,
   SubmitOutcome,
 } from "./service.ts";
-
-/** Pages of search for one page of a list, before the caller gets a short one and its cursor. */
-const LIST_PAGES_MAX = 5;
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
@@ -71,10 +70,12 @@ export function createJobService(deps: JobServiceDeps): JobService {
 class Jobs implements JobService {
   readonly #deps: JobServiceDeps;
   readonly #system: ActorSystem;
+  readonly #failures: Failures;
 
   constructor(deps: JobServiceDeps) {
     this.#deps = deps;
     this.#system = deps.system;
+    this.#failures = new Failures(deps.system, deps.clock);
   }
 
   get feed() {
@@ -112,27 +113,18 @@ class Jobs implements JobService {
     };
   }
 
-  async #page({ filter, order, limit, cursor, ...whose }: JobListQuery): Promise<JobPage> {
-    const search = { ...searchOf(filter), ...await queuesWithin(this.#system, JOB_KIND, whose) };
-    const records: JobRecord[] = [];
-    let next: string | null | undefined = cursor;
-    for (let pages = 0; pages < LIST_PAGES_MAX && records.length < limit; pages++) {
-      const page = await this.#system.find({
-        kind: JOB_KIND,
-        ...search,
-        order,
-        limit: limit - records.length,
-        ...(next === undefined ? {} : { cursor: next }),
-      });
-      const sight = this.#recordContext();
-      for (const snapshot of page.snapshots) {
-        const record = recordOf(snapshot, sight);
-        if (record !== undefined) records.push(record);
-      }
-      next = page.cursor;
-      if (next === null) break;
-    }
-    return { records, cursor: next ?? null };
+  async #page(query: JobListQuery): Promise<JobPage> {
+    const { snapshots, cursor } = await findJobs(this.#system, query);
+    const sight = this.#recordContext();
+    return { records: snapshots.flatMap((one) => recordOf(one, sight) ?? []), cursor };
+  }
+
+  matches(query: MatchQuery): Promise<MatchCounts> {
+    return countMatches(this.#system, query);
+  }
+
+  failures(query: FailureQuery): Promise<FailureGroups> {
+    return this.#failures.list(query);
   }
 
   async counts(): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>> {
@@ -148,7 +140,7 @@ class Jobs implements JobService {
 
   command(
     id: string,
-    command: "cancel" | "retry" | "run-now",
+    command: "cancel" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
     const asked = askedBy(terms);

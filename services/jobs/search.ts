@@ -18,6 +18,7 @@ export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs"
   if (filter.tag !== undefined) labels.push(label.tag(filter.tag));
   if (filter.scheduleId !== undefined) labels.push(label.schedule(filter.scheduleId));
   if (filter.flowId !== undefined) labels.push(label.flow(filter.flowId));
+  if (filter.failure !== undefined) labels.push(label.failure(filter.failure));
   return {
     labels,
     ...(filter.fromMs === undefined ? {} : { fromMs: filter.fromMs }),

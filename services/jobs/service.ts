@@ -11,6 +11,8 @@ import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { QueueState } from "../../actors/queue/state.ts";
 import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
+import type { FailureGroups, FailureQuery } from "./find/failures.ts";
+import type { MatchCounts, MatchQuery } from "./find/matches.ts";
 import type { BulkResult } from "./bulk.ts";
 import type { PurgeOutcome } from "./purge.ts";
 import type { Within } from "./search.ts";
@@ -102,7 +104,9 @@ export interface RetryOptions extends RequestedBy {
 /** A command on all jobs of a filter. */
 export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"> {
   readonly filter: JobFilter;
-  readonly command: "cancel" | "retry" | "purge";
+  /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
+  readonly ids?: readonly string[];
+  readonly command: "cancel" | "retry" | "purge" | "dismiss" | "restore";
   readonly limit: number;
   readonly cursor?: string;
 }
@@ -115,6 +119,10 @@ export interface JobFilter {
   readonly tag?: string;
   readonly scheduleId?: string;
   readonly flowId?: string;
+  /** The id of a failure group. */
+  readonly failure?: string;
+  /** A part of its payload, error, name or tags, in any case. */
+  readonly search?: string;
   /** Created at or after, ms. */
   readonly fromMs?: number;
   /** Created before, ms. */
@@ -224,6 +232,10 @@ export interface JobService {
   list(query: JobListQuery): Promise<JobPage>;
   /** Jobs by queue and state: `{default: {pending: 3}}`. */
   counts(): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>>;
+  /** Counts the jobs of a filter, a bounded number at a time. */
+  matches(query: MatchQuery): Promise<MatchCounts>;
+  /** Failed jobs, grouped by error. */
+  failures(query: FailureQuery): Promise<FailureGroups>;
   command(
     id: string,
     command: "cancel" | "retry" | "run-now",

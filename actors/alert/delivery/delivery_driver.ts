@@ -38,7 +38,7 @@ import { sendMail } from "./smtp_driver.ts";
 /** What deliveries need of their node. */
 export interface DeliveryOptions {
   readonly clock: Clock;
-  readonly channels: Readonly<Record<string, AlertChannel>>;
+  readonly channels: () => Readonly<Record<string, AlertChannel>>;
   readonly secrets: SecretStore;
   /** Where people find the dashboard; null: nowhere. */
   readonly publicUrl: string | null;
@@ -71,7 +71,7 @@ export function deliveryHandler(
 ): (ctx: DeliveryContext, payload: unknown) => Promise<unknown> {
   return async (ctx, payload) => {
     const { channel: name, notice: notification, keys: openedBy } = payload as Delivery;
-    const channel = Object.hasOwn(channels, name) ? channels[name] : undefined;
+    const channel = Object.hasOwn(channels(), name) ? channels()[name] : undefined;
     if (channel === undefined) {
       throw new DeliveryError(`there is no channel ${name} in this node's configuration`);
     }
@@ -194,7 +194,7 @@ async function sendEmail(
 function redacted(error: unknown, secrets: Secrets): unknown {
   if (error instanceof AddressRefusedError) {
     return new DeliveryError(
-      "the receiver's address is private: the channel's allowPrivate allows it",
+      "the receiver's address is private: the channel's allowPrivate allows it, or webhooks.allowPrivate for channels that are not in the file",
     );
   }
   const clean = (text: string) => secrets.clean(text);

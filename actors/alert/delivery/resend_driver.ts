@@ -31,7 +31,7 @@ const INCIDENTS_MAX = 5_000;
 /** What the driver needs of its node. */
 export interface ResendOptions {
   readonly clock: Clock;
-  readonly channels: Readonly<Record<string, AlertChannel>>;
+  readonly channels: () => Readonly<Record<string, AlertChannel>>;
   readonly secrets: SecretStore;
   readonly publicUrl: string | null;
   readonly system: () => Pick<ActorSystem, "find" | "readAll">;
@@ -46,23 +46,27 @@ export interface ResendOptions {
 
 /** Repeats alerts from one node. */
 export class ResendDriver {
-  readonly #channels: readonly (readonly [string, AlertmanagerChannel])[];
   /** What was told to be open by the resend before, and what is over since when. */
   #open: ReadonlySet<ActorId> = new Set();
   readonly #over = new Map<ActorId, number>();
   readonly #stop = new AbortController();
   #timer: Timer | undefined;
 
-  constructor(private readonly options: ResendOptions) {
-    this.#channels = Object.entries(options.channels)
+  constructor(private readonly options: ResendOptions) {}
+
+  get #channels(): readonly (readonly [string, AlertmanagerChannel])[] {
+    return Object.entries(this.options.channels())
       .flatMap(([name, channel]) => channel.type === "alertmanager" ? [[name, channel]] : []);
   }
 
-  /** Begins, where there is an Alertmanager. */
+  /** Begins, where there is an Alertmanager. Idempotent. */
   start(): void {
-    if (this.#channels.length === 0) return;
+    if (this.#channels.length === 0 || this.#timer !== undefined || this.#stop.signal.aborted) {
+      return;
+    }
     const again = () => {
-      if (!this.#stop.signal.aborted) this.start();
+      this.#timer = undefined;
+      this.start();
     };
     this.#timer = this.options.clock.after(
       RESEND_EVERY_MS,

@@ -15,9 +15,9 @@ function resending(url: string) {
   const state = { isOurs: true };
   const driver = new ResendDriver({
     ...{ clock, system: () => system, isOurs: () => state.isOurs, log: () => {}, publicUrl: null },
-    channels: {
+    channels: () => ({
       ops: { type: "alertmanager", url: { kind: "plain", url }, allowPrivate: true, token: null },
-    },
+    }),
     secrets: { env: () => "", readFile: () => Promise.resolve("") },
   });
   const keep = ({ state }: HostedIncident) => {

@@ -24,9 +24,9 @@ export interface IncidentOptions {
   readonly installation?: () => string | undefined;
 }
 
-/** The incident as a kind of actor; `rules`: those of the configuration. */
+/** The incident as a kind of actor; `rules`: the present ones. */
 export function incidentBehaviour(
-  rules: readonly AlertRule[],
+  rules: () => readonly AlertRule[],
   { beginTrace, installation }: IncidentOptions = {},
 ): Behaviour<IncidentState, IncidentMessage, IncidentReply, IncidentEffect> {
   return {
@@ -36,7 +36,7 @@ export function incidentBehaviour(
     receive: (state, message, context) =>
       receive(state, message, {
         ...{ context, beginTrace, installation: installation?.() },
-        ...{ rules, rule: rules.find(({ name }) => name === state.subject.rule) },
+        ...{ rules: rules(), rule: rules().find(({ name }) => name === state.subject.rule) },
       }),
     resident: () => false,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },

@@ -214,6 +214,7 @@ export class IncidentTransition {
     if (rule === undefined) {
       if (status === "firing") {
         this.#resolve(this.#sample("its rule is in the configuration no longer"));
+        this.#set({ quieted: true });
       }
       return;
     }

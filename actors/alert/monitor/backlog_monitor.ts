@@ -33,9 +33,14 @@ export interface RuleEvent {
 export class BacklogMonitor {
   /** By rule and queue: since when it is over, and when that was told last; null: it is not. */
   readonly #over = new Map<string, { readonly sinceMs: number; readonly toldMs: number } | null>();
-  readonly #rules: readonly AlertRule[];
+  #rules: readonly AlertRule[] = [];
 
   constructor(rules: readonly AlertRule[]) {
+    this.useRules(rules);
+  }
+
+  /** Goes by these rules from now on. */
+  useRules(rules: readonly AlertRule[]): void {
     this.#rules = rules.filter(({ on }) => on.includes("queue.backlog"));
   }
 
@@ -55,10 +60,10 @@ export class BacklogMonitor {
     const queues = new Set([...seen.depths.keys(), ...seen.dueSinceMs.keys()]);
     for (const key of this.#over.keys()) queues.add(key.slice(key.indexOf("/") + 1));
     const told: RuleEvent[] = [];
-    for (const [at, rule] of this.#rules.entries()) {
+    for (const rule of this.#rules) {
       for (const queue of queues) {
         if (!concerns(rule, { kind: "queue.backlog", labels: { queue } })) continue;
-        const event = this.#evaluate(queue, { key: `${at}/${queue}`, rule, seen });
+        const event = this.#evaluate(queue, { key: `${rule.name}/${queue}`, rule, seen });
         if (event !== undefined) told.push({ rule, event });
       }
     }

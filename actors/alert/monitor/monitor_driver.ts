@@ -49,8 +49,8 @@ export class MonitorDriver {
   readonly #backlog: BacklogMonitor;
   readonly #nodes = new NodeMonitor();
   readonly #ends = new Map<string, { ok: number; failed: number }>();
-  readonly #wantsNodes: boolean;
-  readonly #ratesOf: readonly AlertRule[];
+  #wantsNodes = false;
+  #ratesOf: readonly AlertRule[] = [];
   #checking = false;
   #nextQueuesMs = 0;
   #downSinceMs: number | null = null;
@@ -59,8 +59,14 @@ export class MonitorDriver {
   constructor(options: MonitorOptions) {
     this.#options = options;
     this.#backlog = new BacklogMonitor(options.rules);
-    this.#wantsNodes = options.rules.some(({ on }) => on.includes("node.lost"));
-    this.#ratesOf = options.rules.filter(({ on }) => on.includes("failure-rate"));
+    this.useRules(options.rules);
+  }
+
+  /** Goes by these rules from now on. */
+  useRules(rules: readonly AlertRule[]): void {
+    this.#backlog.useRules(rules);
+    this.#wantsNodes = rules.some(({ on }) => on.includes("node.lost"));
+    this.#ratesOf = rules.filter(({ on }) => on.includes("failure-rate"));
   }
 
   /** Begins to look. */

@@ -100,7 +100,7 @@ export class HostedIncident {
 
   constructor(readonly rule: AlertRule = ruleOf(), subject?: IncidentSubject) {
     this.rules = [rule];
-    this.#behaviour = incidentBehaviour(this.rules, {
+    this.#behaviour = incidentBehaviour(() => this.rules, {
       installation: () => this.installation,
     });
     const about = subject ?? subjectOf(rule, eventOf());

@@ -11,6 +11,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { undismissed } from "../failure/dismiss.ts";
 import type { JobMessage } from "../messages.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import { type JobPatch, type JobStep, refused, transitionTo } from "../step.ts";
@@ -32,7 +33,7 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null ? withoutExpiry(asked) : asked;
   const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
-  const step = transitionTo({ ...job, spec }, {
+  const step = transitionTo({ ...undismissed(job), spec }, {
     state: "pending",
     runAtMs: nowMs,
     maxAttempts: job.counted + job.spec.retry.attempts,

@@ -3,6 +3,7 @@
  * @module
  */
 import { type Indexing, laneWithoutKey } from "../../../runtime/snapshot.ts";
+import { failureOf } from "../failure/group.ts";
 import { JOB_STATES, type JobStateName } from "../messages.ts";
 import type { JobState } from "../state.ts";
 
@@ -19,6 +20,7 @@ export const label = {
   tag: (tag: string): string => `tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
+  failure: (id: string) => `#failure=${id}` as const,
 } as const;
 
 /**
@@ -121,11 +123,20 @@ function expireAtMs({ state, finishedAtMs, spec }: JobState): number | null {
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }
 
-function labelsOf({ spec, state, waiting }: JobState): readonly string[] {
+/** The failure group that a job is stored in; undefined: none. */
+export function failureIn({ labels }: Indexing): string | undefined {
+  const prefix = label.failure("");
+  return labels.find((one) => one.startsWith(prefix))?.slice(prefix.length);
+}
+
+function labelsOf(job: JobState): readonly string[] {
+  const { spec, state, waiting } = job;
   const labels = [label.state(state), label.name(spec.name), label.queue(spec.queue)];
   for (const tag of spec.tags) labels.push(label.tag(tag));
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (waiting === "handler") labels.push(LABEL_PARKED);
+  const failure = failureOf(job);
+  if (failure !== null) labels.push(label.failure(failure));
   return labels;
 }

@@ -36,6 +36,7 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
@@ -54,7 +55,7 @@ import type { NumberedWrite } from "./codec.ts";
 import { clientFor } from "./link/connection.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
-import { pageOf, serialBehind } from "./found_parts.ts";
+import { pageOf, serialBehind, summed } from "./found_parts.ts";
 import { LaneReader } from "./lane_reader.ts";
 import { checkParameters, checkStore } from "./link/store_check.ts";
 import { StorageGroup } from "./storage_group.ts";
@@ -178,13 +179,12 @@ export class RedisStore implements Store {
   }
 
   async tallies(kind: string): Promise<ReadonlyMap<string, number>> {
-    const sums = new Map<string, number>();
-    for (
-      const [tally, count] of (await this.#inAll("tallies", (one) => one.tallies(kind))).flat()
-    ) {
-      sums.set(tally, (sums.get(tally) ?? 0) + count);
-    }
-    return sums;
+    return summed(await this.#inAll("tallies", (one) => one.tallies(kind)));
+  }
+
+  async labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
+    const sums = summed(await this.#inAll("labelCounts", (one) => one.labelCounts(query)));
+    return new Map([...sums].sort(([a], [b]) => a < b ? -1 : 1).slice(0, query.limit));
   }
 
   async journal(

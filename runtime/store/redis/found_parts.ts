@@ -55,3 +55,12 @@ export function pageOf(
     reached: reached === Infinity ? null : sign * reached,
   };
 }
+
+/** The counts of all groups, added up by name. */
+export function summed(
+  parts: readonly (readonly (readonly [string, number])[])[],
+): ReadonlyMap<string, number> {
+  const sums = new Map<string, number>();
+  for (const [name, count] of parts.flat()) sums.set(name, (sums.get(name) ?? 0) + count);
+  return sums;
+}

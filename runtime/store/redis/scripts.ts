@@ -12,6 +12,7 @@ import FIND from "./lua/find.lua" with { type: "text" };
 import INDEX from "./lua/index.lua" with { type: "text" };
 import INDEX_WRITE from "./lua/index_write.lua" with { type: "text" };
 import JOURNAL from "./lua/journal.lua" with { type: "text" };
+import LABELS from "./lua/labels.lua" with { type: "text" };
 import LANE from "./lua/lane.lua" with { type: "text" };
 import LOAD from "./lua/load.lua" with { type: "text" };
 import NAMES from "./lua/names.lua" with { type: "text" };
@@ -29,6 +30,7 @@ export const SCRIPTS = {
   apply: PRELUDE + INDEXING + APPLY,
   load: PRELUDE + LOAD,
   find: PRELUDE + FIND,
+  labels: PRELUDE + LABELS,
   due: PRELUDE + TIMES + DUE,
   lane: PRELUDE + TIMES + LANE,
   names: PRELUDE + NAMES,

@@ -14,6 +14,7 @@ import type {
   Fence,
   FindQuery,
   JournalLine,
+  LabelsQuery,
   LanesPage,
   Renewal,
   Reservation,
@@ -88,7 +89,9 @@ export class StorageGroup implements LaneSource {
   async find(query: FindQuery, after: number): Promise<FoundPart> {
     const { kind, labels, anyOf = [], fromMs = -1, toMs = -1, order, limit } = query;
     const span = [fromMs, toMs, order === "newest", limit, after, REDIS_FIND_VISITS_MAX];
-    const answer = await this.#run("find", "find", [pack([kind, labels, ...span, anyOf])]);
+    const answer = await this.#run("find", "find", [
+      pack([kind, labels, ...span, anyOf, query.text ?? ""]),
+    ]);
     const [reached, ...fields] = answer as [number, ...(Uint8Array | null)[]];
     const found: FoundPart["found"][number][] = [];
     for (let at = 0; at < fields.length; at += 4) {
@@ -99,6 +102,22 @@ export class StorageGroup implements LaneSource {
       found.push({ serial: serialOf(record), snapshot });
     }
     return { found, reached };
+  }
+
+  async labelCounts(
+    { kind, prefix, limit }: LabelsQuery,
+  ): Promise<readonly (readonly [label: string, count: number])[]> {
+    const counts = new Map<string, number>();
+    const start = `${kind}\n${prefix}`;
+    for (let next = [start, "0"]; next[0] !== "" && counts.size <= limit;) {
+      const answer = await this.#run("labelCounts", "labels", [start, ...next]) as Uint8Array[];
+      next = answer.slice(0, 2).map((part) => TEXT.decode(part));
+      for (let at = 2; at < answer.length; at += 2) {
+        const label = TEXT.decode(answer[at]).slice(kind.length + 1);
+        counts.set(label, (counts.get(label) ?? 0) + Number(answer[at + 1]));
+      }
+    }
+    return [...counts];
   }
 
   async tallies(kind: string): Promise<readonly (readonly [tally: string, count: number])[]> {

@@ -15,6 +15,7 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
@@ -75,6 +76,10 @@ export class SqliteStore implements Store {
       cursor: string | null;
     };
     return { snapshots: unpackSnapshots(page.snapshots) as Snapshot[], cursor: page.cursor };
+  }
+
+  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
+    return this.#call("labelCounts", query);
   }
 
   tallies(kind: string): Promise<ReadonlyMap<string, number>> {

@@ -32,6 +32,7 @@ function numbers(step: number, below = 200): string[] {
 
 /** Registers the tests. */
 export function searchContract(check: Check): void {
+  textAndCountContract(check);
   check("find() gives actors that carry all labels, in either order", async (store) => {
     await fill(store);
     for (const limit of [1, 7, 500]) {
@@ -235,5 +236,45 @@ export function searchContract(check: Check): void {
     assert.equal((await store.find({ ...NEWEST, cursor: "czzzzzzzzzz" })).snapshots.length, 10);
     assert.deepEqual((await store.find({ ...OLDEST, cursor: "czzzzzzzzzz" })).snapshots, []);
     assert.deepEqual((await store.find({ ...NEWEST, cursor: "c0" })).snapshots, []);
+  });
+}
+
+function textAndCountContract(check: Check): void {
+  check("find() gives the actors with a text in head or body, short or long", async (store) => {
+    await own(store);
+    await fill(store);
+    const long = "x".repeat(400_000);
+    const bodies = { short: "a NeEdle", long: `${long}NEEDLE`, other: long };
+    await store.apply([
+      ...Object.entries(bodies).map(([id, body]) => insert(id, { body, labels: ["all"] })),
+      ...[30, 31, 32].map((at) => move(`job-${at}`, 1, { head: "Needle", labels: ["all"] })),
+    ]);
+    const wanted = ["job-30", "job-31", "job-32", "short", "long"];
+    for (const labels of [[], ["all"]]) {
+      const query = { labels, text: "needle", limit: 2 };
+      assert.deepEqual(idsOf(await findAll(store, { ...OLDEST, ...query })), wanted);
+      assert.deepEqual(idsOf(await findAll(store, { ...NEWEST, ...query })), wanted.toReversed());
+    }
+  });
+
+  check("labelCounts() counts the labels with a prefix as actors change and go", async (store) => {
+    await own(store);
+    const counts = async (
+      prefix: `#${string}`,
+      limit = 500,
+    ) => [...await store.labelCounts({ kind: "job", prefix, limit })];
+    await store.apply([
+      ...Array.from(
+        { length: 210 },
+        (_, at) => insert(`job-${at}`, { labels: [`#a=${at % 2}`, `#b=${at}`], expireAtMs: 5 }),
+      ),
+      insert("flow", { kind: "flow", labels: ["#a=0"] }),
+    ]);
+    assert.equal((await counts("#b=")).filter(([, count]) => count === 1).length, 210);
+    await store.apply([move("job-0", 1, { labels: ["#a=2"] })]);
+    assert.deepEqual(await counts("#a="), [["#a=0", 104], ["#a=1", 105], ["#a=2", 1]]);
+    assert.deepEqual(await counts("#a=", 1), [["#a=0", 104]]);
+    while (await store.sweep({ nowMs: 10, limit: 100 }) > 0);
+    assert.deepEqual(await counts("#"), [["#a=2", 1]]);
   });
 }

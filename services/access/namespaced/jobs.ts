@@ -13,6 +13,7 @@
  * @module
  */
 import type { JobChanges, JobSpec } from "../../../actors/job/spec.ts";
+import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
 import type {
   CommandOutcome,
@@ -80,7 +81,7 @@ export class NamespacedJobs implements JobService {
   }
 
   async list(query: JobListQuery): Promise<JobPage> {
-    const { queue } = query.filter;
+    const queue = queueOf(query.filter);
     if (queue !== undefined) {
       assertInNamespaces(this.namespaces, queue);
       return await this.jobs.list(query);
@@ -88,6 +89,7 @@ export class NamespacedJobs implements JobService {
     return await visiblePage(query, {
       read: (step) => this.jobs.list({ ...step, within: this.namespaces }),
       isVisible: (record) => this.#isVisible(record),
+      ...(query.filter.search !== undefined && { readsMax: 1 }),
       size: ({ job }) => job.spec.payload.length + job.result.length,
     });
   }
@@ -95,6 +97,16 @@ export class NamespacedJobs implements JobService {
   async counts(): ReturnType<JobService["counts"]> {
     const counts = await this.jobs.counts();
     return new Map([...counts].filter(([queue]) => covers(this.namespaces, queue)));
+  }
+
+  async matches(query: Parameters<JobService["matches"]>[0]): ReturnType<JobService["matches"]> {
+    assertQueueAccess({ namespaces: this.namespaces }, queueOf(query.filter));
+    return await this.jobs.matches({ ...query, within: this.namespaces });
+  }
+
+  async failures(query: Parameters<JobService["failures"]>[0]): ReturnType<JobService["failures"]> {
+    assertQueueAccess({ namespaces: this.namespaces }, query.queue);
+    return await this.jobs.failures({ ...query, within: this.namespaces });
   }
 
   async command(
@@ -119,14 +131,14 @@ export class NamespacedJobs implements JobService {
 
   /** The store finds jobs by a queue, not by a namespace: which one is meant must be said. */
   async bulk(request: Parameters<JobService["bulk"]>[0]): ReturnType<JobService["bulk"]> {
-    const { queue } = request.filter;
-    if (queue === undefined) {
+    const queue = queueOf(request.filter);
+    if (queue !== undefined) assertInNamespaces(this.namespaces, queue);
+    else if (request.ids === undefined) {
       throw new Refused(
         "not-permitted",
         "a key with namespaces must name a queue of its own in the filter",
       );
     }
-    assertInNamespaces(this.namespaces, queue);
     return await this.jobs.bulk({ ...request, ...this.#requestedBy });
   }
 
@@ -168,6 +180,11 @@ export class NamespacedJobs implements JobService {
   #isVisible({ job }: JobRecord): boolean {
     return covers(this.namespaces, job.spec.queue);
   }
+}
+
+/** The one queue that all jobs of a filter are in, if it says so. */
+function queueOf({ queue, failure }: JobListQuery["filter"]): string | undefined {
+  return queue ?? (failure === undefined ? undefined : queueOfFailure(failure));
 }
 
 /** The events of some namespaces. */

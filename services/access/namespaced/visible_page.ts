@@ -32,12 +32,14 @@ export interface FilteredList<Query, Item> {
   readonly isVisible: (item: Item) => boolean;
   /** Characters of an item, about; absent: few. */
   readonly size?: (item: Item) => number;
+  /** For lists whose pages take long. */
+  readonly readsMax?: number;
 }
 
 /** Up to `query.limit` items that the caller sees, in the list's order. */
 export async function visiblePage<Query extends PageQuery, Item>(
   query: Query,
-  { read, isVisible, size = () => 0 }: FilteredList<Query, Item>,
+  { read, isVisible, size = () => 0, readsMax = READS_MAX }: FilteredList<Query, Item>,
 ): Promise<Page<Item>> {
   const records: Item[] = [];
   let asked = query;
@@ -57,7 +59,7 @@ export async function visiblePage<Query extends PageQuery, Item>(
     if (query.backwards === true) records.unshift(...own);
     else records.push(...own);
     const { cursor } = page;
-    const enough = records.length >= query.limit || reads >= READS_MAX || passed >= CHARS_MAX;
+    const enough = records.length >= query.limit || reads >= readsMax || passed >= CHARS_MAX;
     if (cursor === null || enough) return { records, cursor };
     asked = { ...query, cursor };
   }

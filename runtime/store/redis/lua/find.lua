@@ -1,9 +1,9 @@
--- Find: one page of a search. ARGV: packed {kind, labels, from, to, newest, limit, after, visits, anyOf}; from, to and
+-- Find: one page of a search. ARGV: packed {kind, labels, from, to, newest, limit, after, visits, anyOf, text}; from, to and
 -- after are -1 for none; of `anyOf` one label suffices, empty: none is asked for. Answers the serial it has dealt with
 -- (-1: the end), then id, record, body and shape of each found.
 -- Cost: bounded by `visits`, in actors looked at and sets of labels compared, and a look or two for each label.
 local q = cmsgpack.unpack(ARGV[1])
-local kind, labels, from, to, newest, limit, after, visits, anyOf = unpack(q, 1, 9)
+local kind, labels, from, to, newest, limit, after, visits, anyOf, text = unpack(q, 1, 10)
 
 local function sizeOf(name) return call('ZCARD', G .. 'd:' .. name) end
 
@@ -112,6 +112,14 @@ local function isWanted(shape)
   return false
 end
 
+-- An empty text is not asked for. Long actors count as several visits.
+local function hasText(id, packed)
+  if text == '' then return true end
+  local whole = packed .. (call('GET', G .. 'b:' .. id) or '')
+  visits = visits - 1 - math.floor(#whole / 1024)
+  return string.find(string.lower(whole), text, 1, true) ~= nil
+end
+
 -- Looks at the actors of one chunk in order; true when the page is full.
 local function look(chunk, here)
   local rests = restsOf(chunk, here)
@@ -125,7 +133,7 @@ local function look(chunk, here)
       local packed = call('GET', G .. 'a:' .. id)
       local created, shape = createdOf(packed), recordFrom(packed)[4]
       local inTime = (from < 0 or created >= from) and (to < 0 or created < to)
-      if inTime and isWanted(shape) then
+      if inTime and isWanted(shape) and hasText(id, packed) then
         got = got + 1
         found[#found + 1] = id
         found[#found + 1] = packed

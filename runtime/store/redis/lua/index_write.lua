@@ -43,6 +43,10 @@ local function joined(lists)
   return all
 end
 
+local function listLabel(name)
+  if call('EXISTS', G .. 'd:' .. name) == 1 then call('ZADD', G .. 'l', 0, name) else call('ZREM', G .. 'l', name) end
+end
+
 local function writeLabels(command, notes)
   for name, sets in pairs(notes) do
     for number, lists in pairs(sets) do
@@ -55,6 +59,7 @@ local function writeLabels(command, notes)
         call('ZREM', G .. 'd:' .. name, set)
       end
     end
+    if string.find(name, '\n#', 1, true) then listLabel(name) end
   end
 end
 

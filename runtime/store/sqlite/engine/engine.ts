@@ -29,6 +29,7 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
@@ -129,6 +130,16 @@ export class Engine {
     return this.#database.read("tallies", () => {
       const scope = this.#terms.find(kind, { space: SPACE.kind, scope: 0 });
       return scope === undefined ? new Map() : this.#terms.list({ space: SPACE.tally, scope });
+    });
+  }
+
+  /** See `Store.labelCounts`. */
+  labelCounts(query: LabelsQuery): ReadonlyMap<string, number> {
+    return this.#database.read("labelCounts", () => {
+      const scope = this.#terms.find(query.kind, { space: SPACE.kind, scope: 0 });
+      return scope === undefined
+        ? new Map()
+        : this.#terms.listPrefixed({ space: SPACE.label, scope }, query);
     });
   }
 

@@ -6,6 +6,8 @@
  * their common bits are hits. Long ranges without hits cost nothing. Labels of which any suffices are one such list,
  * merged on the way.
  *
+ * Times and texts have no postings: SQLite compares them in the rows of a chunk, before any is read whole.
+ *
  * Every jump is counted; a page that has used up its visits ends early with a cursor (store.S7).
  * A search without labels visits all actors of all kinds: a rare kind should carry a label.
  * @module
@@ -27,6 +29,14 @@ const JUMP_VISITS = 4;
 /** Rows read at once by a search without labels. */
 const SCAN_ROWS = 500;
 
+/** The cost of comparing a chunk's times, and its texts: a search for a text pauses every few ms, for commits. */
+const TIMES_VISITS = 8;
+const TEXTS_VISITS = 160;
+/** Characters of a row that count as one visit in a search for a text. */
+const VISIT_CHARS = 16;
+/** Longer heads, like bodies that are stored apart, are compared one at a time, so that their size is counted. */
+const HEAD_BYTES_MAX = 4_096;
+
 const EMPTY: FoundPage = { snapshots: [], cursor: null };
 
 /** A search under way: `at` is the next serial to check, going towards `end`. */
@@ -37,11 +47,16 @@ interface Walk {
   visits: number;
 }
 
+/** Clears the bits of those actors of a chunk that are not wanted. */
+type Narrow = (chunk: number, bits: number) => number;
+
 /** Searches of one database. */
 export class Search {
   readonly #jump: { readonly newest: Statement; readonly oldest: Statement };
   readonly #scan: { readonly newest: Statement; readonly oldest: Statement };
   readonly #snapshot: Statement;
+  readonly #next: { readonly newest: Statement; readonly oldest: Statement };
+  readonly #matching: Statement;
 
   constructor(
     database: Database,
@@ -59,6 +74,17 @@ export class Search {
          ORDER BY seq ${order} LIMIT ${SCAN_ROWS}`,
       );
     this.#scan = { newest: scan("<=", "DESC"), oldest: scan(">=", "ASC") };
+    this.#next = {
+      newest: database.prepare("SELECT max(seq) FROM actor WHERE seq <= ?"),
+      oldest: database.prepare("SELECT min(seq) FROM actor WHERE seq >= ?"),
+    };
+    this.#matching = database.prepare(
+      `SELECT sum(1 << (seq % ${CHUNK})) FROM actor
+       WHERE seq BETWEEN ?1 AND ?1 + ${CHUNK - 1} AND (?2 >> (seq % ${CHUNK})) & 1
+       AND kind = ?3 AND created >= ?4 AND created < ?5
+       AND (?6 = '' OR octet_length(head) > ${HEAD_BYTES_MAX} OR body IS NULL
+            OR body LIKE ?6 OR head LIKE ?6)`,
+    );
     this.#snapshot = database.prepare(
       `SELECT ${SNAPSHOT_COLUMNS} FROM actor WHERE seq = ?`,
     );
@@ -72,19 +98,28 @@ export class Search {
     if (kind === undefined) return EMPTY;
     const lists = this.#lists(query, { kind, walk });
     if (lists === undefined) return EMPTY;
-    const hits = lists.length > 0 ? this.#leapfrog(lists, walk) : this.#all(kind, walk);
+    const narrow = this.#narrowing(query, { kind, walk });
+    if (lists.length === 0 && narrow !== undefined) lists.push(this.#everyChunk(walk));
+    const hits = lists.length > 0 ? this.#leapfrog(lists, { walk, narrow }) : this.#all(kind, walk);
     const wanted = query.anyOf && new Set(query.anyOf);
     const snapshots: Snapshot[] = [];
     let chars = 0;
+    let read = 0;
     for (const seq of hits) {
       if (snapshots.length === query.limit || chars > BATCH_CHARS_MAX) break;
+      if (read > FIND_VISITS_MAX * VISIT_CHARS) break;
       const row = this.#snapshot.get(seq);
       invariant(row !== undefined, `a posting of ${seq}, which is gone`); // (store.S6)
       const snapshot = readSnapshot(row, this.context);
       walk.visits += JUMP_VISITS;
       walk.at = walk.newest ? seq - 1 : seq + 1;
       const isMeant = wanted === undefined || snapshot.index.labels.some((one) => wanted.has(one));
-      if (!isMeant || !isWithin(snapshot.createdAtMs, query)) continue;
+      if (!isMeant) continue;
+      if (query.text !== undefined) {
+        const text = snapshot.head + snapshot.body;
+        read += text.length;
+        if (!text.toLowerCase().includes(query.text)) continue;
+      }
       snapshots.push(snapshot);
       chars += snapshot.body.length + snapshot.head.length;
     }
@@ -138,8 +173,39 @@ export class Search {
     return { uses: term === undefined ? 0 : terms.uses(term), jump };
   }
 
+  /** Like the postings of a label that all actors have. */
+  #everyChunk(walk: Walk): Jump {
+    const next = walk.newest ? this.#next.newest : this.#next.oldest;
+    return () => {
+      const seq = next.get(walk.at)?.[0] ?? null;
+      return seq === null ? undefined : [chunkOf(seq as number), -1];
+    };
+  }
+
+  /** Applies the query's times and text; undefined: it has none. */
+  #narrowing(
+    { fromMs, toMs, text }: FindQuery,
+    { kind, walk }: { readonly kind: number; readonly walk: Walk },
+  ): Narrow | undefined {
+    if ((fromMs ?? toMs ?? text) === undefined) return undefined;
+    // A wildcard in the text only lets more rows through.
+    const terms = [
+      kind,
+      fromMs ?? -Number.MAX_SAFE_INTEGER,
+      toMs ?? Number.MAX_SAFE_INTEGER,
+      text === undefined ? "" : `%${text}%`,
+    ];
+    return (chunk, bits) => {
+      walk.visits += text === undefined ? TIMES_VISITS : TEXTS_VISITS;
+      return Number(this.#matching.get(chunk * CHUNK, bits, ...terms)?.[0] ?? 0) | 0;
+    };
+  }
+
   /** Serials in all `lists`, from `walk.at` on. Leaves `walk.at` where it stopped. */
-  *#leapfrog(lists: readonly Jump[], walk: Walk): Generator<number> {
+  *#leapfrog(
+    lists: readonly Jump[],
+    { walk, narrow }: { readonly walk: Walk; readonly narrow: Narrow | undefined },
+  ): Generator<number> {
     let bits = -1;
     let agreed = 0;
     for (let turn = 0; !isOver(walk); turn = (turn + 1) % lists.length) {
@@ -154,7 +220,7 @@ export class Search {
       }
       bits &= own;
       if (++agreed < lists.length) continue;
-      yield* hitsIn(bits, walk);
+      yield* hitsIn(bits === 0 || narrow === undefined ? bits : narrow(chunk, bits), walk);
       bits = -1;
       agreed = 0;
     }
@@ -175,10 +241,6 @@ export class Search {
       if (rows.length < SCAN_ROWS) return void finish(walk);
     }
   }
-}
-
-function isWithin(createdAtMs: number, query: FindQuery): boolean {
-  return createdAtMs >= (query.fromMs ?? -Infinity) && createdAtMs < (query.toMs ?? Infinity);
 }
 
 function isOver(walk: Walk): boolean {

@@ -55,6 +55,7 @@ export class Terms {
   readonly #last: Statement;
   readonly #forget: Statement;
   readonly #list: Statement;
+  readonly #prefixed: Statement;
   readonly #uses: Statement;
   #next = 1;
 
@@ -66,6 +67,10 @@ export class Terms {
     this.#last = database.prepare("SELECT max(n) FROM term");
     this.#list = database.prepare(
       "SELECT word, count FROM term WHERE space = ? AND scope = ? AND count > 0",
+    );
+    this.#prefixed = database.prepare(
+      `SELECT word, count FROM term WHERE space = ? AND scope = ? AND word >= ? AND word < ?
+       AND count > 0 ORDER BY word LIMIT ?`,
     );
     this.#uses = database.prepare("SELECT count FROM term WHERE n = ?");
     this.#forget = database.prepare(
@@ -134,6 +139,15 @@ export class Terms {
   /** The words of one place that are in use, with their counts. */
   list(place: TermPlace): ReadonlyMap<string, number> {
     const rows = this.#list.all(place.space, place.scope);
+    return new Map(rows.map(([word, count]) => [fromColumn(word), count as number]));
+  }
+
+  /** The same of the first `limit` words that begin with `prefix`. */
+  listPrefixed(
+    { space, scope }: TermPlace,
+    { prefix, limit }: { readonly prefix: string; readonly limit: number },
+  ): ReadonlyMap<string, number> {
+    const rows = this.#prefixed.all(space, scope, prefix, `${prefix}\u{10ffff}`, limit);
     return new Map(rows.map(([word, count]) => [fromColumn(word), count as number]));
   }
 

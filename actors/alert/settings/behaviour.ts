@@ -1,0 +1,166 @@
+/**
+ * AlertSettings: the rules, channels and silenced failures that were set through the API, as one actor.
+ *
+ * Invariant: alert.AS1. No stored rule names a stored channel that is gone: one actor decides about both.
+ * Bound: `SETTINGS_CHARS_MAX`, because every node of a cluster reads it again and again.
+ * Not here: those of the configuration file (services/alerts/settings_service.ts).
+ * @module
+ */
+import type { Behaviour } from "../../../runtime/actor/behaviour.ts";
+import { Fault } from "../../../runtime/fault.ts";
+import { actorId } from "../../../runtime/ids.ts";
+import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
+import { ALERT_ID_PREFIX } from "../ids.ts";
+import type { AlertRule } from "../rule.ts";
+import type { StoredChannel } from "./stored_channel.ts";
+
+/** `Snapshot.kind` of the settings. */
+export const SETTINGS_KIND = "alert-settings";
+/** Their one actor. */
+export const SETTINGS_ID = actorId(`${ALERT_ID_PREFIX}settings`);
+/** Room for some 200 rules and their channels; silences have as much again. */
+const SETTINGS_CHARS_MAX = 128 * 1024;
+
+/** Jobs that fail into the group `name` raise no `job.failed` until then. */
+export interface FailureSilence {
+  readonly name: string;
+  readonly untilMs: number;
+  readonly note: string | null;
+}
+
+/** The actor's state. */
+export interface AlertSettings {
+  readonly rules: readonly AlertRule[];
+  readonly channels: readonly StoredChannel[];
+  readonly silences: readonly FailureSilence[];
+}
+
+/** One change. `fileChannels`: the names of those in the sender's configuration. */
+export type SettingsMessage =
+  | {
+    readonly kind: "put-rule";
+    readonly rule: AlertRule;
+    readonly fileChannels: readonly string[];
+  }
+  | { readonly kind: "put-channel"; readonly channel: StoredChannel }
+  | { readonly kind: "delete-rule" | "delete-channel"; readonly name: string }
+  | { readonly kind: "silence"; readonly silence: FailureSilence };
+
+/** What became of it. */
+export type SettingsReply =
+  | { readonly kind: "done" }
+  | { readonly kind: "missing" }
+  | { readonly kind: "refused"; readonly why: string };
+
+/** Before anything was set. */
+export const NO_SETTINGS: AlertSettings = { rules: [], channels: [], silences: [] };
+
+/** The settings as a kind of actor; its one effect says that they have changed. */
+export const settingsBehaviour: Behaviour<
+  AlertSettings,
+  SettingsMessage,
+  SettingsReply,
+  "changed"
+> = {
+  kind: SETTINGS_KIND,
+  decode: decodeSettings,
+  encode: (state) => ({
+    head: JSON.stringify(state),
+    index: {
+      wakeAtMs: null,
+      lane: SETTINGS_KIND,
+      rank: 0,
+      expireAtMs: null,
+      labels: [],
+      tally: SETTINGS_KIND,
+    },
+  }),
+  receive: (state, message, { nowMs }) => {
+    const next = bounded(changed(state, message, nowMs));
+    return "kind" in next
+      ? { state, reply: next, effects: [] }
+      : { state: next, reply: { kind: "done" }, effects: ["changed"] };
+  },
+  resident: () => false,
+  wakes: null,
+  adopts: null,
+};
+
+/** What is inserted before the first change. */
+export function draftOfSettings(createdAtMs: number): Omit<Draft, "shard"> {
+  const stored = settingsBehaviour.encode(NO_SETTINGS);
+  return { id: SETTINGS_ID, kind: SETTINGS_KIND, createdAtMs, body: "", ...stored };
+}
+
+/** Reads the settings' snapshot; throws a `corrupt` fault, which quotes nothing of it. */
+export function decodeSettings({ id, head }: Snapshot): AlertSettings {
+  try {
+    return JSON.parse(head) as AlertSettings;
+  } catch {
+    throw new Fault("alert-settings.decode", "corrupt", {
+      message: `${id} does not hold settings`,
+    });
+  }
+}
+
+function changed(
+  state: AlertSettings,
+  message: SettingsMessage,
+  nowMs: number,
+): AlertSettings | SettingsReply {
+  const { rules, channels, silences } = state;
+  switch (message.kind) {
+    case "put-rule": {
+      const known = [...message.fileChannels, ...channels.map(({ name }) => name)];
+      const unknown = message.rule.channels.find((name) => !known.includes(name));
+      if (unknown === undefined) return { ...state, rules: put(rules, message.rule) };
+      return { kind: "refused", why: `there is no channel ${unknown}: create it first` };
+    }
+    case "put-channel":
+      return { ...state, channels: put(channels, message.channel) };
+    case "delete-rule": {
+      const left = without(rules, message.name);
+      return left.length === rules.length ? { kind: "missing" } : { ...state, rules: left };
+    }
+    case "delete-channel": {
+      const left = without(channels, message.name);
+      if (left.length === channels.length) return { kind: "missing" };
+      const user = rules.find((rule) => rule.channels.includes(message.name)); // (alert.AS1)
+      if (user === undefined) return { ...state, channels: left };
+      return {
+        kind: "refused",
+        why: `the rule ${user.name} notifies it: change or delete that first`,
+      };
+    }
+    case "silence":
+      return {
+        ...state,
+        silences: put(silences, message.silence).filter(({ untilMs }) => untilMs > nowMs),
+      };
+  }
+}
+
+function bounded(next: AlertSettings | SettingsReply): AlertSettings | SettingsReply {
+  if ("kind" in next) return next;
+  const parts = { "rules and channels": [next.rules, next.channels], "silences": next.silences };
+  for (const [what, part] of Object.entries(parts)) {
+    if (JSON.stringify(part).length <= SETTINGS_CHARS_MAX) continue;
+    return {
+      kind: "refused",
+      why: `${what} may take ${SETTINGS_CHARS_MAX / 1024} KiB in all: remove some first`,
+    };
+  }
+  return next;
+}
+
+function put<Item extends { readonly name: string }>(items: readonly Item[], item: Item): Item[] {
+  const at = items.findIndex(({ name }) => name === item.name);
+  return at === -1 ? [...items, item] : items.with(at, item);
+}
+
+function without<Item extends { readonly name: string }>(
+  items: readonly Item[],
+  name: string,
+): Item[] {
+  return items.filter((item) => item.name !== name);
+}

@@ -1,0 +1,25 @@
+/**
+ * Dismiss: takes a failed job out of the inbox, or puts it back. It stays failed, so its listeners hear nothing.
+ * @module
+ */
+import type { JobState } from "../state.ts";
+import { DONE, type JobStep, refused, unchanged } from "../step.ts";
+
+/** `dismiss` and `restore`. */
+export function setDismissed(job: JobState, dismissed: boolean): JobStep {
+  if (job.state !== "failed") {
+    return refused(job, `only a failed job can be dismissed or restored, it is ${job.state}`);
+  }
+  if (dismissed === (job.dismissed ?? false)) return unchanged(job);
+  return { state: dismissed ? { ...job, dismissed } : undismissed(job), reply: DONE, effects: [] };
+}
+
+/** The job as if nobody had dismissed it. */
+export function undismissed({ dismissed: _, ...job }: JobState): JobState {
+  return job;
+}
+
+/** Commits a failed job as it is, which gives it the label of its group. */
+export function reindex(job: JobState): JobStep {
+  return job.state === "failed" ? { state: { ...job }, reply: DONE, effects: [] } : unchanged(job);
+}

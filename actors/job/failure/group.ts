@@ -1,0 +1,63 @@
+/**
+ * Failure groups: which failed jobs have the same error.
+ *
+ * Intuition: those of one queue and handler whose errors read the same, once ids, numbers and quoted values are left
+ * out. The stack doesn't count, because its lines move with every release. A group is a label of its jobs and nothing
+ * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own.
+ * @module
+ */
+import { fingerprint } from "../../alert/ids.ts";
+import type { ErrorReport } from "../../executor/port.ts";
+import type { JobState } from "../state.ts";
+
+/** The form of a group's id: `QUEUE~HASH`, or `QUEUE~HASH~dismissed`. */
+export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed)?$/;
+const DISMISSED = "~dismissed";
+/** Characters at the start of a message that count. */
+const MESSAGE_CHARS = 300;
+
+/** What tells errors apart although it looks like a value: a status, an exit code, the name of a property. */
+const TELLING =
+  /\b(?:status|code|http|answered|returned|exited with)[ :=]+\d{1,3}\b|\((?:reading|setting) '\w+'\)/;
+/** Quoted texts, JSON, and words with a digit, an @ or a slash. */
+const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
+const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
+
+/** The id of the job's group; null unless it is failed. */
+export function failureOf({ state, spec, error, dismissed }: JobState): string | null {
+  if (state !== "failed") return null;
+  const hash = fingerprint(JSON.stringify([spec.name, essenceOf(error), essenceOf(error?.cause)]));
+  return `${spec.queue}~${hash.slice(-10)}${dismissed ? DISMISSED : ""}`;
+}
+
+/** The queue of a group's jobs. */
+export function queueOfFailure(id: string): string {
+  return id.slice(0, id.indexOf("~"));
+}
+
+/** Tells whether a group is one of dismissed jobs. */
+export function isDismissed(id: string): boolean {
+  return id.endsWith(DISMISSED);
+}
+
+/** The group that new failures with the same error go to. */
+export function openGroupOf(id: string): string {
+  return isDismissed(id) ? id.slice(0, -DISMISSED.length) : id;
+}
+
+function essenceOf(error: ErrorReport | null | undefined): unknown {
+  if (!error) return null;
+  const [line = ""] = error.message.trimStart().slice(0, MESSAGE_CHARS).split("\n");
+  return [error.name, error.code, line.replace(TELLING_OR_VALUE, (_, kept) => kept ?? "*")];
+}
+
+/** The first `file:line` of a stack that is neither in a package nor in the runtime; null: there is none. */
+export function locationOf(error: ErrorReport | null | undefined): string | null {
+  if (!error) return null;
+  for (const frame of error.stack?.split("\n") ?? []) {
+    if (!/^\s+at /.test(frame) || /node_modules|\b(?:node|ext):|\/actors\//.test(frame)) continue;
+    const [, file, line] = /([^/\\\s(?#]+)(?:[?#]\S*)?:(\d+):\d+\)?$/.exec(frame.slice(-200)) ?? [];
+    if (file !== undefined) return `${file}:${line}`;
+  }
+  return locationOf(error.cause);
+}

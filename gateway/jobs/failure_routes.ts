@@ -1,0 +1,142 @@
+/**
+ * Failures: `GET /failures`, `GET /failures/{id}`, `POST /failures/{id}/silence`.
+ *
+ * Not here: a group's jobs, and what can be done with them: `failure` is a condition of job filters (job_list_routes.ts).
+ * @module
+ */
+import { isDismissed, locationOf, queueOfFailure } from "../../actors/job/failure/group.ts";
+import { z } from "../../deps.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
+import type { FailureGroup } from "../../services/jobs/find/failures.ts";
+import type { JobService } from "../../services/jobs/service.ts";
+import { alertResponseSchema, silenceSchema } from "../alerts/alert_schemas.ts";
+import { Problem } from "../http/problem.ts";
+import { missing, unmetProblem } from "../http/refusals.ts";
+import { type Route, route } from "../http/route.ts";
+import { jobId, simpleName, wholeText } from "../schemas/fields.ts";
+import { iso } from "../schemas/moment.ts";
+import { moment } from "../schemas/responses.ts";
+import { failureId } from "./job_filter.ts";
+import { errorReport } from "./job_view.ts";
+
+/** Groups of one answer: each costs two reads. */
+const GROUPS_DEFAULT = 100;
+const GROUPS_MAX = 500;
+
+const groupSchema = z.strictObject({
+  id: z.string().meta({ description: "For `failure` in a filter of jobs." }),
+  queue: z.string(),
+  name: z.string(),
+  count: z.int(),
+  firstAt: moment,
+  lastAt: moment,
+  jobId: jobId.meta({ description: "The job that failed at `lastAt`." }),
+  error: errorReport.nullable(),
+  location: z.string().nullable().meta({ description: "Where the handler threw it: `file:line`." }),
+  dismissed: z.boolean(),
+  silence: alertResponseSchema.shape.silence,
+}).meta({ id: "FailureGroup" });
+
+/** The inbox. */
+export const failuresResponseSchema = z.strictObject({
+  failures: z.array(groupSchema),
+  unlisted: z.int().meta({ description: "Failed jobs in other groups, or not grouped yet." }),
+}).meta({ id: "FailureGroups" });
+
+const listQuery = z.strictObject({
+  queue: simpleName.optional(),
+  dismissed: z.enum(["true", "false"], "must be true or false").optional()
+    .meta({ description: "True: the groups of dismissed jobs, instead of the others." }),
+  limit: wholeText(1, GROUPS_MAX).optional().meta({
+    description: "Of more groups, the largest are listed.",
+  }),
+});
+
+const params = z.strictObject({ id: failureId });
+const ONE = { 200: { description: "The group", schema: groupSchema } };
+
+/** The routes. */
+export function failureRoutes(settings: AlertSettingsService, clock: Clock): Route[] {
+  return [
+    route({
+      method: "GET",
+      path: "/failures",
+      access: { scope: "read", over: "queues" },
+      id: "listFailures",
+      tag: "jobs",
+      summary: "List failed jobs grouped by error, the latest first",
+      query: listQuery,
+      responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
+      handle: async ({ query: { queue, dismissed, limit = GROUPS_DEFAULT } }, { jobs }) => {
+        const { groups, unlisted } = await jobs.failures({
+          queue,
+          dismissed: dismissed === "true",
+          limit,
+        });
+        return { failures: groups.map((group) => groupView(group, settings)), unlisted };
+      },
+    }),
+    route({
+      method: "GET",
+      path: "/failures/{id}",
+      access: { scope: "read", over: "queues" },
+      id: "getFailure",
+      tag: "jobs",
+      summary: "Get a failure group",
+      params,
+      responses: ONE,
+      handle: async ({ params: { id } }, { jobs }) => {
+        const group = await groupOf(jobs, id);
+        return group instanceof Problem ? group : groupView(group, settings);
+      },
+    }),
+    silenceRoute(settings, clock),
+  ];
+}
+
+function silenceRoute(settings: AlertSettingsService, clock: Clock): Route {
+  return route({
+    method: "POST",
+    path: "/failures/{id}/silence",
+    access: { scope: "write", over: "queues" },
+    id: "silenceFailure",
+    tag: "jobs",
+    summary: "Raise no job.failed alerts for this error for a while",
+    params,
+    body: { schema: silenceSchema },
+    responses: ONE,
+    handle: async ({ params: { id }, body: { for: spanMs, note = null } }, { jobs }) => {
+      const group = await groupOf(jobs, id);
+      if (group instanceof Problem) return group;
+      const outcome = await settings.silence(id, {
+        untilMs: spanMs && clock.wallMs() + spanMs,
+        note,
+      });
+      return outcome.kind === "done"
+        ? groupView(group, settings)
+        : unmetProblem(outcome, "failure group", id);
+    },
+  });
+}
+
+async function groupOf(jobs: JobService, id: string): Promise<FailureGroup | Problem> {
+  const { groups } = await jobs.failures({ id, dismissed: isDismissed(id), limit: 1 });
+  return groups[0] ?? missing("failure group", id);
+}
+
+function groupView(
+  { firstAtMs, lastAtMs, ...group }: FailureGroup,
+  settings: AlertSettingsService,
+) {
+  const silence = settings.silenceOf(group.id);
+  return {
+    ...group,
+    queue: queueOfFailure(group.id),
+    firstAt: iso(firstAtMs),
+    lastAt: iso(lastAtMs),
+    location: locationOf(group.error),
+    dismissed: isDismissed(group.id),
+    silence: silence === undefined ? null : { until: iso(silence.untilMs), note: silence.note },
+  };
+}

@@ -1,0 +1,27 @@
+-- Labels: counts the actors of the listed labels that begin with a prefix. ARGV: prefix, and the LABEL and the chunk to go
+-- on with. Answers the same two for the next call ('': the end), then each label and its count, which that call may add to.
+-- Cost: about 1,000 small calls.
+local prefix, from, chunk = ARGV[1], ARGV[2], ARGV[3]
+local NAMES, left = 200, 1000
+local answer = { '', '0' }
+for at, name in ipairs(call('ZRANGEBYLEX', G .. 'l', '[' .. from, '(' .. prefix .. '\255', 'LIMIT', 0, NAMES)) do
+  if at == NAMES then
+    answer[1] = name
+    break
+  end
+  local first = name == from and chunk or '0'
+  local chunks, count = call('ZRANGEBYSCORE', G .. 'd:' .. name, first, '+inf', 'LIMIT', 0, left + 1), 0
+  -- Nodes of earlier versions remove labels without keeping the list.
+  if #chunks == 0 and first == '0' then call('ZREM', G .. 'l', name) end
+  for n = 1, math.min(#chunks, left) do count = count + call('SCARD', G .. 'p:' .. name .. ':' .. chunks[n]) end
+  if count > 0 then
+    answer[#answer + 1] = name
+    answer[#answer + 1] = count
+  end
+  if #chunks > left then
+    answer[1], answer[2] = name, chunks[left + 1]
+    break
+  end
+  left = left - #chunks
+end
+return answer

@@ -1,0 +1,162 @@
+/**
+ * Failures: the inbox, which is the failed jobs grouped by error.
+ *
+ * Intuition: the store counts the labels of the groups, and two jobs of each say the rest. Jobs that failed on an
+ * earlier version have no such label: they show as a difference to the tallies, and are then indexed in the background.
+ *
+ * Cost: O(groups), however many jobs there are.
+ * @module
+ */
+import { decodeJob, failureIn, JOB_KIND, label, parseTally } from "../../../actors/job/codec.ts";
+import { isDismissed, queueOfFailure } from "../../../actors/job/failure/group.ts";
+import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { covers } from "../../../actors/ownership/ownership.ts";
+import type { Clock } from "../../../runtime/clock.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import type { Within } from "../search.ts";
+import type { JobListQuery } from "../service.ts";
+import { findJobs } from "./find_jobs.ts";
+
+/** Groups of one queue that are counted. */
+const QUEUE_GROUPS_MAX = 2_000;
+/** Jobs that are indexed at once, and the pause before a queue is gone through again, ms. */
+const REINDEX_STEP = 100;
+const REINDEX_PAUSE_MS = 60_000;
+
+/** Which groups. */
+export interface FailureQuery extends Within {
+  readonly queue?: string | undefined;
+  /** Only this one. */
+  readonly id?: string;
+  /** Those of dismissed jobs, instead of the others. */
+  readonly dismissed: boolean;
+  /** If there are more, the largest are returned. */
+  readonly limit: number;
+}
+
+/** Jobs with the same error. */
+export interface FailureGroup {
+  readonly id: string;
+  readonly count: number;
+  /** When its oldest and its newest job failed, the earlier time first. */
+  readonly firstAtMs: number;
+  readonly lastAtMs: number;
+  /** Of the job that failed at `lastAtMs`. */
+  readonly jobId: string;
+  readonly name: string;
+  readonly error: JobState["error"];
+}
+
+/** The groups, the latest failure first. */
+export interface FailureGroups {
+  readonly groups: readonly FailureGroup[];
+  /** Failed jobs that belong here and are in none of them: beyond the limits, or not indexed yet. */
+  readonly unlisted: number;
+}
+
+/** The inbox of one node. */
+export class Failures {
+  /** By queue: when it may be indexed again, ms. */
+  readonly #reindexAtMs = new Map<string, number>();
+  #reindexing = Promise.resolve();
+
+  constructor(
+    private readonly system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "ref">,
+    private readonly clock: Pick<Clock, "wallMs">,
+  ) {}
+
+  /** Rejects with `Fault`. Reads follow one another, so that commits get their turn in between. */
+  async list(query: FailureQuery): Promise<FailureGroups> {
+    const counted: { readonly id: string; readonly count: number }[] = [];
+    const missing = new Map<string, number>();
+    for (const [queue, failed] of await this.#failedByQueue(query)) {
+      const prefix = label.failure(query.id ?? `${queue}~`);
+      const counts = await this.system.labelCounts({
+        kind: JOB_KIND,
+        prefix,
+        limit: QUEUE_GROUPS_MAX,
+      });
+      let grouped = 0;
+      for (const [name, count] of counts) {
+        const id = name.slice(label.failure("").length);
+        if (isDismissed(id) === query.dismissed) counted.push({ id, count });
+        grouped += count;
+      }
+      if (grouped < failed && query.id === undefined && !query.dismissed) {
+        missing.set(queue, grouped);
+      }
+    }
+    counted.sort((one, other) => other.count - one.count);
+    const beyond = counted.splice(query.limit).reduce((sum, { count }) => sum + count, 0);
+    const unlisted = beyond + await this.#ungrouped(missing);
+    const groups: FailureGroup[] = [];
+    for (const one of counted) groups.push(...await this.#described(one));
+    return { groups: groups.sort((one, other) => other.lastAtMs - one.lastAtMs), unlisted };
+  }
+
+  async #failedByQueue({ id, queue = id && queueOfFailure(id), within }: Partial<FailureQuery>) {
+    const failed = new Map<string, number>();
+    for (const [tally, count] of await this.system.tallies(JOB_KIND)) {
+      const of = parseTally(tally);
+      if (of?.state !== "failed" || (queue ?? of.queue) !== of.queue) continue;
+      if (covers(within ?? null, of.queue)) {
+        failed.set(of.queue, (failed.get(of.queue) ?? 0) + count);
+      }
+    }
+    return failed;
+  }
+
+  /** Nothing if its jobs have gone meanwhile. */
+  async #described({ id, count }: Pick<FailureGroup, "id" | "count">): Promise<FailureGroup[]> {
+    const ends = await Promise.all(
+      (["oldest", "newest"] as const).map((order) =>
+        findJobs(this.system, { filter: { failure: id }, order, limit: 1 })
+      ),
+    );
+    const [first, last = first] = ends.flatMap(({ snapshots }) => snapshots).map((snapshot) => {
+      const { spec: { name }, error, finishedAtMs } = decodeJob(snapshot);
+      return { jobId: snapshot.id, name, error, lastAtMs: finishedAtMs ?? snapshot.createdAtMs };
+    }).sort((one, other) => one.lastAtMs - other.lastAtMs);
+    return first && last ? [{ id, count, firstAtMs: first.lastAtMs, ...last }] : [];
+  }
+
+  /** How many more jobs are failed than `grouped` says. The tallies are read again: jobs may just have been retried. */
+  async #ungrouped(grouped: ReadonlyMap<string, number>): Promise<number> {
+    if (grouped.size === 0) return 0;
+    let sum = 0;
+    for (const [queue, failed] of await this.#failedByQueue({})) {
+      const more = failed - (grouped.get(queue) ?? failed);
+      if (more <= 0) continue;
+      sum += more;
+      if (this.clock.wallMs() < (this.#reindexAtMs.get(queue) ?? 0)) continue;
+      this.#reindexAtMs.set(queue, Infinity);
+      // After a fault the difference is still there, and starts it again.
+      const pause = () => void this.#reindexAtMs.set(queue, this.clock.wallMs() + REINDEX_PAUSE_MS);
+      this.#reindexing = this.#reindexing.then(() => this.#reindex(queue)).then(pause, pause);
+    }
+    return sum;
+  }
+
+  async #reindex(queue: string): Promise<void> {
+    let query: JobListQuery = {
+      filter: { state: "failed", queue },
+      order: "newest",
+      limit: REINDEX_STEP,
+    };
+    for (;;) {
+      const { snapshots, cursor } = await findJobs(this.system, query);
+      const old = snapshots.filter(({ index }) => failureIn(index) === undefined);
+      await Promise.all(
+        old.map(({ id }) =>
+          this.system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({
+            kind: "adopted",
+            reindex: true,
+          })
+        ),
+      );
+      if (cursor === null) return;
+      query = { ...query, cursor };
+    }
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * FindJobs: the stored jobs of a filter, for lists, counts and bulk commands alike.
+ *
+ * Bound: a call reads a few pages of the store, each a short time slice, and returns a cursor. Nothing goes on between
+ * calls, so a search stops when its client stops asking.
+ * @module
+ */
+import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import type { FoundPage } from "../../../runtime/store/port.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { queuesWithin, searchOf } from "../search.ts";
+import type { JobFilter, JobListQuery } from "../service.ts";
+import { hasText, storedPartOf } from "./text.ts";
+
+/** Pages of the store for one call; those of a search for a text are shorter. */
+const PAGES_MAX = 5;
+const TEXT_PAGES_MAX = 25;
+/** Jobs that are read at once to compare their texts: ~1 ms. */
+const COMPARED_MAX = 100;
+
+/** Up to `limit` jobs; fewer, even none, before the end. Rejects with `Fault`. */
+export async function findJobs(
+  system: Pick<ActorSystem, "find" | "tallies">,
+  { filter, order, limit, cursor, ...whose }: JobListQuery,
+): Promise<FoundPage> {
+  const { search } = filter;
+  const text = storedPartOf(search ?? "");
+  const query = {
+    ...{ kind: JOB_KIND, order, ...searchOf(filter), ...(text !== undefined && { text }) },
+    ...await queuesWithin(system, JOB_KIND, whose),
+  };
+  const snapshots: Snapshot[] = [];
+  let next: string | null | undefined = cursor;
+  let step = COMPARED_MAX;
+  let pages = search === undefined ? PAGES_MAX : TEXT_PAGES_MAX;
+  while (pages > 0 && snapshots.length < limit && next !== null) {
+    const room = limit - snapshots.length;
+    const page: FoundPage = await system.find({
+      ...query,
+      limit: search === undefined ? room : step,
+      ...(next !== undefined && { cursor: next }),
+    });
+    const found = page.snapshots.filter((one) =>
+      search === undefined || hasText(decodeJob(one), search)
+    );
+    const surplus = found[room];
+    // A cursor stands behind a whole page: one that ends in time is read instead.
+    if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
+    else {
+      snapshots.push(...found);
+      next = page.cursor;
+      pages--;
+    }
+  }
+  return { snapshots, cursor: next ?? null };
+}
+
+/** Tells whether an actor that was read by its id is a job of `filter`. */
+export function isOfFilter(snapshot: Snapshot, filter: JobFilter): boolean {
+  const { labels, fromMs = -Infinity, toMs = Infinity } = searchOf(filter);
+  const { kind, createdAtMs, index } = snapshot;
+  return kind === JOB_KIND && createdAtMs >= fromMs && createdAtMs < toMs &&
+    labels.every((one) => index.labels.includes(one)) &&
+    (filter.search === undefined || hasText(decodeJob(snapshot), filter.search));
+}

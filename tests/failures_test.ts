@@ -1,0 +1,175 @@
+/** The failures inbox, searches and live alerts, through the API of a node within this process. */
+import assert from "node:assert/strict";
+import { draftOfState, newJob } from "../actors/job/codec.ts";
+import { SPEC_DEFAULTS } from "../actors/job/spec.ts";
+import { createClient } from "../gateway/client.ts";
+import { FakeSystem } from "../gateway/testing/fake_system.ts";
+import { makeWorld } from "../node/test_node/test_node.ts";
+import { TimeKeeper } from "../node/test_node/time_keeper.ts";
+import { actorId } from "../runtime/ids.ts";
+import { NamespacedJobs } from "../services/access/namespaced/jobs.ts";
+import { jobBehaviour } from "../actors/job/behaviour.ts";
+import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
+import { eventually } from "./support/eventually.ts";
+import { Receiver } from "./support/receiver.ts";
+
+const START_MS = Date.UTC(2030, 0, 1);
+const bill = {
+  name: "bill",
+  run(_: unknown, { error }: { error?: string }) {
+    if (error !== undefined) throw new Error(`Stripe: ${error}`);
+  },
+};
+
+function start(config = {}) {
+  const world = makeWorld({ handlers: [bill], config, startMs: START_MS });
+  const time = new TimeKeeper(world, { patienceMs: 600_000 });
+  const client = createClient({
+    url: "http://localhost",
+    fetch: (input, init) => time.fetch(new Request(input, init)),
+  });
+  const run = async (payloads: Record<string, object>) => {
+    for (const [id, payload] of Object.entries(payloads)) {
+      await client.submit("bill", payload, { id, retry: { attempts: 1 } });
+      await time.pass("2s");
+    }
+  };
+  return { world, time, client, run };
+}
+
+function failedDraft(id: string, queue: string) {
+  const job = newJob({ ...SPEC_DEFAULTS, name: "bill", queue, runAtMs: START_MS }, START_MS);
+  const error = { name: "Error", message: "no" };
+  return draftOfState({ ...job, state: "failed", finishedAtMs: START_MS, error }, actorId(id));
+}
+
+Deno.test("failures are grouped, dismissed, restored, and back when they fail again", async () => {
+  const { client, run, time } = start();
+  await run({
+    a: { error: "c-1 declined" },
+    b: { error: "down" },
+    c: { error: "c-2 declined" },
+    d: {},
+  });
+  const counts = async (query = {}) =>
+    (await client.failures.list(query)).failures.map(({ count }) => count);
+  const group = (await client.failures.list()).failures[0]!;
+  assert.deepEqual([group.count, group.jobId, group.error?.message], [
+    2,
+    "c",
+    "Stripe: c-2 declined",
+  ]);
+  assert.ok(group.firstAt < group.lastAt);
+  assert.match(group.location ?? "", /^failures_test\.ts:\d+$/);
+  const all = client.matching({ failure: group.id });
+  assert.deepEqual(await client.matching({ ids: ["a", "d", "none"] }).apply("dismiss"), {
+    matched: 2,
+    done: 1,
+    refused: 1,
+  });
+  assert.equal(await all.count(), 1);
+  await all.apply("dismiss");
+  assert.deepEqual([await counts(), await counts({ dismissed: "true" })], [[1], [2]]);
+  assert.equal(await all.count(), 0);
+  assert.equal(await client.matching({ state: "failed" }).count(), 3);
+  await client.matching({ ids: ["a"] }).apply("restore");
+  await client.matching({ failure: `${group.id}~dismissed` }).apply("retry");
+  await time.pass("1s");
+  assert.deepEqual([await counts(), await counts({ dismissed: "true" })], [[2, 1], []]);
+  assert.equal((await client.failures.list({ limit: "1" })).unlisted, 1);
+});
+
+Deno.test("jobs that failed on an earlier version are counted at once, and then grouped", async () => {
+  const { client, world, time } = start();
+  const { index, ...draft } = failedDraft("old", "default");
+  const made = world.system.create({
+    ...draft,
+    index: { ...index, labels: index.labels.slice(0, 3) },
+  });
+  await time.pass("1s");
+  await made;
+  assert.deepEqual(await client.failures.list(), { failures: [], unlisted: 1 });
+  await time.pass("1s");
+  assert.equal((await client.failures.list()).failures[0]?.jobId, "old");
+});
+
+Deno.test("a team sees, counts and dismisses only its own failures", async () => {
+  const system = new FakeSystem(START_MS).host(jobBehaviour());
+  for (const team of ["red", "blue"]) system.insert(failedDraft(team, team));
+  const all = createJobService({ system, clock: system.clock } as unknown as JobServiceDeps);
+  const blue = new NamespacedJobs(all, ["blue"]);
+  const query = { dismissed: false, limit: 9 };
+  const { id } = (await all.failures({ ...query, queue: "red" })).groups[0]!;
+  assert.deepEqual((await blue.failures(query)).groups.map(({ jobId }) => jobId), ["blue"]);
+  assert.deepEqual(await blue.failures({ ...query, id }), { groups: [], unlisted: 0 });
+  assert.equal((await blue.matches({ filter: { search: "no" } })).states.get("failed"), 1);
+  assert.equal((await blue.matches({ filter: { queue: "blue", failure: id } })).states.size, 0);
+  const dismiss = { command: "dismiss", limit: 9 } as const;
+  await assert.rejects(blue.bulk({ ...dismiss, filter: { failure: id } }), {
+    reason: "not-permitted",
+  });
+  assert.deepEqual((await blue.bulk({ ...dismiss, filter: {}, ids: ["red", "blue"] })).first, [
+    "blue",
+  ]);
+});
+
+Deno.test("a search finds texts as people read them, page by page", async () => {
+  const { client, run } = start();
+  await run({
+    a: { who: "MÜLLER 🚀" },
+    b: { who: 'say "hi"', path: "C:\\tmp" },
+    c: { error: "100%" },
+  });
+  const searches = {
+    ...{
+      "müller": "a",
+      "🚀": "a",
+      'say "hi"': "b",
+      "c:\\tmp": "b",
+      '"who": "say': "b",
+      "who": "ba",
+    },
+    ...{ "error: stripe": "c", "%": "c", "BIL": "cba", "w_o": "", "failures_test": "" },
+  };
+  for (const [search, wanted] of Object.entries(searches)) {
+    let found = "";
+    for (let next: { cursor?: string } | null = {}; next !== null;) {
+      const { jobs, cursor } = await client.jobs({ search, limit: "1", ...next });
+      found += jobs.map(({ id }) => id).join("+");
+      next = cursor === null ? null : { cursor };
+    }
+    assert.equal(found, wanted, search);
+    assert.equal(await client.matching({ search }).count(), wanted.length, search);
+  }
+});
+
+Deno.test("a rule and a channel work as soon as they are set, but not for a silenced error", async () => {
+  await using slack = Receiver.start();
+  const node = { hosts: ["https://jobs.example"] };
+  const { client: { alerts, failures }, run, time } = start({
+    node,
+    webhooks: { allowPrivate: true },
+  });
+  const told = (count: number) =>
+    eventually(async () => {
+      await time.pass("1s");
+      return slack.requests[count - 1]?.text;
+    }, { what: () => `message ${count}` });
+  await run({ before: { error: "known" } });
+  await failures.silence((await failures.list()).failures[0]!.id, { for: "1d" });
+  await alerts.channels.put("chat", { type: "slack", url: `${slack.url}/hook` });
+  await alerts.rules.put("failed", { on: ["job.failed"], channels: ["chat"] });
+  await run({ silent: { error: "known" }, loud: { error: "declined" } });
+  assert.match(await told(1), /Stripe: declined.*jobs\.example\/#\/jobs\/loud/);
+  assert.doesNotMatch(await told(1), /known/);
+  await alerts.rules.delete("failed");
+  assert.match(await told(2), /Closed: job\.failed/);
+});
+
+Deno.test("a channel of the API reaches no private address unless the node allows it", async () => {
+  await using slack = Receiver.start();
+  const { alerts } = start().client;
+  await alerts.channels.put("chat", { type: "slack", url: slack.url });
+  assert.match(JSON.stringify(await alerts.test("chat")), /webhooks\.allowPrivate/);
+  assert.equal(slack.requests.length, 0);
+});
