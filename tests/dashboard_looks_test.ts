@@ -10,6 +10,8 @@ const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
   overview: ["/", ".tile, .plot"],
   jobs: ["/jobs", "tbody tr"],
   "jobs-none": ["/jobs?name=nobody", ".empty"],
+  "jobs-search": ["/jobs?search=carrier", "mark"],
+  failures: ["/failures", ".error-title"],
   job: ["/jobs/broken", ".steps li"],
   "job-running": ["/jobs/slow", ".attempt"],
   "job-submitting": ["/jobs/hostile", ".other .badge"],

@@ -168,8 +168,14 @@ Deno.test("a rule and a channel work as soon as they are set, but not for a sile
 
 Deno.test("a channel of the API reaches no private address unless the node allows it", async () => {
   await using slack = Receiver.start();
-  const { alerts } = start().client;
+  const { client, run } = start();
+  const { alerts } = client;
   await alerts.channels.put("chat", { type: "slack", url: slack.url });
-  assert.match(JSON.stringify(await alerts.test("chat")), /webhooks\.allowPrivate/);
+  await alerts.rules.put("failed", { on: ["job.failed"], channels: ["chat"] });
+  await run({ a: { error: "down" } });
+  assert.match(
+    JSON.stringify(await client.jobs({ queue: "orrery.alerts" })),
+    /webhooks\.allowPrivate/,
+  );
   assert.equal(slack.requests.length, 0);
 });

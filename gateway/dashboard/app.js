@@ -12,6 +12,7 @@ import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
 import { alertsPage } from "./pages/alerts.js";
 import { clusterPage } from "./pages/cluster.js";
+import { failurePage, failuresPage } from "./pages/failures.js";
 import { flowPage, flowsPage } from "./pages/flows.js";
 import { jobPage } from "./pages/job.js";
 import { jobsPage } from "./pages/jobs.js";
@@ -41,6 +42,7 @@ import { askWho, signOff } from "./sign_in.js";
 const NAV = [
   ["/", "Overview", "M2.500 13.500v-5M6.200 13.500v-11M9.800 13.500v-8M13.500 13.500v-6"],
   ["/jobs", "Jobs", "M2 4h12M2 8h12M2 12h8"],
+  ["/failures", "Failures", "M2 9l2-6h8l2 6v4H2zM2 9h3.500l1 2h3l1-2H14"],
   ["/schedules", "Schedules", "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2"],
   ["/queues", "Queues", "M2 3h12v3H2zM2 10h12v3H2z"],
   ["/flows", "Flows", "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6"],
@@ -59,6 +61,8 @@ const ROUTES = [
   [/^\/$/, overviewPage, "/"],
   [/^\/jobs$/, jobsPage, "/jobs"],
   [/^\/jobs\/([^/]+)$/, jobPage, "/jobs"],
+  [/^\/failures$/, failuresPage, "/failures"],
+  [/^\/failures\/([^/]+)$/, failurePage, "/failures"],
   [/^\/schedules$/, schedulesPage, "/schedules"],
   [/^\/schedules\/([^/]+)$/, schedulePage, "/schedules"],
   [/^\/queues$/, queuesPage, "/queues"],

@@ -8,6 +8,7 @@ const OFF = "orrery.shortcuts-off";
 const GO = {
   o: "/",
   j: "/jobs",
+  i: "/failures",
   s: "/schedules",
   q: "/queues",
   f: "/flows",
@@ -18,6 +19,7 @@ const GO = {
 const HELP = [
   ["g o", "Overview"],
   ["g j", "Jobs"],
+  ["g i", "Failures"],
   ["g s", "Schedules"],
   ["g q", "Queues"],
   ["g f", "Flows"],
@@ -27,6 +29,8 @@ const HELP = [
   ["/", "Search"],
   ["j k", "Next, previous row"],
   ["Enter", "Open the row"],
+  ["x", "Tick the row"],
+  ["a", "Go to the actions for ticked rows"],
   ["n p", "Next, previous page"],
   ["t", "Theme"],
   ["?", "This help"],
@@ -45,6 +49,8 @@ export function listenToKeys({ toggleTheme }) {
     if (before === "g" && GO[key] !== undefined) location.hash = GO[key];
     else if (key === "/") focusSearch(event);
     else if (key === "?") showHelp();
+    else if (key === "x") find("tr.at .tick input")?.click();
+    else if (key === "a") find(".tick-bar button")?.focus();
     else if (key === "t") toggleTheme();
     else if (key === "j" || key === "k") moveRow(key === "j" ? 1 : -1);
     else if (key === "n" || key === "p") find(`[data-page="${key}"]`)?.click();
@@ -80,7 +86,8 @@ export function showHelp() {
 }
 
 function typing(target) {
-  return target instanceof Element && target.closest("input, select, textarea") !== null;
+  return target instanceof Element &&
+    target.closest("input:not([type=checkbox]), select, textarea") !== null;
 }
 
 /** Whether Enter means something of its own there. */

@@ -23,7 +23,13 @@ const HEADER = `/**
 /** The text of `gateway/client/api_types.ts`. */
 export function apiTypesText(): string {
   return typesText({
-    output: [jobResponseSchema, jobEventSchema, countsResponseSchema, logResponseSchema, historyResponseSchema],
+    output: [
+      jobResponseSchema,
+      jobEventSchema,
+      countsResponseSchema,
+      logResponseSchema,
+      historyResponseSchema,
+    ],
     input: [jobRequestSchema, jobUpdateSchema],
   });
 }

@@ -55,7 +55,7 @@ export const jobListQuery = z.strictObject({
 });
 
 /** The query of `GET /jobs/matches`. */
-export const matchesQuery = z.strictObject({ ...filterShape, cursor });
+export const matchesQuery = z.strictObject({ ...filterShape, id: jobId.optional(), cursor });
 
 const actionShape = {
   ...filterShape,

@@ -108,7 +108,11 @@ function matchesRoute(): Route {
       const terms = JSON.stringify([filter, "count"]);
       const cursor = query.cursor === undefined ? null : openCursor(query.cursor, terms);
       if (cursor === undefined) return BAD_CURSOR;
-      const found = await jobs.matches({ filter, ...(cursor !== null && { cursor }) });
+      const found = await jobs.matches({
+        filter,
+        id: query.id,
+        ...(cursor !== null && { cursor }),
+      });
       return {
         states: { ...zeros(), ...Object.fromEntries(found.states) },
         total: [...found.states.values()].reduce((sum, count) => sum + count, 0),

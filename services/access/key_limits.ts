@@ -71,8 +71,12 @@ function limitedJobs(
       return await jobs.update(id, changes, asked);
     },
     bulk: async (request) => {
-      const { command, filter: { name } } = request;
+      const { command, filter } = request;
       if (command === "retry" && handlers !== null) {
+        // The jobs of a failure group have one name.
+        const name = filter.name ?? (filter.failure &&
+          (await jobs.list({ filter: { failure: filter.failure }, order: "newest", limit: 1 }))
+            .records[0]?.job.spec.name);
         if (name !== undefined) assertHandler(name);
         else if (request.ids !== undefined) {
           await Promise.all(request.ids.map((id) => demandOf(id)));

@@ -1,118 +1,158 @@
 /**
- * Alerts: what is wrong now, what was, and silence.
+ * Alerts: what waits for someone, then who is told of what, then what is over.
  * @module
  */
 import { get, part, post } from "../api.js";
+import { askSilence } from "../forms/alert_forms.js";
+import { settingsCards } from "../parts/alert_settings.js";
 import {
   act,
   ask,
   badge,
   button,
+  card,
   el,
   empty,
   failure,
-  field,
   link,
   loading,
   pagerOf,
   refresh,
-  select,
   show,
   table,
-  toast,
 } from "../parts/dom.js";
 import { clock, count, many, moment } from "../parts/format.js";
 
-const LIMIT = 50;
+/** Incidents of a list of their own, and those that are over on the first page. */
+const LIMIT = 100;
+const PAST_LIMIT = 10;
 const EVERY_MS = 5_000;
-const COLUMNS = [
-  { label: "Kind", kind: "lead" },
-  { label: "Status", kind: "bare" },
-  { label: "Severity" },
-  { label: "About", kind: "wrap" },
-  { label: "Latest", kind: "wrap" },
-  { label: "Events", kind: "num" },
-  { label: "Opened" },
-  { label: "Silence", kind: "full" },
-];
+const SEVERITIES = ["critical", "error", "warning"];
+const TITLES = { firing: "Firing", resolved: "Over" };
 
+/** @param {import("../app.js").Page} page */
 export function alertsPage(page) {
-  const { query } = page;
-  const list = el("div", {}, loading());
-  const pager = el("nav", { class: "pager", "aria-label": "Pages of alerts" });
-  const status = select(
-    [["", "All"], ["firing", "firing"], ["resolved", "resolved"]],
-    query.status ?? "",
-    {
-      onchange: () => page.filter({ status: status.value }),
-    },
-  );
-  const test = button("Test a channel…", testChannel, { needs: "write" });
+  const view = el("div", { class: "stack" }, loading());
+  const { status, cursor } = page.query;
   show(
     page.view,
-    page.head("Alerts", test),
-    el("form", { class: "filters few" }, field("Status", status)),
-    list,
-    pager,
+    page.head("Alerts", status && link("/alerts", "All alerts, channels and rules")),
+    view,
   );
+  const read = (path, query) => get(path, query, page.signal);
+  const only = async () => {
+    const found = await read("/alerts", { status, cursor, limit: LIMIT });
+    const pager = pagerOf(page, many(found.alerts.length, "incident"), found.cursor);
+    return [
+      incidents(status, { ...found, cursor: null }, load),
+      el("nav", { class: "pager", "aria-label": "Pages of alerts" }, pager),
+    ];
+  };
+  const all = async () => {
+    const [firing, past, { channels }, { rules }] = await Promise.all([
+      read("/alerts", { status: "firing", limit: LIMIT }),
+      read("/alerts", { status: "resolved", limit: PAST_LIMIT }),
+      read("/alerts/channels"),
+      read("/alerts/rules"),
+    ]);
+    return [
+      rules.length + firing.alerts.length > 0 && incidents("firing", firing, load),
+      settingsCards({ channels, rules }, load),
+      past.alerts.length > 0 && incidents("resolved", past, load),
+    ];
+  };
   const load = async () => {
     try {
-      const { alerts, cursor } = await get("/alerts", { ...query, limit: LIMIT }, page.signal);
-      const nothing = empty(
-        "Nothing is wrong",
-        "Incidents appear here. Rules and channels are in the node's configuration.",
-      );
-      refresh(
-        list,
-        alerts.length === 0
-          ? nothing
-          : table("Alerts", COLUMNS, alerts.map((one) => row(one, load))),
-      );
-      refresh(pager, pagerOf(page, many(alerts.length, "incident"), cursor));
+      refresh(view, await (status ? only() : all()));
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) show(view, failure(error, load));
     }
   };
-  page.every(EVERY_MS, load);
+  // A dialog gives the focus back to the button that opened it.
+  page.every(
+    EVERY_MS,
+    () => document.querySelector("dialog[open]") && view.querySelector(".card") || load(),
+  );
+}
+
+/** Of those that fire the worst come first, and silenced ones last. */
+function incidents(status, { alerts, cursor }, load) {
+  const isFiring = status === "firing";
+  const rank = (one) =>
+    SEVERITIES.indexOf(one.severity) + (one.silence === null ? 0 : SEVERITIES.length);
+  const sorted = isFiring ? alerts.toSorted((one, other) => rank(one) - rank(other)) : alerts;
+  const columns = [
+    { label: "Incident", kind: "lead full fill" },
+    { label: "Severity", kind: "bare" },
+    { label: "Events", kind: "num" },
+    { label: isFiring ? "Since" : "Ended" },
+    { label: "Notified", kind: "brief" },
+    { label: "Actions", kind: "bare full acts" },
+  ];
+  const aside = cursor !== null && link(`/alerts?status=${status}`, "Show all");
+  return card(
+    TITLES[status],
+    { aside },
+    alerts.length === 0
+      ? empty(
+        isFiring ? "Nothing is firing" : "No incidents",
+        "Incidents appear here when a rule applies.",
+      )
+      : table(TITLES[status], columns, sorted.map((one) => row(one, load))),
+  );
 }
 
 function row(alert, load) {
-  const labels = Object.entries(alert.labels).map(([key, value]) =>
-    el("span", { class: "tag" }, `${key}: ${value}`)
+  const { id, kind, last, silence } = alert;
+  const href = pathOf(alert);
+  const title = [el("b", {}, kind), " ", el("bdi", {}, last?.message)];
+  const about = [
+    ...Object.entries(alert.labels).map((pair) => pair.join(" ")),
+    `rule ${alert.rule}`,
+    silence && `silent until ${clock(silence.until)}`,
+    silence?.note,
+  ].filter(Boolean).join(" · ");
+  const told = Object.entries(alert.channels).map(([name, { told, jobId }]) =>
+    el(
+      "div",
+      {},
+      jobId ? link(`/jobs/${part(jobId)}`, `${name}: sending`) : told ? name : `${name}: not told`,
+    )
   );
-  const { last } = alert;
-  const isJob = alert.kind.startsWith("job.") && last !== null;
-  const silent = alert.silence === null
-    ? null
-    : el("span", { title: alert.silence.note ?? "" }, `until ${clock(alert.silence.until)} `);
+  const quiet = async () =>
+    await askSilence("Silence this alert", {
+      text: `${kind} of ${alert.rule}: nobody is told of it for a while, but that it is over.`,
+      silence,
+      submit: (body) => post(`/alerts/${part(id)}/silence`, body),
+    }) && load();
   return {
-    key: alert.id,
+    ...{ key: id, href },
     cells: [
-      alert.kind,
-      badge(alert.status),
-      badge(alert.severity),
-      [alert.rule, " ", labels],
-      last === null ? "–" : [
-        isJob ? link(`/jobs/${part(last.subject)}`, last.subject) : last.subject,
-        ` ${last.message}`.slice(0, 200),
-      ],
-      count(alert.count),
-      moment(alert.openedAt),
       [
-        silent,
-        button(silent === null ? "Silence…" : "Change…", () => silence(alert, load), {
-          "aria-label": `Silence ${alert.id}`,
-          needs: "write",
-        }),
-        alert.status === "firing"
-          ? button("Close…", () => close(alert, load), {
-            "aria-label": `Close ${alert.id}`,
-            needs: "write",
-          })
-          : null,
+        link(href, title, { class: "error-title" }),
+        el("div", { class: "excerpt", title: about }, about),
+      ],
+      badge(alert.severity, alert.status === "firing" && silence === null ? alert.severity : ""),
+      count(alert.count),
+      moment(alert.resolvedAt ?? alert.openedAt),
+      told.length === 0 ? el("span", { class: "muted" }, "Nobody") : told,
+      [
+        button("Silence…", quiet, { "aria-label": `Silence ${id}`, needs: "write" }),
+        alert.status === "firing" &&
+        button("Close…", () => close(alert, load), { "aria-label": `Close ${id}`, needs: "write" }),
       ],
     ],
   };
+}
+
+/** The page on which it is mended. */
+function pathOf({ kind, labels: { queue, schedule }, subjects, first, open }) {
+  const ofQueue = queue === undefined ? "" : `?queue=${part(queue)}`;
+  const subject = subjects.at(-1) ?? first?.subject ?? "";
+  if (kind === "failure-rate" || (kind === "job.failed" && open > 1)) return `/failures${ofQueue}`;
+  if (/^(job|sla)\./.test(kind)) return `/jobs/${part(subject)}`;
+  if (kind.startsWith("schedule.")) return `/schedules/${part(schedule ?? subject)}`;
+  return { "queue.backlog": "/queues", "webhook.paused": "/webhooks" }[kind] ?? "/cluster";
 }
 
 async function close(alert, load) {
@@ -125,45 +165,4 @@ async function close(alert, load) {
   if (values === null) return;
   const note = values.note === "" ? {} : { note: values.note };
   await act(() => post(`/alerts/${part(alert.id)}/close`, note), "Closed", load);
-}
-
-async function silence(alert, load) {
-  const values = await ask("Silence this alert", {
-    text: `${alert.kind} of ${alert.rule}: nobody is told of it for a while, but that it is over.`,
-    fields: [{ label: "For (30m, 2h, 7d; 0 ends it)", name: "for", value: "2h", required: true }, {
-      label: "Why (optional)",
-      name: "note",
-      maxlength: 500,
-    }],
-    confirm: "Silence",
-  });
-  if (values === null) return;
-  try {
-    const span = values.for.trim() === "0" ? 0 : values.for.trim();
-    await post(`/alerts/${part(alert.id)}/silence`, {
-      for: span,
-      ...(values.note !== "" && { note: values.note }),
-    });
-    toast("Set");
-  } catch (error) {
-    toast(error.message, "bad");
-  }
-  await load();
-}
-
-async function testChannel() {
-  const values = await ask("Test a channel", {
-    fields: [{ label: "Channel", name: "channel", required: true }],
-    confirm: "Send",
-  });
-  if (values === null) return;
-  try {
-    const { delivered, error } = await post("/alerts/test", { channel: values.channel });
-    toast(
-      delivered ? "Delivered" : `Not delivered: ${error?.message ?? "see the job"}`,
-      delivered ? "good" : "bad",
-    );
-  } catch (error) {
-    toast(error.message, "bad");
-  }
 }

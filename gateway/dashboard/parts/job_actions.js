@@ -1,54 +1,140 @@
 /**
- * JobActions: what can be done with all jobs that match a filter.
+ * JobActions: a command on many jobs: says how many first, shows how far it is, and tells what came of it.
+ *
+ * Counting and acting are bounded calls that are repeated; closing the dialog stops both.
  * @module
  */
-import { post } from "../api.js";
-import { ask, toast } from "./dom.js";
-import { many } from "./format.js";
+import { get, post } from "../api.js";
+import { button, el, modal, show, toast } from "./dom.js";
+import { count, many } from "./format.js";
 
-const WORDS = {
+/** The commands, and the states of the jobs that take them. */
+export const COMMANDS = {
   retry: {
     verb: "Retry",
     done: "Retried",
-    means: "Failed and cancelled jobs run again.",
+    states: ["failed", "cancelled"],
+    means: "Each runs again, with new attempts.",
+    kind: "primary",
+  },
+  dismiss: {
+    verb: "Dismiss",
+    done: "Dismissed",
+    states: ["failed"],
+    means: "Dismissed jobs leave the inbox. They stay failed, and can be restored or retried.",
+    kind: "primary",
+  },
+  restore: {
+    verb: "Restore",
+    done: "Restored",
+    states: ["failed"],
+    means: "Restored jobs are back in the inbox.",
     kind: "primary",
   },
   cancel: {
     verb: "Cancel",
     done: "Cancelled",
-    means: "Cancelled jobs don't run; running attempts are stopped. This can't be undone.",
+    states: ["scheduled", "pending", "running", "retrying"],
+    means: "Cancelled jobs don't run; running attempts are stopped.",
+    kind: "danger",
+  },
+  purge: {
+    verb: "Delete",
+    done: "Deleted",
+    states: ["completed", "failed", "cancelled"],
+    means: "Their payloads, results and logs are deleted too. This can't be undone.",
     kind: "danger",
   },
 };
 
 /**
- * Asks, then repeats the bounded call until all are done, and tells how many were.
- * @param {Record<string, string>} filter
- * @param {"retry" | "cancel"} command
- * @param {AbortSignal} signal
+ * Asks, and applies `command` to the jobs of `filters` that take it.
+ * @param {string} command
+ * @param {{filters: Record<string, any>[], which?: string}} jobs `which` says for people what the filters mean
+ * @returns {Promise<boolean>} whether anything was tried
  */
-export async function actOnAll(filter, command, signal) {
-  const { verb, done, means, kind } = WORDS[command];
-  const all = Object.keys(filter).length === 0;
-  const words = Object.entries(filter).map(([key, value]) => `${key} = ${value}`).join(", ");
-  const which = all ? "There is no filter: this means every job." : `Filter: ${words}.`;
-  const agreed = await ask(`${verb} ${all ? "all jobs" : "all matching jobs"}?`, {
-    text: `${which} ${means}`,
-    confirm: `${verb} them`,
-    kind,
-  });
-  if (agreed === null) return;
-  let touched = 0;
+export async function actOn(command, { filters, which }) {
+  const { verb, means, kind, states } = COMMANDS[command];
+  const { promise: agreed, resolve } = Promise.withResolvers();
+  const status = el("p", { role: "status" }, "Counting…");
+  const away = button("Close", () => dialog.close(), { autofocus: true });
+  const go = button(`${verb} them`, () => resolve(true), { kind, disabled: true });
+  const dialog = modal(
+    `${verb} jobs?`,
+    which && el("p", { dir: "auto" }, which),
+    status,
+    el("div", { class: "row end" }, away, go),
+  );
+  dialog.addEventListener("close", () => resolve(false));
+  const parts = filters.flatMap((filter) => byState(filter, states));
+  let total = 0;
   try {
-    let cursor = null;
-    do {
-      const where = { ...filter, ...(all && { all: true }), ...(cursor !== null && { cursor }) };
-      const answer = await post(`/jobs/${command}`, where);
-      touched += answer.done;
-      cursor = answer.cursor;
-    } while (cursor !== null && !signal.aborted);
-    toast(`${done} ${many(touched, "job")}`);
+    const counts = (query) =>
+      query.ids ? { total: query.ids.length, cursor: null } : get("/jobs/matches", query);
+    for await (const answer of pages(parts, counts, dialog)) {
+      show(status, `Counting… ${count(total += answer.total)} so far`);
+    }
+    dialog.children[0].textContent = dialog.ariaLabel = total === 0
+      ? `Nothing to ${verb.toLowerCase()}`
+      : `${verb} ${many(total, "job")}?`;
+    show(status, total === 0 ? `None of these jobs is ${states.join(" or ")}.` : means);
+    if (total === 1) show(go, `${verb} it`);
+    go.disabled = total === 0;
+    if (kind !== "danger") go.focus();
   } catch (error) {
-    toast(`After ${many(touched, "job")}: ${error.message}`, "bad");
+    show(status, `They could not be counted: ${error.message}`);
   }
+  if (!await agreed) return false;
+  go.remove();
+  away.textContent = "Stop";
+  away.focus();
+  await apply(command, { parts, total, status, dialog });
+  return true;
+}
+
+/** A filter for each state, so that the store passes over all other jobs. */
+function byState(filter, states) {
+  if (filter.ids) return [filter];
+  return states.filter((state) => (filter.state ?? state) === state).map((state) => ({
+    ...filter,
+    state,
+  }));
+}
+
+async function* pages(filters, ask, dialog) {
+  for (const filter of filters) {
+    let cursor;
+    while (cursor !== null && dialog.open) {
+      const answer = await ask({ ...filter, cursor });
+      cursor = answer.cursor;
+      yield answer;
+    }
+  }
+}
+
+async function apply(command, { parts, total, status, dialog }) {
+  let [done, refused, trouble] = [0, 0, ""];
+  const tell = () =>
+    show(
+      status,
+      el("progress", { max: total, value: done + refused, "aria-label": "Done" }),
+      `${count(done)} of ${count(total)}`,
+    );
+  tell();
+  try {
+    for await (const answer of pages(parts, (body) => post(`/jobs/${command}`, body), dialog)) {
+      done += answer.done;
+      refused += answer.refused;
+      tell();
+    }
+    if (!dialog.open) trouble = ", then stopped";
+    else if (refused > 0) trouble = `; ${count(refused)} had changed meanwhile or did not answer`;
+  } catch (error) {
+    trouble = `, then: ${error.message}`;
+  }
+  dialog.close();
+  toast(
+    `${COMMANDS[command].done} ${many(done, "job")}${trouble}`,
+    trouble === "" ? "good" : "bad",
+  );
 }

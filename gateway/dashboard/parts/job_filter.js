@@ -16,7 +16,7 @@ const SPANS = {
   own: "From … to …",
 };
 const ORDERS = [["", "Newest first"], ["oldest", "Oldest first"]];
-const FILTERS = ["state", "name", "queue", "tag", "scheduleId", "flowId", "from", "to"];
+const FILTERS = ["state", "name", "queue", "tag", "scheduleId", "flowId", "from", "to", "search"];
 /** @type {Record<string, [name: string, shown: (value: string) => string]>} */
 const CHIPS = {
   scheduleId: ["schedule", String],
@@ -46,7 +46,7 @@ export function conditions(query) {
 export function filterBar(page) {
   const { query } = page;
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
-  const id = el("input", { ...quiet, placeholder: "Id, then Enter", "data-search": true });
+  const search = searchInput(query, "Id, payload or error");
   const state = select([["", "Any"], ...STATES.map((one) => [one, one])], query.state ?? "");
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
   const name = text("name", { list: "job-names" });
@@ -57,19 +57,29 @@ export function filterBar(page) {
   const order = select(ORDERS, query.order ?? "");
   const apply = async (event) => {
     event.preventDefault();
-    if (id.value.trim() !== "") return void (location.hash = `/jobs/${part(id.value.trim())}`);
+    const sought = search.value.trim();
+    if (sought !== query.search && await isId(sought)) {
+      return void (location.hash = `/jobs/${part(sought)}`);
+    }
     const times = since.value === "own" ? await askTimes(query) : { since: since.value };
     if (times === null) return;
     const typed = { name: name.value.trim(), queue: queue.value.trim(), tag: tag.value.trim() };
     const kept = { scheduleId: query.scheduleId, flowId: query.flowId };
-    page.filter({ ...kept, state: state.value, ...typed, ...times, order: order.value });
+    page.filter({
+      ...kept,
+      search: sought,
+      state: state.value,
+      ...typed,
+      ...times,
+      order: order.value,
+    });
   };
   const buttons = el("div", { class: "row" }, el("button", { class: "button primary" }, "Filter"));
   if (Object.keys(query).length > 0) buttons.append(link("/jobs", "Clear"));
   const form = el(
     "form",
     { class: "filters", onsubmit: apply, role: "search" },
-    field("Id", id),
+    field("Search", search),
     field("State", state),
     field("Name", name),
     field("Queue", queue),
@@ -83,6 +93,22 @@ export function filterBar(page) {
   }
   form.addEventListener("focusin", () => suggest(form, page.signal), { once: true });
   return el("div", {}, form, chips(page));
+}
+
+/**
+ * The box for a search in jobs.
+ * @param {Record<string, string>} query
+ * @param {string} placeholder
+ */
+export function searchInput({ search: value = "" }, placeholder) {
+  const quiet = { type: "search", autocomplete: "off", spellcheck: "false", maxlength: 200 };
+  return el("input", { ...quiet, name: "search", value, placeholder, "data-search": true });
+}
+
+/** Asked so that "no" is an answer, not an error. */
+async function isId(id) {
+  if (!/^[\w.:@/~+=-]+$/.test(id)) return false;
+  return await get("/jobs/matches", { id }).then(({ total }) => total > 0, () => false);
 }
 
 /** Names that there are, once somebody is about to type one. */

@@ -10,14 +10,18 @@ import type { JobStateName } from "../../../actors/job/messages.ts";
 import { covers } from "../../../actors/ownership/ownership.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../service.ts";
-import { findJobs } from "./find_jobs.ts";
+import { isJobId } from "../submit/job_ids.ts";
+import { findJobs, isOfFilter } from "./find_jobs.ts";
 
 /** Jobs of one read, and reads of one call. */
 const STEP = 200;
 const STEPS_MAX = 25;
 
 /** Which jobs to count, and where to go on. */
-export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within">;
+export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
+  /** Only this one. */
+  readonly id?: string | undefined;
+};
 
 /** The jobs up to `cursor`, by state; null: there are no more. */
 export interface MatchCounts {
@@ -27,7 +31,7 @@ export interface MatchCounts {
 
 /** Counts. Rejects with `Fault`. */
 export async function countMatches(
-  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts">,
+  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read">,
   query: MatchQuery,
 ): Promise<MatchCounts> {
   const { state, queue, failure, ...others } = query.filter;
@@ -38,6 +42,11 @@ export async function countMatches(
     if ((state ?? of.state) !== of.state || (queue ?? of.queue) !== of.queue) return;
     states.set(of.state, (states.get(of.state) ?? 0) + count);
   };
+  if (query.id !== undefined) {
+    const one = isJobId(query.id) ? await system.read(query.id) : undefined;
+    if (one !== undefined && isOfFilter(one, query.filter)) add(one.index.tally, 1);
+    return { states, cursor: null };
+  }
   if (Object.keys(others).length > 0) {
     for (let steps = 1, next = query;; steps++) {
       const { snapshots, cursor } = await findJobs(system, {

@@ -1,0 +1,251 @@
+/**
+ * AlertForms: the dialogs for channels, rules and silences. Each resolves with whether something was changed.
+ * @module
+ */
+import { ApiError, call, part, post } from "../api.js";
+import { el, show, toast } from "../parts/dom.js";
+import { clock } from "../parts/format.js";
+import {
+  checkField,
+  choicesField,
+  durationField,
+  fieldRow,
+  folded,
+  jsonField,
+  listField,
+  numberField,
+  selectField,
+  textField,
+} from "./fields.js";
+import { formDialog } from "./form.js";
+
+/** Each type of channel: its name, and what it calls its address and its secret. */
+export const CHANNEL_TYPES = {
+  slack: { title: "Slack", url: "Webhook URL", example: "https://hooks.slack.com/services/…" },
+  pagerduty: {
+    title: "PagerDuty",
+    url: "URL (optional)",
+    example: "https://events.pagerduty.com/v2/enqueue",
+    secret: "Routing key",
+  },
+  email: {
+    title: "Email",
+    url: "Mail server",
+    example: "smtp://user@mail.example.com:587",
+    secret: "Password (optional)",
+  },
+  webhook: {
+    title: "Webhook",
+    url: "URL",
+    example: "https://example.com/alerts",
+    secret: "Signing secret (optional)",
+  },
+  alertmanager: {
+    title: "Alertmanager",
+    url: "URLs, with spaces between them",
+    example: "https://alertmanager.example.com",
+    secret: "Token (optional)",
+  },
+};
+const USUAL_EVENTS = [
+  "job.failed",
+  "sla.start",
+  "sla.finish",
+  "schedule.missed",
+  "schedule.paused",
+  "node.lost",
+  "store.down",
+];
+const EVENTS = [
+  ...USUAL_EVENTS,
+  "queue.backlog",
+  "failure-rate",
+  "webhook.paused",
+  "shard.quarantined",
+];
+
+/** @typedef {{channels: any[], rules: any[]}} Settings */
+
+/**
+ * Creates a channel, with a rule for it if that is wanted, or changes `channel`.
+ * @param {Settings} settings
+ * @param {any} [channel]
+ */
+export async function editChannel({ channels, rules }, channel) {
+  const { name, type = "slack", from, to, requireTls = true } = channel ?? {};
+  const own = el("div", { class: "form" }, channelFields(type, channel));
+  const choices = Object.entries(CHANNEL_TYPES).map(([key, { title }]) => [key, title]);
+  const onchange = ({ target }) => {
+    show(own, channelFields(target.value));
+    for (const box of own.querySelectorAll("[type=checkbox]")) box.checked = true;
+  };
+  const saved = await formDialog(channel ? `Edit the channel ${name}` : "New channel", {
+    fields: [
+      !channel &&
+      fieldRow(
+        textField("Name", "name", { required: true, placeholder: "ops" }),
+        selectField("Type", "type", { choices, onchange }),
+      ),
+      own,
+      !channel &&
+      checkField("Add a rule", "withRule", {
+        hint: "for failed jobs, missed deadlines and lost nodes.",
+      }),
+      checkField("Send a test", "withTest", { hint: "once it is saved." }),
+    ],
+    value: {
+      name,
+      type,
+      withRule: !channel,
+      withTest: !channel,
+      ...(type === "email" && { from, to, requireTls }),
+    },
+    confirm: "Save",
+    async submit({ name, withRule, withTest, withoutSecret, ...body }) {
+      if (!channel) assertFree(name, withRule ? [...channels, ...rules] : channels);
+      await call("PUT", `/alerts/channels/${part(name)}`, {
+        body: { ...body, ...(withoutSecret && { secret: null }) },
+      });
+      if (withRule) {
+        await call("PUT", `/alerts/rules/${part(name)}`, {
+          body: { on: USUAL_EVENTS, channels: [name] },
+        });
+      }
+      return { name, withTest };
+    },
+  });
+  if (saved === null) return false;
+  toast(`Saved the channel ${saved.name}`);
+  if (saved.withTest) testChannel(saved.name);
+  return true;
+}
+
+function channelFields(type, channel) {
+  const { url, example, secret } = CHANNEL_TYPES[type];
+  const kept = channel ? "Leave it empty to keep the present one." : "It is not shown again.";
+  return [
+    textField(url, "url", { placeholder: channel ? `${channel.host}/…` : example, hint: kept }),
+    secret &&
+    textField(secret, "secret", { type: "password", autocomplete: "new-password", hint: kept }),
+    channel?.hasSecret && type !== "pagerduty" && checkField("Remove the secret", "withoutSecret"),
+    type === "email" && [
+      fieldRow(
+        textField("From", "from", { required: true }),
+        listField("To", "to", { required: true }),
+      ),
+      checkField("Require TLS", "requireTls"),
+    ],
+  ];
+}
+
+/** `PUT` would replace it without a word. */
+function assertFree(name, taken) {
+  if (name !== undefined && !taken.some((one) => one.name === name)) return;
+  throw new ApiError(409, {
+    errors: [{ path: "name", message: name ? "is taken" : "is required" }],
+  });
+}
+
+/**
+ * Sends a test, and says what came of it.
+ * @param {string} channel
+ */
+export async function testChannel(channel) {
+  const { delivered, error } = await post("/alerts/test", { channel }).catch((error) => ({
+    error,
+  }));
+  if (delivered) toast(`The test was delivered to ${channel}`);
+  else toast(`The test did not reach ${channel}: ${error?.message ?? "no answer yet"}`, "bad");
+}
+
+/**
+ * Creates a rule, or changes `rule`.
+ * @param {Settings} settings
+ * @param {any} [rule]
+ */
+export async function editRule({ channels, rules }, rule) {
+  const names = channels.map(({ name }) => name);
+  const saved = await formDialog(rule ? `Edit the rule ${rule.name}` : "New rule", {
+    fields: [
+      !rule && textField("Name", "name", { required: true, placeholder: "billing-failures" }),
+      choicesField("Events", "on", { choices: EVENTS }),
+      choicesField("Channels", "channels", { choices: names }),
+      fieldRow([["Queues", "queue"], ["Handlers", "name"], ["Schedules", "schedule"]]
+        .map(([label, name]) => listField(label, `match.${name}`, { placeholder: "All" }))),
+      el("small", {}, "Put commas between several; * stands for any text."),
+      moreRuleFields(),
+    ],
+    value: rule ?? { on: ["job.failed"], channels: names.length === 1 ? names : undefined },
+    confirm: "Save",
+    async submit({ source: _, ...body }) {
+      if (!rule) assertFree(body.name, rules);
+      return await call("PUT", `/alerts/rules/${part(body.name)}`, { body });
+    },
+  });
+  if (saved !== null) toast(`Saved the rule ${saved.name}`);
+  return saved !== null;
+}
+
+function moreRuleFields() {
+  const like = (placeholder, hint = "") => ({ placeholder, hint });
+  return [
+    folded(
+      "Thresholds",
+      fieldRow(
+        numberField("Events needed", "threshold.count", like("1")),
+        durationField("Within", "threshold.window", like("5m")),
+      ),
+      fieldRow(
+        numberField("Jobs waiting", "threshold.depth", like("1000", "For queue.backlog.")),
+        durationField("Longest wait", "threshold.age", like("Any", "For queue.backlog.")),
+      ),
+      fieldRow(
+        numberField("Part that failed", "threshold.rate", {
+          ...like("0.5", "For failure-rate."),
+          step: "any",
+        }),
+        numberField("Of at least", "threshold.minimum", like("10", "Jobs, for failure-rate.")),
+      ),
+    ),
+    folded(
+      "Timing and grouping",
+      fieldRow(
+        durationField("Collect for", "group", like("500ms")),
+        durationField("Repeat after", "throttle", like("15m")),
+        durationField("Close if quiet for", "resolveAfter", like("1h")),
+      ),
+      listField("Only jobs with these tags", "match.tag", like("All")),
+      choicesField("One incident for each", "groupBy", {
+        choices: ["queue", "name", "schedule", "node", "webhook"],
+        hint: "None: as is usual for the event.",
+      }),
+      jsonField("Quiet hours", "silence", {
+        hint: '[{"from": "22:00", "to": "06:00", "timezone": "Europe/Berlin"}]',
+      }),
+    ),
+  ];
+}
+
+/**
+ * Asks how long something is to be silent; `silence` is the present one.
+ * @param {string} title
+ * @param {{text: string, silence: {until: string, note: string | null} | null, submit: (body: any) => Promise<any>}} options
+ */
+export async function askSilence(title, { text, silence, submit }) {
+  const hint = silence === null
+    ? "Such as 30m, 2h or 7d."
+    : `It is silent until ${clock(silence.until)}; 0 ends that.`;
+  const said = await formDialog(title, {
+    text,
+    fields: [
+      textField("For", "for", { required: true, hint, parse: (span) => span === "0" ? 0 : span }),
+      textField("Why (optional)", "note", { maxlength: 500 }),
+    ],
+    value: { for: "2h", note: silence?.note },
+    confirm: "Silence",
+    submit: (body) =>
+      submit(body).then(() => body.for === 0 ? "No longer silent" : `Silent for ${body.for}`),
+  });
+  if (said !== null) toast(said);
+  return said !== null;
+}

@@ -1,0 +1,263 @@
+/**
+ * Failures: the inbox of failed jobs, grouped by error, and the jobs of one group.
+ * @module
+ */
+import { get, part, post } from "../api.js";
+import { askSilence } from "../forms/alert_forms.js";
+import { editAndRunAgain } from "../forms/run_again.js";
+import {
+  button,
+  card,
+  code,
+  crumb,
+  el,
+  empty,
+  facts,
+  failure,
+  link,
+  loading,
+  refresh,
+  show,
+} from "../parts/dom.js";
+import { clock, count, fullMoment, many, moment } from "../parts/format.js";
+import { actOn, COMMANDS } from "../parts/job_actions.js";
+import { searchInput } from "../parts/job_filter.js";
+import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
+import { Ticks } from "../parts/ticks.js";
+
+const EVERY_MS = 5_000;
+const VIEWS = {
+  open: [
+    "Open",
+    "No failure waits for you",
+    "Jobs that have used up their attempts appear here, grouped by error.",
+  ],
+  silenced: [
+    "Silenced",
+    "Nothing is silenced",
+    "A silenced error raises no alerts, and waits here until its time is over.",
+  ],
+  dismissed: [
+    "Dismissed",
+    "Nothing is dismissed",
+    "Dismissed jobs are kept here until their retention ends.",
+  ],
+};
+const GROUP_COLUMNS = [
+  { label: "Error", kind: "lead full fill" },
+  { label: "Jobs", kind: "num" },
+  { label: "First", kind: "minor" },
+  { label: "Last" },
+  { label: "Actions", kind: "bare full acts" },
+];
+const JOB_COLUMNS = [
+  { label: "Job", kind: "mono bare brief" },
+  { label: "Payload and error", kind: "bare full fill" },
+  { label: "Attempts", kind: "num" },
+  { label: "Failed" },
+  { label: "Actions", kind: "bare full acts" },
+];
+
+/** @param {import("../app.js").Page} page */
+export function failuresPage(page) {
+  const view = Object.hasOwn(VIEWS, page.query.view) ? page.query.view : "open";
+  const list = el("div", {}, loading());
+  const summary = el("p", { class: "pager" });
+  let groups = [];
+  const after = async (work) => await work && (ticks.clear(), load());
+  const ticks = new Ticks(
+    "group",
+    (ids) => actions(groups.filter(({ id }) => ids.includes(id)), after),
+  );
+  const load = async () => {
+    try {
+      const query = { dismissed: view === "dismissed", queue: page.query.queue };
+      const { failures, unlisted } = await get("/failures", query, page.signal);
+      groups = failures.filter((one) => viewOf(one) === view);
+      const rows = groups.map((one) => groupRow(one, after));
+      const nothing = unlisted > 0 && failures.length === 0
+        ? loading()
+        : empty(VIEWS[view][1], VIEWS[view][2]);
+      refresh(list, rows.length === 0 ? nothing : ticks.table("Failures", GROUP_COLUMNS, rows));
+      const jobs = groups.reduce((sum, one) => sum + one.count, 0);
+      show(
+        summary,
+        jobs > 0 && el("span", {}, `${many(jobs, "job")} with ${many(groups.length, "error")}`),
+        unlisted > 0 &&
+          link(
+            "/jobs?state=failed",
+            `${count(unlisted)} more in other groups, or still being grouped`,
+          ),
+      );
+    } catch (error) {
+      if (!page.signal.aborted) show(list, failure(error, load));
+    }
+  };
+  const tabs = Object.entries(VIEWS).map(([name, [label]]) =>
+    link(`/failures?${new URLSearchParams({ ...page.query, view: name })}`, label, {
+      "aria-current": name === view && "true",
+    })
+  );
+  const search = searchForm(
+    page,
+    (search) => location.hash = `/jobs?${new URLSearchParams({ state: "failed", search })}`,
+  );
+  const bar = el(
+    "div",
+    { class: "list-bar" },
+    el("nav", { class: "views", "aria-label": "Which failures" }, tabs),
+    search,
+  );
+  const { queue } = page.query;
+  const head = queue
+    ? page.head(`Failures in ${queue}`, link("/failures", "All queues"))
+    : page.head("Failures");
+  show(page.view, head, bar, list, ticks.bar, summary);
+  page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
+}
+
+function viewOf({ dismissed, silence }) {
+  return dismissed ? "dismissed" : silence === null ? "open" : "silenced";
+}
+
+function searchForm({ query }, go) {
+  const input = searchInput(query, "Search payloads and errors");
+  input.ariaLabel = input.placeholder;
+  const onsubmit = (event) => {
+    event.preventDefault();
+    go(input.value.trim());
+  };
+  return el("form", { role: "search", onsubmit }, input);
+}
+
+function groupRow(group, after) {
+  const { id, error, name, queue, location, silence } = group;
+  const href = `/failures/${part(id)}`;
+  const title = [
+    el("b", {}, error?.name ?? "Failed"),
+    " ",
+    el("bdi", {}, error?.message.slice(0, 400)),
+  ];
+  const where = [
+    name,
+    `queue ${queue}`,
+    location,
+    silence && `silent until ${clock(silence.until)}`,
+    silence?.note,
+  ];
+  return {
+    ...{ href, key: id, name: errorText(error).slice(0, 80) },
+    cells: [
+      [link(href, title, { class: "error-title" }), excerpt(where.filter(Boolean).join(" · "), {})],
+      el("b", {}, count(group.count)),
+      moment(group.firstAt),
+      moment(group.lastAt),
+      actions([group], after),
+    ],
+  };
+}
+
+/** The buttons for whole groups, or for those of their jobs that have the text `search`. */
+function actions(groups, after, { suffix = "", search = "" } = {}) {
+  const [{ dismissed, error, silence }] = groups;
+  const which = groups.length > 1
+    ? `Those of ${groups.length} errors.`
+    : errorText(error).slice(0, 300);
+  const filters = groups.map(({ id }) => ({
+    failure: id,
+    state: "failed",
+    ...(search && { search }),
+  }));
+  const offer = (label, work) => button(label, () => after(work()), { needs: "write" });
+  const commands = ["retry", dismissed ? "restore" : "dismiss"].map((command) =>
+    offer(`${COMMANDS[command].verb}${suffix}…`, () => actOn(command, { filters, which }))
+  );
+  const quiet = () =>
+    askSilence(`Silence ${many(groups.length, "error")}`, {
+      text: "Jobs that fail this way raise no alert, and are listed under Silenced.",
+      silence,
+      submit: (body) =>
+        Promise.all(groups.map(({ id }) => post(`/failures/${part(id)}/silence`, body))),
+    });
+  return [commands, offer(silence === null ? "Silence…" : "Change silence…", quiet)];
+}
+
+/** @param {import("../app.js").Page} page */
+export function failurePage(page) {
+  const [id] = page.params;
+  const { search = "" } = page.query;
+  const buttons = el("div", { class: "row" });
+  const head = page.head("Failure", buttons);
+  const about = el("div", {}, loading(3));
+  const load = async () => {
+    try {
+      const { total } = await get("/jobs/matches", { failure: id }, page.signal);
+      const group = total > 0 && await get(`/failures/${part(id)}`, {}, page.signal);
+      if (group) show(head.children[0], `${group.error?.name ?? "Failure"} in ${group.name}`);
+      const suffix = search === "" ? " all" : " matching";
+      refresh(buttons, group && actions([group], (work) => list.after(work), { suffix, search }));
+      show(about, group && groupCard(group));
+    } catch (error) {
+      if (!page.signal.aborted) show(about, failure(error, load));
+    }
+  };
+  const list = new JobList(page, {
+    filter: () => ({ failure: id, ...(search && { search }) }),
+    columns: JOB_COLUMNS,
+    cells: (job) => [
+      link(`/jobs/${part(job.id)}`, job.id),
+      [
+        excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
+        excerpt(errorText(job.error), { search }),
+      ],
+      job.attempt,
+      moment(job.finishedAt),
+      button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), { needs: "write" }),
+    ],
+    none: () =>
+      empty(
+        search === "" ? "No job is left with this error" : "No job matches",
+        link("/failures", "Back to the inbox"),
+      ),
+    changed: load,
+  });
+  const bar = el(
+    "div",
+    { class: "list-bar apart" },
+    el("h2", {}, "Jobs"),
+    searchForm(page, (search) => page.filter({ search })),
+  );
+  show(page.view, crumb("/failures", "Failures"), head, about, bar, list.node);
+  load();
+  page.every(EVERY_MS, () => about.querySelector(".loading, [open]") || isInUse(about) || load());
+}
+
+function groupCard({ error, name, queue, location, silence, ...group }) {
+  const stacks = [];
+  for (let one = error; one; one = one.cause) stacks.push(one.stack ?? errorText(one));
+  return card(
+    group.dismissed ? "Latest error, dismissed" : "Latest error",
+    {},
+    el(
+      "div",
+      { class: "stack" },
+      el("p", { class: "note bad error-text" }, el("bdi", {}, error?.message || errorText(error))),
+      facts([
+        ["Jobs", count(group.count)],
+        ["Handler", link(`/jobs?name=${part(name)}`, name)],
+        ["Thrown at", location && el("code", {}, location)],
+        ["Queue", link(`/jobs?queue=${part(queue)}`, queue)],
+        ["First", fullMoment(group.firstAt)],
+        ["Last", fullMoment(group.lastAt)],
+        ["Silent until", silence && [clock(silence.until), el("small", {}, silence.note)]],
+      ]),
+      error?.stack &&
+        el(
+          "details",
+          { class: "trace" },
+          el("summary", {}, "Stack trace"),
+          code(stacks.join("\nCaused by: "), "Stack trace"),
+        ),
+    ),
+  );
+}

@@ -1,0 +1,123 @@
+/**
+ * AlertSettings: the cards with the channels and the rules of alerts.
+ * @module
+ */
+import { call, part } from "../api.js";
+import { CHANNEL_TYPES, editChannel, editRule, testChannel } from "../forms/alert_forms.js";
+import { act, ask, button, card, el, empty, table } from "./dom.js";
+import { span } from "./format.js";
+
+const ACTIONS = { label: "Actions", kind: "bare full acts" };
+const NAME = { label: "Name", kind: "lead wrap" };
+const CHANNEL_COLUMNS = [NAME, { label: "Type" }, { label: "Sends to", kind: "wrap" }, {
+  label: "Rules",
+  kind: "wrap",
+}, ACTIONS];
+const RULE_COLUMNS = [
+  NAME,
+  ...["Events", "Only", "Channels"].map((label) => ({ label, kind: "wrap" })),
+  ACTIONS,
+];
+
+/**
+ * Both cards; `load` reads the settings again.
+ * @param {import("../forms/alert_forms.js").Settings} settings
+ * @param {() => unknown} load
+ */
+export function settingsCards(settings, load) {
+  const { channels, rules } = settings;
+  const edit = (what, one) => async () =>
+    await (what === "rule" ? editRule : editChannel)(settings, one) && load();
+  const changes = (what, one) =>
+    one.source === "api" && [
+      button("Edit…", edit(what, one), {
+        needs: "admin",
+        "aria-label": `Edit the ${what} ${one.name}`,
+      }),
+      button("Delete…", () => remove(what, one.name, load), {
+        kind: "danger",
+        needs: "admin",
+        "aria-label": `Delete the ${what} ${one.name}`,
+      }),
+    ];
+  const channelRows = channels.map((one) => ({
+    cells: [
+      nameOf(one),
+      CHANNEL_TYPES[one.type].title,
+      one.to?.join(", ") ?? one.host ?? muted("A secret address"),
+      rules.filter((rule) => rule.channels.includes(one.name)).map(({ name }) => name).join(", ") ||
+      muted("None: it gets no alerts"),
+      [
+        button("Test", () => testChannel(one.name), {
+          needs: "write",
+          "aria-label": `Test ${one.name}`,
+        }),
+        changes("channel", one),
+      ],
+    ],
+  }));
+  const isThere = (name) => channels.some((one) => one.name === name);
+  const ruleRows = rules.map((one) => ({
+    cells: [
+      nameOf(one),
+      one.on.map((kind) => el("span", { class: "tag" }, kind)),
+      conditionsOf(one) || muted("–"),
+      one.channels.map((name) => isThere(name) ? name : `${name} (missing)`).join(", "),
+      changes("rule", one),
+    ],
+  }));
+  const add = (what, more) => ({
+    aside: button(`New ${what}…`, edit(what), { needs: "admin", ...more }),
+  });
+  return [
+    card(
+      "Channels",
+      add("channel", { kind: channels.length === 0 ? "primary" : "" }),
+      channels.length === 0
+        ? empty("Nobody is notified yet", "Add Slack, PagerDuty, email, a webhook or Alertmanager.")
+        : table("Channels", CHANNEL_COLUMNS, channelRows),
+    ),
+    card(
+      "Rules",
+      add("rule", { disabled: channels.length === 0 }),
+      rules.length === 0
+        ? empty("No rules", "A rule says which events go to which channels.")
+        : table("Rules", RULE_COLUMNS, ruleRows),
+    ),
+  ];
+}
+
+function muted(text) {
+  return el("span", { class: "muted" }, text);
+}
+
+function nameOf({ name, source }) {
+  const title = "It is in the node's configuration file, and is changed there.";
+  return [name, " ", source === "file" && el("span", { class: "tag", title }, "from the file")];
+}
+
+function conditionsOf({ on, match, silence, threshold: { count, window, depth, age, rate } }) {
+  const backlog = on.includes("queue.backlog");
+  return [
+    ...Object.entries(match).map(([name, patterns]) => `${name} ${patterns.join(", ")}`),
+    count > 1 && `${count} times in ${span(window)}`,
+    backlog && depth !== undefined && `over ${depth} waiting`,
+    backlog && age !== undefined && `waiting over ${span(age)}`,
+    on.includes("failure-rate") && `${Number((rate * 100).toFixed(1))} % failed`,
+    ...silence.map(({ from, to }) => `not ${from} to ${to}`),
+  ].filter(Boolean).join(" · ");
+}
+
+async function remove(what, name, load) {
+  const text = what === "rule"
+    ? "Its open incidents are closed."
+    : "Its address and its secret are deleted with it.";
+  if (
+    await ask(`Delete the ${what} ${name}?`, { text, confirm: "Delete", kind: "danger" }) === null
+  ) return;
+  await act(
+    () => call("DELETE", `/alerts/${what}s/${part(name)}`),
+    `Deleted the ${what} ${name}`,
+    load,
+  );
+}

@@ -1,0 +1,222 @@
+/**
+ * JobList: the jobs of a filter, page by page, with rows that can be ticked.
+ *
+ * Paging goes by cursor, in both directions: a reload comes to the same page. A search shows rows as it finds them, and
+ * goes on until the page is full, there are no more jobs, or it is stopped.
+ * @module
+ */
+import { get, part } from "../api.js";
+import { editAndRunAgain } from "../forms/run_again.js";
+import { listen } from "../live.js";
+import { button, el, empty, failure, loading, refresh, show } from "./dom.js";
+import { clock, count, many } from "./format.js";
+import { actOn, COMMANDS } from "./job_actions.js";
+import { Ticks } from "./ticks.js";
+
+const LIMIT = 50;
+const LIVE_MS = 2_000;
+/** Characters that are shown before a match, and of a text in all. */
+const LEAD_CHARS = 24;
+const SHOWN_CHARS = 200;
+
+/**
+ * `none` is shown if no job matches; `changed` is called after a command.
+ * @typedef {{filter: () => Record<string, string>, columns: import("./dom.js").Column[],
+ *   cells: (job: any) => import("./dom.js").Child[], none: () => Element, changed?: () => unknown}} Options
+ */
+
+/** The list; it loads itself, and keeps the first page up to date. */
+export class JobList {
+  #rows = el("div", { class: "job-list" }, loading(10));
+  #pager = el("nav", { class: "pager", "aria-label": "Pages of jobs" });
+  #searching = el(
+    "div",
+    { class: "note running searching row", hidden: true },
+    el("span", { role: "status" }, "Searching…"),
+    button("Stop", () => this.#reading.abort()),
+  );
+  #ticks = new Ticks("job", (ids) => this.#actions(ids));
+  #reading = new AbortController();
+  /** @type {any[]} */
+  #jobs = [];
+  /** The last reading took one request: it may be repeated whenever jobs change. */
+  #isCheap = false;
+  node = el("div", {}, this.#searching, this.#rows, this.#ticks.bar, this.#pager);
+
+  /**
+   * @param {import("../app.js").Page} page
+   * @param {Options} options
+   */
+  constructor(page, options) {
+    this.page = page;
+    this.options = options;
+    this.#load();
+    const { cursor, before, order } = page.query;
+    if (cursor !== undefined || before !== undefined || order === "oldest") return;
+    let dirty = false;
+    listen(() => dirty = true, page.signal);
+    page.every(LIVE_MS, () => {
+      if (!dirty || !this.#isCheap || isInUse(this.node)) return;
+      dirty = false;
+      return this.#load();
+    });
+  }
+
+  /**
+   * Reads again if `work` has changed anything.
+   * @param {Promise<boolean>} work
+   */
+  async after(work) {
+    if (!await work) return;
+    this.#ticks.clear();
+    await Promise.all([this.#load(), this.options.changed?.()]);
+  }
+
+  #actions(ids) {
+    const ticked = this.#jobs.filter(({ id }) => ids.includes(id));
+    const buttons = Object.entries(COMMANDS).map(([command, { verb, states, kind }]) => {
+      const able = ticked.filter(({ state, failure }) =>
+        states.includes(state) &&
+        command !== (failure?.endsWith("~dismissed") ? "dismiss" : "restore")
+      );
+      const act = () =>
+        this.after(actOn(command, { filters: [{ ids: able.map(({ id }) => id) }] }));
+      return able.length > 0 &&
+        button(`${verb} ${able.length}…`, act, { kind: kind === "danger" ? kind : "" });
+    });
+    const isOne = ticked.length === 1 && ticked[0].finishedAt !== null;
+    return [
+      isOne && button("Edit and run again…", () => this.after(editAndRunAgain(ids[0]))),
+      buttons,
+    ];
+  }
+
+  async #load() {
+    const { page } = this;
+    this.#reading.abort();
+    const reading = this.#reading = new AbortController();
+    const signal = AbortSignal.any([page.signal, reading.signal]);
+    const filter = this.options.filter();
+    let found;
+    try {
+      for await (const next of search(filter, { query: page.query, signal })) {
+        if (next.jobs.length > (found?.jobs.length ?? 0)) this.#draw(next.jobs);
+        this.#isCheap = found === undefined && !next.goesOn;
+        this.#searching.hidden = !next.goesOn;
+        found = next;
+      }
+    } catch (error) {
+      if (reading !== this.#reading || page.signal.aborted) return;
+      this.#searching.hidden = true;
+      if (!signal.aborted) return void show(this.#rows, failure(error, () => this.#load()));
+    }
+    if (found !== undefined) await this.#finish(found, filter);
+  }
+
+  #draw(jobs) {
+    const { columns, cells } = this.options;
+    this.#jobs = jobs;
+    const rows = jobs.map((job) => ({
+      href: `/jobs/${part(job.id)}`,
+      key: job.id,
+      cells: cells(job),
+    }));
+    refresh(this.#rows, this.#ticks.table("Jobs", columns, rows));
+  }
+
+  async #finish(found, filter) {
+    const { before, ...rest } = this.page.query;
+    // Fewer than a page before the first one: the first one itself says more.
+    if (before !== undefined && found.previous === null && found.jobs.length < LIMIT) {
+      return this.page.filter(rest, { replace: true });
+    }
+    if (found.jobs.length === 0) {
+      show(
+        this.#rows,
+        found.goesOn
+          ? empty("Nothing found yet", "There is more to search: go on with Next.")
+          : this.options.none(),
+      );
+    }
+    const [told, buttons] = pagerOf(this.page, found, filter);
+    show(this.#pager, told, buttons);
+    if (found.goesOn) told.append(" · the search was stopped");
+    // Only where the store has the count at hand.
+    if (Object.keys(filter).some((name) => !["state", "queue", "failure"].includes(name))) return;
+    const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
+    if (counted?.total > 0) told.append(` · ${count(counted.total)} in all`);
+  }
+}
+
+/**
+ * Somebody ticks rows, walks through them, or marks text: they stay where they are.
+ * @param {Element} node
+ */
+export function isInUse(node) {
+  return document.querySelector("tr.at, dialog[open], .tick :checked") !== null ||
+    String(getSelection()) !== "" || node.contains(document.activeElement);
+}
+
+/** The page so far, after each request. */
+async function* search(filter, { query: { order, cursor, before }, signal }) {
+  const ask = (place, limit) => get("/jobs", { ...filter, order, limit, ...place }, signal);
+  for (let found = await ask({ cursor, before }, LIMIT);;) {
+    const room = LIMIT - found.jobs.length;
+    const goesOn = room > 0 && (before ? found.previous : found.cursor) !== null;
+    yield { ...found, goesOn };
+    if (!goesOn) return;
+    const next = await ask(before ? { before: found.previous } : { cursor: found.cursor }, room);
+    found = before
+      ? { ...found, jobs: [...next.jobs, ...found.jobs], previous: next.previous }
+      : { ...found, jobs: [...found.jobs, ...next.jobs], cursor: next.cursor };
+  }
+}
+
+/**
+ * An error in one line.
+ * @param {{name: string, message: string} | null} error
+ */
+export function errorText(error) {
+  return error === null ? "No error was recorded" : `${error.name}: ${error.message}`;
+}
+
+/**
+ * One line of `text`: its start, or the place where it has `search`, which is marked.
+ * @param {string} text
+ * @param {{search?: string, kind?: string}} options
+ */
+export function excerpt(text, { search = "", kind = "" }) {
+  const at = search === "" ? -1 : text.toLowerCase().indexOf(search.toLowerCase());
+  const [start, end] = [Math.max(0, at - LEAD_CHARS), at + search.length];
+  const parts = at === -1 ? text.slice(0, SHOWN_CHARS) : [
+    start > 0 && "…",
+    text.slice(start, at),
+    el("mark", {}, text.slice(at, end)),
+    text.slice(end, end + SHOWN_CHARS),
+  ];
+  return el("div", { class: `excerpt ${kind}`, title: text.slice(0, 5 * SHOWN_CHARS) }, parts);
+}
+
+/** Paging keeps `from` as it was computed: a cursor belongs to its filter. */
+function pagerOf({ query, filter }, { jobs, cursor, previous }, { from }) {
+  const { cursor: _, before: __, ...rest } = query;
+  const go = (place) => () => filter({ ...rest, from, ...place });
+  const told = jobs.length === 0
+    ? "No jobs"
+    : `${many(jobs.length, "job")}, created ${clock(jobs[0].createdAt)} to ${
+      clock(jobs.at(-1).createdAt)
+    }`;
+  return [
+    el("span", {}, told),
+    el(
+      "div",
+      { class: "row" },
+      button("First", () => filter(rest), { disabled: previous === null }),
+      button("Previous", go({ before: previous }), {
+        disabled: previous === null,
+        "data-page": "p",
+      }),
+      button("Next", go({ cursor }), { disabled: cursor === null, "data-page": "n" }),
+    ),
+  ];
+}
