@@ -163,6 +163,16 @@ const queue = z.strictObject({
     }),
     rate: field(rate(), { description: "The same for each `concurrencyKey`." }),
   }).prefault({}),
+  keys: z.record(
+    z.string().regex(/^[A-Za-z0-9._:@/~+=-]+$/),
+    z.strictObject({
+      concurrency: field(concurrency, {
+        description: "The same for this one key; null: as in `perKey`.",
+        unit: "jobs",
+      }),
+      rate: field(rate(), { description: "The same for this one key; null: as in `perKey`." }),
+    }),
+  ).prefault({}),
 });
 
 const queues = z.record(name(), queue).prefault({ default: {} });

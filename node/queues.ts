@@ -7,10 +7,11 @@
  */
 import { type GroupsOf, Slots } from "../actors/dispatch/slots.ts";
 import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
-import { isLimited, type RunLimits } from "../actors/limiter/limits.ts";
+import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { OWN_PREFIX } from "../actors/alert/job_alert_events.ts";
 import { covers } from "../actors/ownership/ownership.ts";
+import { updatedQueue } from "../actors/queue/state.ts";
 import { Quotas } from "../actors/quota/quotas_driver.ts";
 import { slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
@@ -94,14 +95,17 @@ export function applyQueueSettings(
 ): void {
   const { name, paused, concurrency, perKey } = settings;
   const line = laneOf(name);
+  const keys = Object.entries(settings.keys ?? {});
   const shared = {
     ...{ queue: name, version },
     ...sharedOf(settings, alone),
     perKey: sharedOf(perKey, alone),
+    keys: Object.fromEntries(keys.map(([key, own]) => [key, sharedOf(own, alone)])),
   };
   slots.limit(line, {
     ...{ paused, concurrency, keyConcurrency: perKey.concurrency },
-    shared: isLimited(shared) || isLimited(shared.perKey),
+    laneConcurrency: new Map(keys.map(([key, own]) => [laneOf(name, key), own.concurrency])),
+    shared: hasAnyLimit(shared),
   });
   permits.limit(line, shared);
   system.capacityFreed(line);
@@ -113,9 +117,7 @@ function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {
 
 function configuredQueues(config: Config): QueueSettings[] {
   return Object.entries(config.queues)
-    .map(([name, { concurrency, rate, perKey }]) => ({
-      ...{ name, paused: false, concurrency, rate, perKey },
-    }));
+    .map(([name, limits]) => updatedQueue({ name, paused: false, ...limits }));
 }
 
 /** The namespaces with a configured number of slots. */

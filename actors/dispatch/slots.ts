@@ -23,6 +23,8 @@ export interface QueueSlotLimits {
   readonly concurrency: number | null;
   /** The same for each of its keys; absent: null. */
   readonly keyConcurrency?: number | null;
+  /** The same for single keys, by their lanes; it goes before `keyConcurrency`. */
+  readonly laneConcurrency?: ReadonlyMap<string, number | null>;
   /** True: the limit is cluster-wide, so its jobs need permits; absent: no. */
   readonly shared?: boolean;
 }
@@ -100,10 +102,12 @@ export class Slots {
     if (this.#limits.size > 0) {
       const groups = this.groupsOf(line);
       const limits = this.#limits.get(line) ?? OPEN;
-      const { paused, concurrency, keyConcurrency = null } = limits;
+      const { paused, concurrency } = limits;
       if (paused || isFull(this.takenIn(line), concurrency)) return "no-queue";
       const hasKey = line !== entry.lane;
-      if (hasKey && isFull(this.takenIn(entry.lane), keyConcurrency)) return "no-lane";
+      if (hasKey && isFull(this.takenIn(entry.lane), concurrencyOf(entry.lane, limits))) {
+        return "no-lane";
+      }
       if (!groups.every((group) => this.#groupHasRoom(group))) return "no-queue";
       const room = limits.shared === true ? this.#admission?.admit(entry.lane) : undefined;
       if (room !== undefined && room !== "held") return room; // (dispatch.Q4)
@@ -121,8 +125,9 @@ export class Slots {
   /** Tells whether only the node's slots keep an actor waiting, so that another node's would do. */
   isFull(entry: DueEntry): boolean {
     const line = laneWithoutKey(entry.lane);
-    const { paused, keyConcurrency = null } = this.#limits.get(line) ?? OPEN;
-    const isFree = !paused && keyConcurrency === null && !this.isLimited(line);
+    const limits = this.#limits.get(line) ?? OPEN;
+    const isFree = !limits.paused && concurrencyOf(entry.lane, limits) === null &&
+      !this.isLimited(line);
     return isFree && !this.#dedicated.has(line) && !this.#hasRoom(line) &&
       !this.#reserved.has(entry.id);
   }
@@ -238,6 +243,10 @@ export class Slots {
     if (count > 0) this.#in.set(name, count);
     else this.#in.delete(name);
   }
+}
+
+function concurrencyOf(lane: string, limits: QueueSlotLimits): number | null {
+  return limits.laneConcurrency?.get(lane) ?? limits.keyConcurrency ?? null;
 }
 
 function isFull(taken: number, max: number | null): boolean {

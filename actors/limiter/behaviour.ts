@@ -15,7 +15,7 @@ import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behavi
 import type { InstanceId } from "../../runtime/ids.ts";
 import { decodeLimiter, encodeLimiter, LIMITER_KIND } from "./codec.ts";
 import { handleClaim, isOver } from "./permit_claim.ts";
-import { sameLimits } from "./limits.ts";
+import { limitsOfKey, sameLimits } from "./limits.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply, PermitGrant } from "./messages.ts";
 import { EMPTY_WINDOW } from "./rate_window.ts";
 import type { LimiterState, LimitState } from "./state.ts";
@@ -52,14 +52,19 @@ function claim(
     return { state: before, reply: { kind: "overtaken" }, effects: [] };
   }
   const isNewer = version >= before.version;
-  const limits = isNewer ? message.limits : before.limits;
-  const scene = { nowMs, limits, lives: isAlive };
+  const { limits, keys } = isNewer ? message : before;
+  const sceneOf = (key: string) => ({
+    boot,
+    nowMs,
+    limits: limitsOfKey({ perKey: limits, keys }, key),
+    lives: isAlive,
+  });
   // Unused keys would stay for ever, because keys come and go (limiter.LI2).
-  const gates = new Map([...before.gates].filter(([, gate]) => !isOver(gate, scene)));
+  const gates = new Map([...before.gates].filter(([key, gate]) => !isOver(gate, sceneOf(key))));
   const grants: PermitGrant[] = [];
   const calls = new Map<InstanceId, string[]>();
   for (const one of message.gates) {
-    const step = handleClaim(gates.get(one.gate) ?? NEW_LIMIT, one, { boot, ...scene });
+    const step = handleClaim(gates.get(one.gate) ?? NEW_LIMIT, one, sceneOf(one.gate));
     if (isEmpty(step.state)) gates.delete(one.gate);
     else gates.set(one.gate, step.state);
     grants.push(step.grant);
@@ -69,6 +74,7 @@ function claim(
     queue: before.queue,
     version: Math.max(before.version, version),
     limits: sameLimits(limits, before.limits) ? before.limits : limits,
+    ...(keys && { keys }),
     turns: turnsOf(before, gates, { boot, turn }),
     gates,
   };

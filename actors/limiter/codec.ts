@@ -8,7 +8,7 @@ import type { Stored } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import { type RunLimits, UNLIMITED } from "./limits.ts";
+import { type KeyLimits, type RunLimits, UNLIMITED } from "./limits.ts";
 import type { Starts } from "./rate_window.ts";
 import type { LimiterState, PermitHolder } from "./state.ts";
 
@@ -20,10 +20,11 @@ type StoredHolder = readonly [InstanceId, number, number, number, number, number
 /** A limit in a head: its key, holders, starts, even pace. */
 type StoredLimit = readonly [string, readonly StoredHolder[], readonly Starts[], number];
 
-/** version · limits · turns · limits by key */
+/** version · limits · limits of single keys · turns · limits by key */
 interface Head {
   readonly v: number;
   readonly l: RunLimits;
+  readonly k?: KeyLimits;
   readonly t: readonly (readonly [InstanceId, number])[];
   readonly g: readonly StoredLimit[];
 }
@@ -31,22 +32,30 @@ interface Head {
 /** Reads a limiter's snapshot; throws a `corrupt` fault. */
 export function decodeLimiter({ id, head, body }: Snapshot): LimiterState {
   try {
-    const { v, l, t, g } = JSON.parse(head) as Head;
+    const { v, l, k, t, g } = JSON.parse(head) as Head;
     const { queue } = JSON.parse(body) as { readonly queue: string };
     const gates = g.map(([key, holders, starts, evenMs]) =>
       [key, { holders: holders.map(holderOf), window: { starts, evenMs } }] as const
     );
-    return { queue, version: v, limits: l, turns: new Map(t), gates: new Map(gates) };
+    return {
+      queue,
+      version: v,
+      limits: l,
+      ...(k && { keys: k }),
+      turns: new Map(t),
+      gates: new Map(gates),
+    };
   } catch {
     throw new Fault("limiter.decode", "corrupt", { message: `${id} does not hold a limiter` });
   }
 }
 
 /** Writes the part of a limiter that changes. */
-export function encodeLimiter({ version, limits, turns, gates }: LimiterState): Stored {
+export function encodeLimiter({ version, limits, keys, turns, gates }: LimiterState): Stored {
   const head: Head = {
     v: version,
     l: limits,
+    ...(keys && { k: keys }),
     t: [...turns],
     g: [...gates].map(([key, { holders, window }]) => [
       key,

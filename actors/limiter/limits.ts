@@ -22,7 +22,15 @@ export interface RunLimits {
 export interface QueueLimits extends RunLimits {
   /** The limits of each concurrency key. */
   readonly perKey: RunLimits;
+  /** Absent: no key has limits of its own. */
+  readonly keys?: KeyLimits | undefined;
 }
+
+/** Limits of single keys; where one is null, that of each key applies. */
+export type KeyLimits = Readonly<Record<string, RunLimits>>;
+
+/** Keys of one queue with limits of their own: every node holds them all. */
+export const LIMITED_KEYS_MAX = 1_000;
 
 /** Why a job is refused. */
 export type Refusal = "concurrency" | "rate";
@@ -39,4 +47,30 @@ export function isLimited({ concurrency, rate }: RunLimits): boolean {
 export function sameLimits(left: RunLimits, right: RunLimits): boolean {
   return left.concurrency === right.concurrency && left.rate?.limit === right.rate?.limit &&
     left.rate?.perMs === right.rate?.perMs;
+}
+
+/** Tells whether a queue or any of its keys is limited. */
+export function hasAnyLimit(limits: QueueLimits): boolean {
+  return [limits, limits.perKey, ...Object.values(limits.keys ?? {})].some(isLimited);
+}
+
+/** The limits that `key` itself has. */
+export function ownLimits(keys: KeyLimits | undefined, key: string): RunLimits {
+  return keys !== undefined && Object.hasOwn(keys, key) ? keys[key]! : UNLIMITED;
+}
+
+/** The limits that apply to `key`. */
+export function limitsOfKey(
+  { perKey, keys }: Pick<QueueLimits, "perKey" | "keys">,
+  key: string,
+): RunLimits {
+  const own = ownLimits(keys, key);
+  if (own === UNLIMITED) return perKey;
+  return { concurrency: own.concurrency ?? perKey.concurrency, rate: own.rate ?? perKey.rate };
+}
+
+/** Tells whether the same keys have the same limits. */
+export function sameKeyLimits(left: KeyLimits | undefined, right: KeyLimits | undefined): boolean {
+  return Object.keys({ ...left, ...right })
+    .every((key) => sameLimits(ownLimits(left, key), ownLimits(right, key)));
 }

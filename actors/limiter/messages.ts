@@ -3,7 +3,7 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
-import type { RunLimits } from "./limits.ts";
+import type { KeyLimits, RunLimits } from "./limits.ts";
 import type { Starts } from "./rate_window.ts";
 
 /** One node's claim for one limit. */
@@ -29,6 +29,8 @@ export type LimiterMessage = {
   /** The version of the settings with `limits`: the newest counts. */
   readonly version: number;
   readonly limits: RunLimits;
+  /** Those of the limiter's keys that have their own. */
+  readonly keys?: KeyLimits;
   readonly gates: readonly PermitClaim[];
 };
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
-import type { RunLimits } from "./limits.ts";
+import type { KeyLimits, RunLimits } from "./limits.ts";
 import type { RateWindow } from "./rate_window.ts";
 
 /** An instance that holds permits of a limit, or wants some. */
@@ -30,6 +30,8 @@ export interface LimiterState {
   readonly queue: string;
   readonly version: number;
   readonly limits: RunLimits;
+  /** Those of the limiter's keys that have their own. */
+  readonly keys?: KeyLimits;
   /** The last turn of each instance. */
   readonly turns: ReadonlyMap<InstanceId, number>;
   /** By key; the queue's own limit has the empty one. */

@@ -8,8 +8,8 @@ import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
-import { type RunLimits, sameLimits } from "../limiter/limits.ts";
-import type { QueueMessage, QueueReply, QueueState } from "./state.ts";
+import { type KeyLimits, type RunLimits, sameKeyLimits, sameLimits } from "../limiter/limits.ts";
+import { type QueueMessage, type QueueReply, type QueueState, updatedQueue } from "./state.ts";
 
 /** `Snapshot.kind` of a queue's settings. */
 export const QUEUE_KIND = "queue";
@@ -60,29 +60,33 @@ export function draftOfQueue(state: QueueState, nowMs: number): Omit<Draft, "sha
 /** Reads a queue's snapshot; throws a `corrupt` fault. */
 export function decodeQueue(snapshot: Snapshot): QueueState {
   const { name } = parse(snapshot.body);
-  const { paused, concurrency, rate, perKey } = parse(snapshot.head);
+  const { paused, concurrency, rate, perKey, keys } = parse(snapshot.head);
   const limits = { concurrency, rate };
   const sound = typeof name === "string" && typeof paused === "boolean";
-  if (!sound || !areLimits(limits) || !areLimits(perKey)) {
+  if (!sound || !areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
     throw corrupt(`${snapshot.id} does not hold a queue's settings`);
   }
-  return { name, paused, ...limits, perKey };
+  return { name, paused, ...limits, perKey, ...(keys && { keys }) };
 }
 
 function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueReply, never> {
   const { kind, ...settings } = message;
-  const next = { name: state.name, ...settings };
+  const next = updatedQueue({ ...state, ...settings });
   return { state: sameSettings(state, next) ? state : next, reply: { kind }, effects: [] };
 }
 
 /** Tells whether two queues have the same settings, apart from their names. */
 export function sameSettings(left: QueueState, right: QueueState): boolean {
   return left.paused === right.paused && sameLimits(left, right) &&
-    sameLimits(left.perKey, right.perKey);
+    sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys);
 }
 
-function encodeHead({ paused, concurrency, rate, perKey }: QueueState): string {
-  return JSON.stringify({ paused, concurrency, rate, perKey });
+function encodeHead({ paused, concurrency, rate, perKey, keys }: QueueState): string {
+  return JSON.stringify({ paused, concurrency, rate, perKey, keys });
+}
+
+function areKeyLimits(value: unknown): value is KeyLimits | undefined {
+  return value === undefined || (isObject(value) && Object.values(value).every(areLimits));
 }
 
 function areLimits(value: unknown): value is RunLimits {

@@ -5,7 +5,13 @@
  * so that they are durable and every node finds them.
  * @module
  */
-import type { QueueLimits } from "../limiter/limits.ts";
+import {
+  isLimited,
+  ownLimits,
+  type QueueLimits,
+  type RunLimits,
+  UNLIMITED,
+} from "../limiter/limits.ts";
 
 /** A queue's settings; they are all of its state. Its limits are cluster-wide. */
 export interface QueueState extends QueueLimits {
@@ -14,8 +20,28 @@ export interface QueueState extends QueueLimits {
   readonly paused: boolean;
 }
 
+/** Changes of the limits of single keys: what is left out stays, null is removed. */
+export type KeyChanges = Readonly<
+  Record<string, { readonly [Name in keyof RunLimits]?: RunLimits[Name] | undefined } | null>
+>;
+
+/** New settings. Stored `keys` change only by `keyChanges`, so that changes of different keys at once all count. */
+export type QueueUpdate = QueueState & { readonly keyChanges?: KeyChanges };
+
+/** The settings after an update. */
+export function updatedQueue({ keys, keyChanges = {}, ...rest }: QueueUpdate): QueueState {
+  const next = new Map(Object.entries(keys ?? {}));
+  for (const [key, change] of Object.entries(keyChanges)) {
+    const now = ownLimits(keys, key);
+    const { concurrency = now.concurrency, rate = now.rate } = change ?? UNLIMITED;
+    next.set(key, { concurrency, rate });
+  }
+  const limited = [...next].filter(([, limits]) => isLimited(limits));
+  return limited.length === 0 ? rest : { ...rest, keys: Object.fromEntries(limited) };
+}
+
 /** A queue's messages. */
-export type QueueMessage = { readonly kind: "set" } & Omit<QueueState, "name">;
+export type QueueMessage = { readonly kind: "set" } & Omit<QueueUpdate, "name" | "keys">;
 
 /** A queue's replies. */
 export type QueueReply = { readonly kind: "set" };

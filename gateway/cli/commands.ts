@@ -33,7 +33,7 @@ import { FLOW_COMMANDS } from "./requests/flow_commands.ts";
 import { JOB_COMMANDS } from "./requests/job_commands.ts";
 import { KEY_COMMANDS } from "./requests/key_commands.ts";
 import { NODE_COMMANDS } from "./requests/node_commands.ts";
-import { QUEUE_COMMAND } from "./requests/queue_command.ts";
+import { QUEUE_COMMAND, QUEUES_COMMAND } from "./requests/queue_command.ts";
 import { SCHEDULE_COMMANDS } from "./requests/schedule_commands.ts";
 import { WEBHOOK_COMMANDS } from "./requests/webhook_commands.ts";
 import { RUN_COMMANDS } from "./runs/run_commands.ts";
@@ -71,7 +71,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
     title: "Jobs",
     commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: IMPORT_COMMAND },
   },
-  { title: "Queues", commands: { queue: QUEUE_COMMAND } },
+  { title: "Queues", commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND } },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },
   { title: "Alerts", commands: ALERT_COMMANDS },

@@ -100,6 +100,7 @@ export const OPTIONS = {
   "concurrency": text("N", "so many at once"),
   "rate": text("N/minute", "so many starts per span"),
   "key-concurrency": text("N", "so many of each concurrency key at once"),
+  "for-key": text("KEY", "--concurrency and --rate are those of this one concurrency key"),
   "key-rate": text("N/minute", "so many starts of each concurrency key per span"),
   "for": text("2h", "for how long"),
   "status": text("firing|resolved", "only those of this status"),

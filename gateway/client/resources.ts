@@ -113,12 +113,17 @@ export class Queues {
     this.#requester = requester;
   }
 
+  /** `{queues}`: all that have jobs or settings, or are in the configuration. */
+  async list(): Promise<Document> {
+    return await call(this.#requester, "GET", "/queues");
+  }
+
   /** Its settings, and what of them is in use. */
   async get(name: string): Promise<Document> {
     return await call(this.#requester, "GET", `/queue/${encodeURIComponent(name)}`);
   }
 
-  /** Sets what `{paused, concurrency, rate, perKey}` names. */
+  /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
   async put(name: string, settings: Document): Promise<Document> {
     return await call(this.#requester, "PUT", `/queue/${encodeURIComponent(name)}`, settings);
   }

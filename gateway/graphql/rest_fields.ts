@@ -51,6 +51,7 @@ export const QUERIES: RestFields = {
   counts: { request: (args) => get("/jobs/counts", args), pick: countsOf },
   history: { request: (args) => get("/history", args) },
   queue: { request: ({ name }) => get(one("queue", name)) },
+  queues: { request: () => get("/queues"), pick: ({ queues }) => queues },
   schedule: { request: ({ id }) => get(one("schedule", id)), orNull: true },
   schedules: { request: (args) => get("/schedules", args), pick: pageOf("schedules") },
   flow: { request: ({ id }) => get(one("flow", id)), orNull: true },

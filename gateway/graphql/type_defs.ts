@@ -176,8 +176,9 @@ const ROOTS = /* GraphQL */ `
     jobMatches(filter: JobFilter, cursor: String): JobMatches
     failures(queue: String, dismissed: Boolean, limit: Int): FailureGroups
     queue(name: ID!): Queue
+    queues: [Queue!]
     schedule(id: ID!): Schedule
-    schedules(state: String, name: String, limit: Int, cursor: String): SchedulePage
+    schedules(state: String, name: String, search: String, limit: Int, cursor: String): SchedulePage
     flow(id: ID!): Flow
     flows(state: String, limit: Int, cursor: String): FlowPage
     alerts(status: String, limit: Int, cursor: String): IncidentPage

@@ -1,23 +1,66 @@
 /**
- * Queue: `GET|PUT /queue/{name}`.
+ * Queue: `GET /queues`, `GET|PUT /queue/{name}`.
  *
  * Intuition: a PUT changes what it names and leaves the rest, so that pausing a queue does not need
  * to know its concurrency. Two PUTs at once may each miss the other's change of another field: the last
- * one wins, as with any PUT.
+ * one wins, as with any PUT. Changes of different keys' limits all count.
  * @module
  */
-import { type Rate, UNLIMITED } from "../../actors/limiter/limits.ts";
+import { OWN_PREFIX } from "../../actors/alert/job_alert_events.ts";
+import {
+  LIMITED_KEYS_MAX,
+  type Rate,
+  type RunLimits,
+  sameKeyLimits,
+  UNLIMITED,
+} from "../../actors/limiter/limits.ts";
+import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
+import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
+import { invalid, Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
 import { queueSettingsSchema } from "./queue_settings.ts";
-import type { JobService, QueueSettings } from "../../services/jobs/service.ts";
+import type { QueueSettings, QueueUse } from "../../services/jobs/service.ts";
 
-/** `GET|PUT /queue/{name}`. A queue that nobody has set or used has the default settings. */
+const queuesResponseSchema = z.strictObject({ queues: z.array(queueResponseSchema) })
+  .meta({ id: "Queues" });
+
+const TOO_MANY_KEYS = `must be at most ${LIMITED_KEYS_MAX} in a queue: perKey limits all of them`;
+const OLDER_NODE = "the limits of single keys were not stored: a node of an older version keeps " +
+  "this queue's settings. Upgrade all nodes first";
+
+/** The routes. A queue that nobody has set or used has the default settings. */
 export function queueRoutes(): Route[] {
-  return [getRoute(), setRoute()];
+  return [listRoute(), getRoute(), setRoute()];
+}
+
+function listRoute(): Route {
+  return route({
+    method: "GET",
+    path: "/queues",
+    access: { scope: "read", over: "queues" },
+    id: "listQueues",
+    tag: "queues",
+    summary: "List the queues that have jobs or settings, or are in the configuration",
+    responses: { 200: { description: "All of them, by name", schema: queuesResponseSchema } },
+    handle: async (_, { jobs }) => {
+      const [known, counts] = await Promise.all([jobs.queueSettings(), jobs.counts()]);
+      const byName = new Map(known.map((settings) => [settings.name, settings]));
+      const queues = [];
+      for (const name of [...new Set([...byName.keys(), ...counts.keys()])].sort()) {
+        if (name.startsWith(OWN_PREFIX)) continue;
+        const settings = byName.get(name) ?? defaultQueueSettings(name);
+        const counted = { running: counts.get(name)?.get("running") ?? 0, starts: null };
+        queues.push(
+          view(settings, settings.rate === null ? counted : await jobs.queueUse(settings)),
+        );
+      }
+      return { queues };
+    },
+  });
 }
 
 function getRoute(): Route {
@@ -30,7 +73,10 @@ function getRoute(): Route {
     summary: "Get a queue's settings, and what of its limits is in use",
     params: z.strictObject({ name: simpleName }),
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
-    handle: async ({ params: { name } }, { jobs }) => await view(jobs, await jobs.queue(name)),
+    handle: async ({ params: { name } }, { jobs }) => {
+      const settings = await jobs.queue(name);
+      return view(settings, await jobs.queueUse(settings));
+    },
   });
 }
 
@@ -46,35 +92,53 @@ function setRoute(): Route {
     body: { schema: queueSettingsSchema },
     responses: {
       200: { description: "The settings as they are now", schema: queueResponseSchema },
+      409: { description: "A node of an older version can't store limits of single keys" },
     },
     handle: async ({ params: { name }, body }, { jobs }) => {
-      const now = await jobs.queue(name);
-      return await view(jobs, await jobs.setQueue(changed(now, body)));
+      const update = changed(await jobs.queue(name), body);
+      const [before = 0, after = 0] = [update, updatedQueue(update)].map(({ keys = {} }) =>
+        Object.keys(keys).length
+      );
+      if (after > Math.max(before, LIMITED_KEYS_MAX)) {
+        return invalid([{ path: "keys", message: TOO_MANY_KEYS }]);
+      }
+      const settings = await jobs.setQueue(update);
+      const wanted = updatedQueue({ ...update, keys: settings.keys });
+      if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
+      return view(settings, await jobs.queueUse(settings));
     },
   });
 }
 
 /** `now` with what was asked for in its place. */
-function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueSettings {
+function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueUpdate {
   const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
   const keys = perKey === null ? UNLIMITED : {
     concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
     rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
   };
-  return { name: now.name, paused, concurrency, rate, perKey: keys };
+  return {
+    ...now,
+    paused,
+    concurrency,
+    rate,
+    perKey: keys,
+    ...(asked.keys && { keyChanges: asked.keys }),
+  };
 }
 
-async function view(
-  jobs: JobService,
-  settings: QueueSettings,
-): Promise<z.output<typeof queueResponseSchema>> {
-  const { name, paused, concurrency, rate, perKey } = settings;
-  const inUse = await jobs.queueUse(settings);
+function view(settings: QueueSettings, inUse: QueueUse): z.output<typeof queueResponseSchema> {
+  const { name, paused, perKey } = settings;
+  const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
   return {
-    ...{ name, paused, concurrency, rate: rateView(rate) },
-    perKey: { concurrency: perKey.concurrency, rate: rateView(perKey.rate) },
+    ...{ name, paused, ...limitsView(settings), perKey: limitsView(perKey) },
+    ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     inUse,
   };
+}
+
+function limitsView({ concurrency, rate }: RunLimits) {
+  return { concurrency, rate: rateView(rate) };
 }
 
 function rateView(rate: Rate | null) {

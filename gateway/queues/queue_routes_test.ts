@@ -58,3 +58,18 @@ Deno.test("PUT /queue/{name} refuses what is not offered, and nothing at all", a
   }
   assert.equal(jobs.queues.size, 0);
 });
+
+Deno.test("PUT /queue/{name} changes the limits of the keys that it names, and GET /queues lists them", async () => {
+  const { ask } = setup();
+  const put = async (keys: unknown) => await ask("PUT /queue/mail", { body: { keys } });
+  const rate = { limit: 5, per: "minute" };
+  await put({ acme: { concurrency: 2 }, constructor: { rate } });
+  await put({ acme: { rate } });
+  const keys = { acme: { concurrency: 2, rate }, constructor: { concurrency: null, rate } };
+  assert.deepEqual((await ask("GET /queues")).json, { queues: [{ ...OPEN, keys }] });
+  const many = Object.fromEntries(Array.from({ length: 999 }, (_, n) => [`k${n}`, { rate }]));
+  for (const wrong of [many, { "a b": { rate } }, { ["__proto__"]: { rate } }, { a: 2 }, []]) {
+    assert.equal((await put(wrong)).status, 400);
+  }
+  assert.deepEqual((await put({ acme: null, constructor: { rate: null } })).json, OPEN);
+});

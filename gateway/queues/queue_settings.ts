@@ -5,7 +5,7 @@
 import type { Rate } from "../../actors/limiter/limits.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
-import { duration, whole } from "../schemas/fields.ts";
+import { duration, tagText, whole } from "../schemas/fields.ts";
 
 /** Largest concurrency of a queue: more than any cluster's slots. */
 const CONCURRENCY_MAX = 100_000;
@@ -27,6 +27,19 @@ const rate = z.strictObject({
 
 const concurrency = whole(1, CONCURRENCY_MAX).nullable().optional();
 
+const keys = z.preprocess(
+  (given, context) => {
+    // A record would leave it out without a word.
+    if (Object.hasOwn(Object(given), "__proto__")) {
+      context.addIssue({ code: "custom", message: "__proto__ can't have limits of its own" });
+    }
+    return given;
+  },
+  z.record(tagText, z.strictObject({ concurrency, rate }).nullable(), {
+    error: "must be limits by concurrency key, which is made of A-Z a-z 0-9 . _ : @ / ~ + = -",
+  }),
+);
+
 /** The body of `PUT /queue/{name}`: fields that are left out stay as they are. */
 export const queueSettingsSchema = z.strictObject({
   paused: z.boolean().optional().meta({ description: "A paused queue starts no job." }),
@@ -37,9 +50,13 @@ export const queueSettingsSchema = z.strictObject({
     concurrency: concurrency.meta({ description: "The same of each concurrency key." }),
     rate,
   }).nullable().optional().meta({ description: "Limits of each concurrency key; null: none." }),
+  keys: keys.optional().meta({
+    description: "Limits of single concurrency keys, which go before `perKey`. Keys that are " +
+      "left out stay as they are; null removes a key's limits, or one of them.",
+  }),
 }).superRefine((settings, context) => {
   if (Object.keys(settings).length === 0) {
-    const message = "give paused, concurrency, rate or perKey";
+    const message = "give paused, concurrency, rate, perKey or keys";
     context.addIssue({ code: "custom", path: [], message });
   }
 }).meta({ id: "QueueUpdate" });

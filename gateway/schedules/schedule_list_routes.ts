@@ -24,14 +24,21 @@ export function scheduleListRoute(): Route {
     query: scheduleListQuery,
     responses: { 200: { description: "A page", schema: schedulePageResponseSchema } },
     handle: async ({ query }, { schedules }) => {
-      const { state, name, limit = LIST_LIMIT_DEFAULT, cursor } = query;
+      const { state, name, search = "", limit = LIST_LIMIT_DEFAULT, cursor } = query;
       const filter = { ...(state !== undefined && { state }), ...(name !== undefined && { name }) };
       return await pageResult({
         name: "schedules",
         terms: JSON.stringify(["schedules", filter]),
         cursor,
         limit,
-        fetch: (step) => schedules.list({ ...filter, ...step }),
+        fetch: async (step) => {
+          const page = await schedules.list({ ...filter, ...step });
+          const has = (text: string) => text.toLowerCase().includes(search.toLowerCase());
+          const records = page.records.filter((one) =>
+            has(one.id) || has(one.schedule.spec.job.name)
+          );
+          return { ...page, records };
+        },
         textOf: scheduleText,
       });
     },

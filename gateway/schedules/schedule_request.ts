@@ -92,6 +92,8 @@ const SHOWN_STATES = ["active", "paused", "ended"] as const satisfies ScheduleSt
 export const scheduleListQuery = z.strictObject({
   state: z.enum(SHOWN_STATES, `must be one of ${SHOWN_STATES.join(", ")}`).optional(),
   name: simpleName.optional().meta({ description: "Of the schedule's job." }),
+  search: z.string().min(1).max(SCHEDULE_ID_CHARS_MAX).optional()
+    .meta({ description: "A part of the schedule's id or of its job's name, in either case." }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
 });

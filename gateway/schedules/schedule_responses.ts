@@ -84,7 +84,13 @@ export const scheduleResponseSchema = z.strictObject({
   nextAt: moment.nullable()
     .meta({ description: "When it fires next; null: not any more, or not while it is paused." }),
   fired: z.int().meta({ description: "Fires so far, without triggers and backfills." }),
-  last: z.strictObject({ nominalAt: moment, ...made }).nullable()
+  last: z.strictObject({
+    nominalAt: moment,
+    ...made,
+    state: z.string().optional().meta({
+      description: "Of that job or flow, as long as it is kept. Only in answers to GET.",
+    }),
+  }).nullable()
     .meta({ description: "The latest job that it made." }),
   waiting: z.int().meta({ description: "Fires that wait for the run before them." }),
   failures: z.int().optional()

@@ -23,10 +23,12 @@ import { termsView } from "../jobs/job_view.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
-export function scheduleText({ id, version, schedule, nextAtMs }: ScheduleRecord): string {
+export function scheduleText(
+  { id, version, schedule, nextAtMs, lastState }: ScheduleRecord,
+): string {
   const responder = JSON.stringify({ id }).slice(0, -1);
   const remainder = JSON.stringify({
-    ...stateView(schedule),
+    ...stateView(schedule, lastState),
     nextAt: isoOrNull(nextAtMs),
     version,
   });
@@ -118,14 +120,14 @@ function given(fields: Readonly<Record<string, unknown>>): Record<string, unknow
 }
 
 /** What became of it. */
-function stateView(schedule: ScheduleState) {
+function stateView(schedule: ScheduleState, lastState: ScheduleRecord["lastState"]) {
   const { spec, state, pauseNote, createdAtMs, fired, last, waiting, streak } = schedule;
   return {
     state,
     pauseNote,
     createdAt: iso(createdAtMs),
     fired,
-    last: last && { nominalAt: iso(last.nominalAtMs), ...namedRun(last.jobId) },
+    last: last && { nominalAt: iso(last.nominalAtMs), ...namedRun(last.jobId), state: lastState },
     waiting: waiting.length,
     ...(spec.pauseAfterFailures !== undefined && { failures: streak?.failures ?? 0 }),
   };

@@ -30,6 +30,8 @@ export const queueResponseSchema = z.strictObject({
   concurrency: z.int().nullable(),
   rate,
   perKey: z.strictObject({ concurrency: z.int().nullable(), rate }),
+  keys: z.record(z.string(), z.strictObject({ concurrency: z.int().nullable(), rate })).optional()
+    .meta({ description: "Keys with limits of their own, if any; null: as in `perKey`." }),
   inUse: z.strictObject({
     running: z.int().meta({ description: "Attempts under way on all nodes." }),
     starts: z.int().nullable().meta({ description: "Starts within the rate's last span." }),

@@ -3,6 +3,7 @@
  * only when a test or a command says so.
  * @module
  */
+import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
 import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
@@ -219,7 +220,12 @@ export class FakeJobService implements JobService {
     return this.#reach(() => this.queues.get(name) ?? defaultQueueSettings(name));
   }
 
-  setQueue(settings: QueueSettings): Promise<QueueSettings> {
+  queueSettings(): Promise<readonly QueueSettings[]> {
+    return this.#reach(() => [...this.queues.values()]);
+  }
+
+  setQueue(update: QueueUpdate): Promise<QueueSettings> {
+    const settings = updatedQueue(update);
     return this.#reach(() => {
       this.queues.set(settings.name, settings);
       return settings;

@@ -57,6 +57,7 @@ function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
     logs: (id, query) => jobs.logs(id, query),
     steps: (id) => jobs.steps(id),
     queue: (name) => jobs.queue(name),
+    queueSettings: () => jobs.queueSettings(),
     setQueue: (settings) => jobs.setQueue(settings),
     queueUse: (settings) => jobs.queueUse(settings),
     handlers: () => jobs.handlers(),

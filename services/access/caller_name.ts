@@ -39,6 +39,7 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     logs: (id, query) => jobs.logs(id, query),
     steps: (id) => jobs.steps(id),
     queue: (name) => jobs.queue(name),
+    queueSettings: () => jobs.queueSettings(),
     setQueue: (settings) => jobs.setQueue(settings),
     queueUse: (settings) => jobs.queueUse(settings),
     handlers: () => jobs.handlers(),

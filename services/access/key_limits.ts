@@ -94,6 +94,7 @@ function limitedJobs(
     logs: (id, query) => jobs.logs(id, query),
     steps: (id) => jobs.steps(id),
     queue: (name) => jobs.queue(name),
+    queueSettings: () => jobs.queueSettings(),
     setQueue: (settings) => jobs.setQueue(settings),
     queueUse: (settings) => jobs.queueUse(settings),
     feed: jobs.feed,

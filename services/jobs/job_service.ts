@@ -16,7 +16,12 @@ import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import { LOG_STREAM } from "../../actors/job/state.ts";
 import type { QuotaCheck } from "../../actors/quota/quota_counter.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
-import type { QueueMessage, QueueReply } from "../../actors/queue/state.ts";
+import {
+  type QueueMessage,
+  type QueueReply,
+  type QueueUpdate,
+  updatedQueue,
+} from "../../actors/queue/state.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -226,13 +231,18 @@ class Jobs implements JobService {
     return settings;
   }
 
-  async setQueue(settings: QueueSettings): Promise<QueueSettings> {
-    const { name, ...rest } = settings;
+  async queueSettings(): Promise<readonly QueueSettings[]> {
+    await this.#deps.queues.load(this.#system);
+    return this.#deps.queues.all();
+  }
+
+  async setQueue(settings: QueueUpdate): Promise<QueueSettings> {
+    const { name, keys: _, ...rest } = settings;
     const set: QueueMessage = { kind: "set", ...rest };
     const ref = this.#system.ref<QueueMessage, QueueReply>(QUEUE_KIND, queueId(name));
     let outcome = await ref.ask(set);
     if (outcome.kind === "missing") {
-      const draft = draftOfQueue(settings, this.#deps.clock.wallMs());
+      const draft = draftOfQueue(updatedQueue(settings), this.#deps.clock.wallMs());
       const created = await this.#system.create(draft);
       // Someone else was first: theirs is there to be set now.
       if (created.kind === "exists") outcome = await ref.ask(set);

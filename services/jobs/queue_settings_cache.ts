@@ -53,6 +53,11 @@ export class QueueSettingsCache {
     return this.#settings.get(name) ?? defaultQueueSettings(name);
   }
 
+  /** The settings of the queues that are configured or were ever set. */
+  all(): readonly QueueSettings[] {
+    return [...this.#settings.values()];
+  }
+
   /** The namespaces that the queue shares slots with others in. */
   namespaceSlotsOf(name: string): readonly NamespaceSlots[] {
     return this.namespaces.filter((namespace) => covers([namespace.name], name));

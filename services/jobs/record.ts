@@ -5,7 +5,7 @@
 import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import type { Refusal } from "../../actors/limiter/limits.ts";
+import { limitsOfKey, ownLimits, type Refusal } from "../../actors/limiter/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { JobRecord, JobWaitReason } from "./service.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
@@ -71,12 +71,15 @@ export function waitingOf(job: JobState, sight: RecordContext): JobWaitReason | 
 /** What was refused here lately says it; else the limits that there are. */
 function waitingForRoom({ spec }: JobState, { queues, refusalOf }: RecordContext): JobWaitReason {
   const { queue, concurrencyKey: key } = spec;
-  const { concurrency, rate, perKey } = queues.settings(queue);
+  const settings = queues.settings(queue);
+  const { concurrency, rate, keys } = settings;
+  const perKey = limitsOfKey(settings, key ?? "");
+  const whose = ownLimits(keys, key ?? "").concurrency === null ? "each key" : `key "${key}"`;
   const atOnce = [
     ...(concurrency === null ? [] : [`queue "${queue}" runs at most ${concurrency} at once`]),
     ...(key === null || perKey.concurrency === null
       ? []
-      : [`each key of queue "${queue}" at most ${perKey.concurrency}`]),
+      : [`${whose} of queue "${queue}" at most ${perKey.concurrency}`]),
     ...queues.namespaceSlotsOf(queue)
       .map(({ name, slots }) => `the queues of namespace "${name}" together at most ${slots}`),
   ];

@@ -9,7 +9,7 @@ import type { JobStateName } from "../../actors/job/messages.ts";
 import type { OnBehalfOf } from "../../actors/ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import type { QueueState } from "../../actors/queue/state.ts";
+import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
 import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
 import type { MatchCounts, MatchQuery } from "./find/matches.ts";
@@ -255,7 +255,9 @@ export interface JobService {
   /** The durable steps that a job's attempts completed, in their order; undefined when there is no such job. */
   steps(id: string): Promise<readonly JobStep[] | undefined>;
   queue(name: string): Promise<QueueSettings>;
-  setQueue(settings: QueueSettings): Promise<QueueSettings>;
+  /** The queues that are configured or were ever set. */
+  queueSettings(): Promise<readonly QueueSettings[]>;
+  setQueue(settings: QueueUpdate): Promise<QueueSettings>;
   queueUse(settings: QueueSettings): Promise<QueueUse>;
   handlers(): readonly HandlerInfo[];
   readonly feed: JobFeed;

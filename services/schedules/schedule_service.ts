@@ -34,6 +34,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { reserveQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { FIRES_CHECKED_MAX } from "../limits.ts";
+import { withLastStates } from "./last_run.ts";
 import { findMissingTimes, type MissingTimesPage } from "./missing_times.ts";
 import { askSchedule, type CommandReply } from "./ask_schedule.ts";
 import type {
@@ -129,7 +130,8 @@ class Schedules implements ScheduleService {
     const snapshot = await this.#read(id);
     if (snapshot === undefined) return undefined;
     const record = this.#recordOf(snapshot);
-    return record.schedule.state === "deleted" ? undefined : record;
+    if (record.schedule.state === "deleted") return undefined;
+    return (await withLastStates([record], this.deps.system))[0];
   }
 
   async list(
@@ -147,7 +149,7 @@ class Schedules implements ScheduleService {
       ...(cursor !== undefined && { cursor }),
     });
     return {
-      records: page.snapshots.map((snapshot) => this.#recordOf(snapshot)),
+      records: await withLastStates(page.snapshots.map((one) => this.#recordOf(one)), system),
       cursor: page.cursor,
     };
   }

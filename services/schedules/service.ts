@@ -8,6 +8,7 @@ import type { LedgerEntry } from "../../actors/schedule/ledger.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState, ScheduleStateName } from "../../actors/schedule/state.ts";
+import type { RunState } from "./last_run.ts";
 import type { Within } from "../jobs/search.ts";
 
 /** A schedule, as committed. */
@@ -17,6 +18,8 @@ export interface ScheduleRecord {
   readonly schedule: ScheduleState;
   /** The nominal time of its next fire, ms; null: none comes, or none while it is paused. */
   readonly nextAtMs: number | null;
+  /** Of its latest job or flow; absent: there is none, it is not kept any more, or it was not read. */
+  readonly lastState?: RunState;
 }
 
 /** What became of a request to one schedule. */

@@ -69,6 +69,35 @@ nodeSuite("a queue", options, {
     assert.deepEqual(settingsOf(body), { name: "moving", paused: false, concurrency: null });
   },
 
+  "holds one key to its own limit, until that is removed": async ({ client, workspace }) => {
+    const limit = (key: string, limits: unknown) =>
+      client.request("/queue/tenants", {
+        ...{ method: "PUT", headers: { "content-type": "application/json" } },
+        body: JSON.stringify({ keys: { [key]: limits } }),
+      });
+    // At once: neither change is lost.
+    await Promise.all([limit("a", { concurrency: 2 }), limit("b", { concurrency: 1 })]);
+    const job = { name: "ledger", payload: { until: "tenants" }, queue: "tenants" };
+    const { body } = await client.bulk(
+      [..."aaaabbbbcccc"].map((key, n) => ({
+        ...job,
+        id: `tenant-${key}${n}`,
+        concurrencyKey: key,
+      })),
+    );
+    const begin = (keys: string) =>
+      eventually(async () => {
+        const begun = readLedger(await workspace.ledger())
+          .flatMap(({ jobId }) => /^tenant-(.)/.exec(jobId)?.[1] ?? []);
+        return begun.sort().join("") === keys || undefined;
+      }, { what: `jobs of the keys ${keys}` });
+    await begin("aabcccc");
+    await limit("a", null);
+    await begin("aaaabcccc");
+    await workspace.open("tenants");
+    for (const { id } of body.jobs) await client.reach(id, "completed");
+  },
+
   "starts the higher priority first, and equal ones in order": async ({ client, workspace }) => {
     await client.queue("ranked", { concurrency: 1, paused: true });
     const priorities = [0, 9, 4, 9, 0, 5];

@@ -25,6 +25,7 @@ const LEASE_MS = SESSION_TTL_MS - SESSION_RENEW_MS;
 class Worker {
   running = 0;
   backlog = 0;
+  lane = LINE;
   endedMs = Infinity;
   /** When its jobs started, by the cluster's clock. */
   readonly starts: number[] = [];
@@ -36,7 +37,7 @@ class Worker {
       clock: testCluster.clock,
       instance: boot,
       system,
-      taken: (name) => name === LINE ? this.running : 0,
+      taken: (name) => name === this.lane ? this.running : 0,
       trusted: () => system.hasValidLease,
       capacityFreed: () => this.pump(),
     });
@@ -57,14 +58,14 @@ class Worker {
 
   pump(): void {
     while (this.backlog > 0 && this.endedMs === Infinity && this.node.system.mayWork) {
-      if (this.permits.admit(LINE) !== "held") return;
+      if (this.permits.admit(this.lane) !== "held") return;
       this.backlog--;
       this.running++;
       this.starts.push(this.testCluster.clock.monotonicMs());
       this.testCluster.clock.after(JOB_MS, () => {
         if (this.endedMs < Infinity) return;
         this.running--;
-        this.permits.freed(LINE);
+        this.permits.freed(this.lane);
         this.pump();
       });
     }
@@ -120,6 +121,19 @@ Deno.test("three nodes share a limit evenly, and use all of it", async () => {
   const counts = workers.map(({ starts }) => starts.length);
   assert.ok(Math.min(...counts) > 0.7 * Math.max(...counts), `${counts}`);
 });
+
+for (const [each, own] of [[null, 2], [1, 4]] as const) {
+  Deno.test(`a key's own limit of ${own} holds on all nodes, where each key has ${each}`, async () => {
+    const keys = { acme: { concurrency: own, rate: null } };
+    const { workers, watch } = await setup({ perKey: { concurrency: each, rate: null }, keys });
+    for (const worker of workers) Object.assign(worker, { lane: `${LINE}/acme`, backlog: 1_000 });
+    assert.equal((await watch(2_000, own)).most, own);
+    for (const worker of workers) worker.backlog = 0;
+    await watch(500, own);
+    for (const worker of workers) Object.assign(worker, { lane: `${LINE}/other`, backlog: 5 });
+    assert.equal((await watch(1_000)).most, each ?? 15);
+  });
+}
 
 Deno.test("one node uses the whole limit while the others have nothing to do", async () => {
   const { workers, watch } = await setup({ concurrency: 10 });

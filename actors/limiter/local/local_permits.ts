@@ -26,7 +26,15 @@ import type { AdmissionResult } from "../../../runtime/wakeups/wake_admission.ts
 import { HeldPermits } from "./held_permits.ts";
 import { HeldStarts } from "./held_starts.ts";
 import { limiterId } from "../ids.ts";
-import { isLimited, type QueueLimits, type Refusal, type RunLimits } from "../limits.ts";
+import {
+  hasAnyLimit,
+  isLimited,
+  type KeyLimits,
+  limitsOfKey,
+  type QueueLimits,
+  type Refusal,
+  type RunLimits,
+} from "../limits.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
 
 /** The cluster-wide limits of a queue, and the version of its settings. */
@@ -42,6 +50,8 @@ export interface Claim {
   readonly turn: number;
   readonly version: number;
   readonly limits: RunLimits;
+  /** Those of the limiter's keys that have their own. */
+  readonly keys?: KeyLimits;
   readonly gates: readonly PermitClaim[];
 }
 
@@ -67,6 +77,8 @@ const FIRST_WISH = { queue: 8, key: 2 } as const;
 export class LocalPermits {
   readonly #lines = new Map<string, SharedLimits>();
   readonly #limits = new Map<string, LocalLimit>();
+  /** The limits of single keys, by their limiter. */
+  readonly #keys = new WeakMap<SharedLimits, ReadonlyMap<ActorId, KeyLimits>>();
   /** Limits that have to claim now. */
   readonly #due = new Set<LocalLimit>();
   /** Limits of the claim under way, by limiter (limiter.PB2). */
@@ -86,15 +98,16 @@ export class LocalPermits {
 
   /** Sets a queue's limits; null: none. Held permits stay. */
   limit(line: string, limits: SharedLimits | null, nowMs: number): void {
-    if (limits !== null && (isLimited(limits) || isLimited(limits.perKey))) {
+    if (limits !== null && hasAnyLimit(limits)) {
       this.#lines.set(line, limits);
+      this.#keys.set(limits, keysByLimiter(limits));
     } else this.#lines.delete(line);
     for (const gate of [...this.#limits.values()]) {
       if (gate.line !== line) continue;
       const { concurrency = null, rate = null } = limitsOf(gate.key, limits) ?? {};
       const same = (concurrency === null) === (gate.permits === null) &&
         (rate === null) === (gate.starts === null);
-      if (same) this.#claimBy(gate, nowMs, nowMs);
+      if (same && this.#lines.has(line)) this.#claimBy(gate, nowMs, nowMs);
       else this.#forget(gate);
     }
   }
@@ -106,7 +119,9 @@ export class LocalPermits {
     if (limits === undefined) return "held";
     this.#distrust(nowMs);
     const queue = isLimited(limits) ? this.#limitOf(line, limits) : null;
-    const key = line !== lane && isLimited(limits.perKey) ? this.#limitOf(lane, limits) : null;
+    const isKeyLimited = line !== lane &&
+      isLimited(limitsOfKey(limits, lane.slice(line.length + 1)));
+    const key = isKeyLimited ? this.#limitOf(lane, limits) : null;
     if (queue === undefined || (queue && this.#refuses(queue, nowMs))) return "no-queue";
     if (key === undefined || (key && this.#refuses(key, nowMs))) return "no-lane";
     for (const gate of [queue, key]) {
@@ -272,6 +287,7 @@ export class LocalPermits {
   #claim(limiter: ActorId, gates: readonly LocalLimit[], nowMs: number): Claim {
     const limits = this.#lines.get(gates[0]!.line)!;
     const { concurrency, rate } = gates[0]!.key === "" ? limits : limits.perKey;
+    const keys = this.#keys.get(limits)?.get(limiter);
     this.#asking.set(limiter, gates);
     return {
       limiter,
@@ -279,6 +295,7 @@ export class LocalPermits {
       turn: ++this.#turn,
       version: limits.version,
       limits: { concurrency, rate },
+      ...(keys && { keys }),
       gates: gates.map((gate) => {
         gate.claimAtMs = Infinity;
         this.#due.delete(gate);
@@ -347,5 +364,15 @@ export class LocalPermits {
 }
 
 function limitsOf(key: string, limits: SharedLimits | null): RunLimits | undefined {
-  return key === "" ? limits ?? undefined : limits?.perKey;
+  if (limits === null) return undefined;
+  return key === "" ? limits : limitsOfKey(limits, key);
+}
+
+function keysByLimiter({ queue, keys = {} }: SharedLimits): ReadonlyMap<ActorId, KeyLimits> {
+  const parts = new Map<ActorId, KeyLimits>();
+  for (const [key, limits] of Object.entries(keys)) {
+    const limiter = limiterId(queue, key);
+    parts.set(limiter, { ...parts.get(limiter), [key]: limits });
+  }
+  return parts;
 }

@@ -130,10 +130,10 @@ export class PermitsDriver implements Admission {
   }
 
   async #ask(
-    { limiter, queue, turn, version, limits, gates }: Claim,
+    { limiter, queue, ...claim }: Claim,
   ): Promise<LimiterReply | undefined> {
     const { instance: boot, system, clock } = this.#options;
-    const message: LimiterMessage = { kind: "claim", boot, turn, version, limits, gates };
+    const message: LimiterMessage = { kind: "claim", boot, ...claim };
     const ref: ActorRef<LimiterMessage, LimiterReply> = system.ref(LIMITER_KIND, limiter);
     const deadline = { deadlineMs: CLAIM_DEADLINE_MS };
     let outcome = await ref.ask(message, deadline);

@@ -3,18 +3,41 @@
  * @module
  */
 import { type Answer, readNumber, type RequestCommand, type Values } from "../command.ts";
+import { table } from "../table.ts";
 
-/** The command. */
+/** The list of queues. */
+export const QUEUES_COMMAND: RequestCommand = {
+  operands: [0, 0],
+  summary: "list the queues and their limits",
+  examples: ["queues"],
+  options: [],
+  request: () => ({
+    path: "/queues",
+    show: ({ queues }) =>
+      table(
+        (queues as QueueAnswer[]).map((one) => [
+          ...[one.name, one.paused ? "paused" : "open", String(one.inUse.running), limitsText(one)],
+        ]),
+        ["NAME", "STATE", "RUNNING", "LIMITS"],
+      ),
+  }),
+};
+
+/** One queue. */
 export const QUEUE_COMMAND: RequestCommand = {
   operands: [1, 1],
   takes: "NAME",
   summary: "show a queue, or set what the options name",
-  examples: ["queue mail --concurrency 10 --rate 600/minute", "queue mail --rate none"],
+  examples: [
+    "queue mail --concurrency 10 --rate 600/minute",
+    "queue mail --rate none",
+    "queue mail --for-key acme --concurrency 2",
+  ],
   meanings: {
     concurrency: "so many jobs at once; none: any number",
     rate: "so many starts per span; none: any number",
   },
-  options: ["pause", "resume", "concurrency", "rate", "key-concurrency", "key-rate"],
+  options: ["pause", "resume", "concurrency", "rate", "key-concurrency", "key-rate", "for-key"],
   request: ([name = ""], values) => {
     const settings = settingsOf(values);
     const path = `/queue/${encodeURIComponent(name)}`;
@@ -35,10 +58,18 @@ function settingsOf(values: Values): Record<string, unknown> {
     throw new Error("--pause and --resume exclude each other");
   }
   const perKey = limitsOf(values["key-concurrency"], values["key-rate"], "key-");
+  const limits = limitsOf(values.concurrency, values.rate, "");
+  const key = values["for-key"];
+  if (key !== undefined && Object.keys(limits).length === 0) {
+    throw new Error("--for-key needs --concurrency or --rate");
+  }
+  if (key !== undefined && (values.pause ?? values.resume) === true) {
+    throw new Error("--pause and --resume are for the whole queue: leave --for-key out");
+  }
   return {
     ...(values.pause === true && { paused: true }),
     ...(values.resume === true && { paused: false }),
-    ...limitsOf(values.concurrency, values.rate, ""),
+    ...(key === undefined ? limits : { keys: { [key]: limits } }),
     ...(Object.keys(perKey).length > 0 && { perKey }),
   };
 }
@@ -63,10 +94,18 @@ function readRate(option: string, text: string): { limit: number; per: string } 
 }
 
 function queueText(answer: Answer): string {
-  const { name, paused, concurrency, rate, perKey, inUse } = answer as unknown as QueueAnswer;
+  const { name, paused, concurrency, rate, perKey, keys = {}, inUse } =
+    answer as unknown as QueueAnswer;
   return [
     `${name}  ${paused ? "paused" : "open"}  ${limitsText({ concurrency, rate })}`,
     `each key  ${limitsText(perKey)}`,
+    ...Object.entries(keys).map(([key, own]) => {
+      const limits = {
+        concurrency: own.concurrency ?? perKey.concurrency,
+        rate: own.rate ?? perKey.rate,
+      };
+      return `key ${key}  ${limitsText(limits)}`;
+    }),
     `in use  ${inUse.running} running` +
     (inUse.starts === null ? "" : `, ${inUse.starts} starts of its rate`),
   ].join("\n");
@@ -87,5 +126,6 @@ interface QueueAnswer extends LimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
   readonly perKey: LimitsAnswer;
+  readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };
 }

@@ -198,7 +198,9 @@ function scheduleRow(schedule: Answer): string[] {
   const { id, state, cron, every, rrule, nextAt, job, pauseNote } = schedule;
   const rule = cron ?? rrule ?? `every ${every} ms`;
   const made = (job as Answer | undefined)?.name ?? "a flow";
-  return [id, state, nextAt ?? "-", rule, made, pauseNote ?? ""].map(String);
+  const last = (schedule.last as Answer | null | undefined)?.state;
+  const note = pauseNote ?? (last === undefined ? "" : `last run ${last}`);
+  return [id, state, nextAt ?? "-", rule, made, note].map(String);
 }
 
 function scheduleLine(answer: Answer): string {

@@ -163,7 +163,11 @@ export class NamespacedJobs implements JobService {
     return await this.jobs.queueUse(settings);
   }
 
-  async setQueue(settings: QueueSettings): Promise<QueueSettings> {
+  async queueSettings(): Promise<readonly QueueSettings[]> {
+    return (await this.jobs.queueSettings()).filter(({ name }) => covers(this.namespaces, name));
+  }
+
+  async setQueue(settings: Parameters<JobService["setQueue"]>[0]): Promise<QueueSettings> {
     assertInNamespaces(this.namespaces, settings.name);
     return await this.jobs.setQueue(settings);
   }
