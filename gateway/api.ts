@@ -12,6 +12,7 @@ import { keyRoutes } from "./keys/key_routes.ts";
 import { signInRoutes } from "./auth/oidc/sign_in_routes.ts";
 import type { EventStreams } from "./events/event_streams.ts";
 import { eventRoutes } from "./events/event_routes.ts";
+import { fileRoutes } from "./files/file_routes.ts";
 import { FlowParser } from "./flows/flow_parser.ts";
 import { flowRoutes } from "./flows/flow_routes.ts";
 import { type GraphqlDeps, graphqlRoute } from "./graphql/graphql_route.ts";
@@ -69,6 +70,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
     historyRoute(services.history),
+    ...fileRoutes(clock),
     ...operationRoutes(services.node),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),

@@ -29,6 +29,8 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   dismissJobs: ofQueue,
   restoreJobs: ofQueue,
   updateJob: () => ({ priority: 9 }),
+  readJobFile: () => ({ content: btoa("name\necho") }),
+  readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),
   setQueue: () => ({ paused: true }),
   createSchedule: (id, queue) => ({ id, every: "1h", job: job(queue) }),
   putSchedule: (_, queue) => ({ every: "2h", job: job(queue) }),

@@ -115,6 +115,7 @@ export const OPTIONS = {
   "home": text("FOLDER", "where the crontab's commands run; default: your $HOME"),
   "force": flag("though workers are connected, so that jobs may run twice"),
   "decimal": text("point|comma", "what the numbers of a table have before their fraction"),
+  "column": list("TITLE=FIELD", "the field that a column of a table becomes; - leaves it out"),
   "text": list("COLUMN", "a column of a table that is text, whatever it holds"),
   "batch": text("N", "jobs per request"),
   "scopes": text("read,write,admin,metrics,alerts", "what the key may do"),

@@ -13,7 +13,8 @@ const RECONNECT_MS = { min: 500, max: 10_000 };
 export class ApiError extends Error {
   constructor(status, problem) {
     const fields = (problem.errors ?? []).map(({ path, message }) => `${path} ${message}`);
-    super([problem.detail, ...fields].filter(Boolean).join(" · ") || `HTTP ${status}`);
+    // The detail repeats the first field.
+    super(fields.join(" · ") || problem.detail || `HTTP ${status}`);
     this.status = status;
     /** @type {{path: string, message: string}[]} */
     this.fields = problem.errors ?? [];
@@ -93,16 +94,16 @@ async function send(path, init) {
  * One request; throws {@link ApiError}. `query` members without a value are left out.
  * @param {string} method
  * @param {string} path
- * @param {{query?: Record<string, any>, body?: unknown, signal?: AbortSignal}} [options]
+ * @param {{query?: Record<string, any>, body?: unknown, headers?: object, signal?: AbortSignal}} [options]
  * @returns {Promise<any>} the answer's JSON
  */
-export async function call(method, path, { query = {}, body, signal } = {}) {
+export async function call(method, path, { query = {}, body, headers, signal } = {}) {
   const given = Object.entries(query).filter(([, value]) => value !== "" && value != null);
   const search = given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
   const init = {
     method,
     signal,
-    headers: body === undefined ? {} : { "content-type": "application/json" },
+    headers: body === undefined ? {} : { ...headers, "content-type": "application/json" },
     ...(body !== undefined && { body: JSON.stringify(body) }),
   };
   let response = await send(path + search, init);

@@ -10,6 +10,11 @@ import { button, el, failure, find, show, svg } from "./parts/dom.js";
 import { refreshMoments } from "./parts/format.js";
 import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
+import { newFlowPage } from "./editors/flow_editor.js";
+import { importPage } from "./editors/import_page.js";
+import { newJobPage } from "./editors/job_editor.js";
+import { editSchedulePage, newSchedulePage } from "./editors/schedule_editor.js";
+import { calendarPage, calendarsPage } from "./pages/calendars.js";
 import { alertsPage } from "./pages/alerts.js";
 import { clusterPage } from "./pages/cluster.js";
 import { failurePage, failuresPage } from "./pages/failures.js";
@@ -20,6 +25,7 @@ import { keysPage } from "./pages/keys.js";
 import { overviewPage } from "./pages/overview.js";
 import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
+import { webhooksPage } from "./pages/webhooks.js";
 import { settings } from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
 
@@ -44,6 +50,7 @@ const NAV = [
   ["/jobs", "Jobs", "M2 4h12M2 8h12M2 12h8"],
   ["/failures", "Failures", "M2 9l2-6h8l2 6v4H2zM2 9h3.500l1 2h3l1-2H14"],
   ["/schedules", "Schedules", "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2"],
+  ["/calendars", "Calendars", "M2.500 3.500h11v10h-11zM2.500 7h11M5.500 2v3M10.500 2v3"],
   ["/queues", "Queues", "M2 3h12v3H2zM2 10h12v3H2z"],
   ["/flows", "Flows", "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6"],
   [
@@ -52,10 +59,16 @@ const NAV = [
     "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 6a2 2 0 1 0 0 4A2 2 0 0 0 8 6M8 2v4M8 10v4",
   ],
   ["/alerts", "Alerts", "M4 11V7a4 4 0 0 1 8 0v4l1 1H3zM7 14h2"],
+  ["/webhooks", "Webhooks", "M14 2 2 7l5 2 2 5zM14 2 7 9"],
   ["/keys", "Keys", "M5 5a3 3 0 1 0 0 6A3 3 0 0 0 5 5M8 8h6v3M11 8v2"],
 ];
 /** What a key must have to be offered a page. */
-const NEEDS = { "/cluster": "cluster", "/alerts": "cluster", "/keys": "admin cluster" };
+const NEEDS = {
+  "/cluster": "cluster",
+  "/alerts": "cluster",
+  "/webhooks": "admin cluster",
+  "/keys": "admin cluster",
+};
 /** @type {[pattern: RegExp, page: (page: Page) => void, section: string][]} */
 const ROUTES = [
   [/^\/$/, overviewPage, "/"],
@@ -65,6 +78,14 @@ const ROUTES = [
   [/^\/failures\/([^/]+)$/, failurePage, "/failures"],
   [/^\/schedules$/, schedulesPage, "/schedules"],
   [/^\/schedules\/([^/]+)$/, schedulePage, "/schedules"],
+  [/^\/schedules\/([^/]+)\/edit$/, editSchedulePage, "/schedules"],
+  [/^\/new\/schedule$/, newSchedulePage, "/schedules"],
+  [/^\/new\/job$/, newJobPage, "/jobs"],
+  [/^\/new\/flow$/, newFlowPage, "/flows"],
+  [/^\/import$/, importPage, "/jobs"],
+  [/^\/calendars$/, calendarsPage, "/calendars"],
+  [/^\/calendars\/([^/]+)$/, calendarPage, "/calendars"],
+  [/^\/webhooks$/, webhooksPage, "/webhooks"],
   [/^\/queues$/, queuesPage, "/queues"],
   [/^\/flows$/, flowsPage, "/flows"],
   [/^\/flows\/([^/]+)$/, flowPage, "/flows"],
@@ -162,7 +183,9 @@ function context({ path, query, params, view, signal }) {
     },
     every(ms, work) {
       const turn = async () => {
-        if (!document.hidden) await work();
+        if (signal.aborted) return;
+        // A dialog gives the focus back to its button, which must still be there.
+        if (!document.hidden && find("dialog[open]") === null) await work();
         if (!signal.aborted) setTimeout(turn, ms);
       };
       turn();

@@ -15,7 +15,10 @@ const GO = {
   c: "/cluster",
   a: "/alerts",
   k: "/keys",
+  d: "/calendars",
+  w: "/webhooks",
 };
+const CREATE = { j: "/new/job", s: "/new/schedule", f: "/new/flow", i: "/import" };
 const HELP = [
   ["g o", "Overview"],
   ["g j", "Jobs"],
@@ -26,6 +29,13 @@ const HELP = [
   ["g c", "Cluster"],
   ["g a", "Alerts"],
   ["g k", "Keys"],
+  ["g d", "Calendars"],
+  ["g w", "Webhooks"],
+  ["c j", "New job"],
+  ["c s", "New schedule"],
+  ["c f", "New flow"],
+  ["c i", "Import jobs"],
+  ["Ctrl+Enter", "Send the form"],
   ["/", "Search"],
   ["j k", "Next, previous row"],
   ["Enter", "Open the row"],
@@ -46,7 +56,8 @@ export function listenToKeys({ toggleTheme }) {
     if (event.ctrlKey || event.metaKey || event.altKey || typing(event.target)) return;
     if (document.querySelector("dialog[open]") || localStorage.getItem(OFF) === "1") return;
     const { key } = event;
-    if (before === "g" && GO[key] !== undefined) location.hash = GO[key];
+    const path = { g: GO, c: CREATE }[before]?.[key];
+    if (path !== undefined) location.hash = path;
     else if (key === "/") focusSearch(event);
     else if (key === "?") showHelp();
     else if (key === "x") find("tr.at .tick input")?.click();
@@ -55,7 +66,7 @@ export function listenToKeys({ toggleTheme }) {
     else if (key === "j" || key === "k") moveRow(key === "j" ? 1 : -1);
     else if (key === "n" || key === "p") find(`[data-page="${key}"]`)?.click();
     else if (key === "Enter" && !isControl(event.target)) openRow();
-    before = key;
+    before = path === undefined ? key : "";
   });
 }
 

@@ -35,9 +35,22 @@ export interface Columns {
 }
 
 /** Finds the place of each column; `named`: the jobs' name is said elsewhere. Throws {@link FileError}. */
-export function columnsOf(titles: readonly string[], named: boolean): Columns {
+export function columnsOf(
+  titles: readonly string[],
+  named: boolean,
+  fields: Readonly<Record<string, string>> = {},
+): Columns {
+  const chosen = new Map(Object.entries(fields));
+  for (const [title, field] of chosen) {
+    if (!titles.includes(title)) throw new FileError(`has no column ${title}`);
+    if (field === "-" || field.split(".")[0] === PAYLOAD || Object.hasOwn(FORMS, field)) continue;
+    throw new FileError(`${field} is no field of a job: payload.${field} is one of its payload`);
+  }
+  const unwanted = titles.filter((title) => chosen.get(title) === "-");
   const columns = titles.flatMap((title, at) =>
-    title === "" ? [] : [{ title, at, ...fieldOf(title, named) }]
+    title === "" || unwanted.includes(title)
+      ? []
+      : [{ title, at, ...fieldOf(chosen.get(title) ?? title, named) }]
   );
   const places = new Map<string, string>();
   for (const { title, path } of columns) {
@@ -48,7 +61,7 @@ export function columnsOf(titles: readonly string[], named: boolean): Columns {
     }
     places.set(field, title);
   }
-  if (!places.has(PAYLOAD)) return { taken: columns, leftOut: [] };
+  if (!places.has(PAYLOAD)) return { taken: columns, leftOut: unwanted };
   const isOther = ({ path }: Column) => path[0] === PAYLOAD && path.length > 1;
   const leftOut = columns.filter(isOther).map(({ title }) => title);
   for (const title of leftOut) {
@@ -56,7 +69,10 @@ export function columnsOf(titles: readonly string[], named: boolean): Columns {
     if (meant === undefined) continue;
     throw new FileError(`the column ${title} is no field of a job: did you mean ${meant}?`);
   }
-  return { taken: columns.filter((column) => !isOther(column)), leftOut };
+  return {
+    taken: columns.filter((column) => !isOther(column)),
+    leftOut: [...leftOut, ...unwanted],
+  };
 }
 
 /** Tells whether `title` is the column of the jobs' names. */

@@ -20,6 +20,8 @@ export interface TableOptions {
   readonly decimal?: DecimalMark | undefined;
   /** Columns that are text whatever they hold. */
   readonly texts?: readonly string[] | undefined;
+  /** The fields of columns whose titles don't say them; `-`: none. */
+  readonly fields?: Readonly<Record<string, string>> | undefined;
   /** Whose clock times without a zone are of. */
   readonly timezone?: string | undefined;
 }
@@ -51,7 +53,11 @@ const SUM = /^(grand |sub)?-?(total|totals|sum|summe|gesamt|gesamtsumme|somme|su
 /** Reads the text of a table (cli.T1). Rejects with a {@link FileError}. */
 export async function readJobTable(text: string, options: TableOptions): Promise<JobTable> {
   const table = await readTable(text, options.name !== undefined);
-  const { taken, leftOut } = columnsOf(table.header.cells, options.name !== undefined);
+  const { taken, leftOut } = columnsOf(
+    table.header.cells,
+    options.name !== undefined,
+    options.fields,
+  );
   refuseUntitled(table);
   const typed = typedColumns(taken, table.rows, options.texts ?? []);
   const allOf = (form: FieldForm) =>

@@ -8,7 +8,7 @@ import { importJobs } from "../runs/import_jobs.ts";
 
 /** The options of each source, beside `--source`, `--dry-run` and `--id-prefix`. */
 const SOURCE_OPTIONS = {
-  "jobs": ["name", "timezone", "decimal", "text", "batch"],
+  "jobs": ["name", "timezone", "decimal", "text", "column", "batch"],
   "crontab": ["timezone", "queue", "user", "home"],
   "sidekiq": ["timezone"],
   "bullmq": ["timezone", "queue", "name", "prefix", "force"],

@@ -105,12 +105,19 @@ async function rehearse(report: ImportReport, items: readonly ImportItem[]): Pro
   }
 }
 
-function tableOptions({ name, decimal, text, timezone }: Values): TableOptions {
+function tableOptions({ name, decimal, text, timezone, column = [] }: Values): TableOptions {
   if (decimal !== undefined && decimal !== "point" && decimal !== "comma") {
     throw new Error("--decimal takes point or comma");
   }
   const mark = decimal === undefined ? undefined : decimal === "point" ? "." : ",";
-  return { name, decimal: mark, texts: text, timezone };
+  const fields = column.map((pair) => {
+    const [, title, field] = /^(.+)=([^=]+)$/.exec(pair) ?? [];
+    if (field === undefined) {
+      throw new Error("--column takes TITLE=FIELD, as in tenant=concurrencyKey");
+    }
+    return [title, field];
+  });
+  return { name, decimal: mark, texts: text, timezone, fields: Object.fromEntries(fields) };
 }
 
 interface Telling {

@@ -95,6 +95,16 @@ export const momentField = (label, path, options) =>
     ...options,
   });
 
+/** A time zone; a city's name is enough. @type {typeof textField} */
+export const zoneField = (label, path, options) => {
+  const suggest = ["UTC", ...Intl.supportedValuesOf("timeZone")];
+  const parse = (text) => {
+    const city = `/${text.toLowerCase().replaceAll(" ", "_")}`;
+    return suggest.find((zone) => zone.toLowerCase().endsWith(city)) ?? text;
+  };
+  return textField(label, path, { suggest, parse, ...options });
+};
+
 /** Texts with commas or line breaks between them. @type {typeof textField} */
 export const listField = (label, path, options) =>
   textField(label, path, {

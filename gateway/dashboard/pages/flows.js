@@ -10,6 +10,7 @@ import {
   button,
   card,
   crumb,
+  editorLink,
   el,
   empty,
   facts,
@@ -48,7 +49,7 @@ export function flowsPage(page) {
   };
   show(
     page.view,
-    page.head("Flows"),
+    page.head("Flows", editorLink("/new/flow", "New flow", "primary")),
     el("form", { class: "filters few", onsubmit: open }, field("Id", id), field("State", state)),
     list,
     pager,
@@ -59,7 +60,7 @@ export function flowsPage(page) {
       refresh(
         list,
         flows.length === 0
-          ? empty("No flow here", "Submit one with ", el("code", {}, "POST /flow"), ".")
+          ? empty("No flow here", "A flow is a set of jobs that wait for one another.")
           : flowsTable(flows),
       );
       refresh(pager, pagerOf(page, many(flows.length, "flow"), cursor));

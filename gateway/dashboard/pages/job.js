@@ -15,6 +15,7 @@ import {
   failure,
   link,
   loading,
+  refresh,
   show,
 } from "../parts/dom.js";
 import { clock, fullMoment, span } from "../parts/format.js";
@@ -68,7 +69,7 @@ function draw(page, { job, body, journals, load }) {
   const head = page.head(job.name, jobCommands(job, load));
   head.firstChild.after(badge(job.state));
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
-  show(page.view, head, body);
+  refresh(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
   show(
     body,

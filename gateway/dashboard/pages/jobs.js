@@ -3,7 +3,7 @@
  * @module
  */
 import { part } from "../api.js";
-import { badge, button, el, empty, link, show } from "../parts/dom.js";
+import { badge, button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { moment, span } from "../parts/format.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
@@ -38,7 +38,17 @@ export function jobsPage(page) {
     button("Retry matching…", act("retry"), { needs: "write" }),
     button("Cancel matching…", act("cancel"), { kind: "danger", needs: "write" }),
   ];
-  show(page.view, page.head("Jobs", actions), filterBar(page), list.node);
+  show(
+    page.view,
+    page.head(
+      "Jobs",
+      actions,
+      editorLink("/import", "Import"),
+      editorLink("/new/job", "New job", "primary"),
+    ),
+    filterBar(page),
+    list.node,
+  );
 }
 
 function none({ query }) {

@@ -3,11 +3,14 @@
  * @module
  */
 import { call, get, part } from "../api.js";
+import { durationText } from "../forms/fields.js";
+import { editKeyLimits, editLimits, rateText } from "../forms/queue_limits.js";
 import {
   act,
   ask,
   badge,
   button,
+  card,
   el,
   empty,
   failure,
@@ -17,11 +20,10 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { count, span } from "../parts/format.js";
+import { count } from "../parts/format.js";
 
 const EVERY_MS = 3_000;
-const QUEUES_READ_MAX = 100;
-const RATE = /^(\d+) *(?:\/|per) *(\w+)$/;
+const NO_JOBS = { running: 0, pending: 0, retrying: 0, scheduled: 0, failed: 0 };
 const COLUMNS = [
   { label: "Queue", kind: "lead" },
   { label: "State", kind: "bare" },
@@ -34,26 +36,45 @@ const COLUMNS = [
   { label: "Each key" },
   { label: "Change", kind: "full bare" },
 ];
+const KEY_COLUMNS = [
+  { label: "Key", kind: "lead" },
+  { label: "Queue" },
+  { label: "At once" },
+  { label: "Rate" },
+  { label: "Change", kind: "full bare" },
+];
 
 /** @param {import("../app.js").Page} page */
 export function queuesPage(page) {
-  const list = el("div", {}, loading());
-  show(page.view, page.head("Queues"), list);
+  const list = el("div", { class: "stack" }, loading());
+  let names = [];
+  const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
+  show(page.view, page.head("Queues", add), list);
   const load = async () => {
     try {
-      const { queues } = await get("/jobs/counts", {}, page.signal);
-      const names = Object.keys(queues).filter((name) => !name.startsWith("orrery."));
+      const [{ queues }, counts] = await Promise.all(
+        ["/queues", "/jobs/counts"].map((path) => get(path, {}, page.signal)),
+      );
+      names = queues.map(({ name }) => name);
       if (names.length === 0) {
-        return show(list, empty("No queue yet", "A queue appears with its first job."));
+        return show(list, empty("No queue yet", "A queue appears with its first job or limit."));
       }
-      const settings = await Promise.all(
-        names.slice(0, QUEUES_READ_MAX).map((name) => get(`/queue/${part(name)}`, {}, page.signal)),
+      const rows = queues.map((settings) =>
+        row(settings.name, {
+          states: { ...NO_JOBS, ...counts.queues[settings.name] },
+          settings,
+          load,
+        })
       );
-      const byName = new Map(settings.map((one) => [one.name, one]));
-      const rows = names.map((name) =>
-        row(name, { states: queues[name], settings: byName.get(name), load })
+      const keys = queues.flatMap((queue) =>
+        Object.keys(queue.keys ?? {}).map((key) => keyRow(queue, key, load))
       );
-      refresh(list, table("Queues", COLUMNS, rows));
+      refresh(
+        list,
+        table("Queues", COLUMNS, rows),
+        keys.length > 0 &&
+          card("Keys with limits of their own", {}, table("Keys", KEY_COLUMNS, keys)),
+      );
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
     }
@@ -67,20 +88,42 @@ function row(name, { states, settings, load }) {
     key: name,
     cells: [
       link(`/jobs?queue=${part(name)}`, name),
-      badge(settings?.paused ? "paused" : "active"),
+      badge(settings.paused ? "paused" : "active"),
       at("running", states.running),
       at("pending", states.pending + states.retrying),
       at("scheduled", states.scheduled),
       at("failed", states.failed),
       ...limits(settings),
-      settings === undefined ? "" : el("div", { class: "row" }, changes(settings, load)),
+      el("div", { class: "row commands" }, changes(settings, load)),
+    ],
+  };
+}
+
+function keyRow(queue, key, load) {
+  const { concurrency, rate } = queue.keys[key];
+  const usual = () => el("span", { class: "muted" }, "as for each key");
+  const named = (verb) => ({ "aria-label": `${verb} the limits of ${key} in ${queue.name}` });
+  const remove = () =>
+    call("PUT", `/queue/${part(queue.name)}`, { body: { keys: { [key]: null } } });
+  const buttons = el(
+    "div",
+    { class: "row commands", "data-needs": "admin" },
+    button("Edit…", () => editKeyLimits(queue, key).then(load), named("Edit")),
+    button("Remove", () => act(remove, `${key} is limited like each key`, load), named("Remove")),
+  );
+  return {
+    cells: [
+      key,
+      queue.name,
+      concurrency ?? usual(),
+      rate === null ? usual() : rateText(rate),
+      buttons,
     ],
   };
 }
 
 /** What is in use of each limit. */
 function limits(settings) {
-  if (settings === undefined) return ["", "", ""];
   const { concurrency, rate, perKey, inUse } = settings;
   const none = () => el("span", { class: "muted" }, "no limit");
   const each = [
@@ -89,7 +132,7 @@ function limits(settings) {
   ].filter((one) => one !== null);
   return [
     concurrency === null ? none() : use(inUse.running, concurrency),
-    rate === null ? none() : use(inUse.starts ?? 0, rate.limit, ` per ${perText(rate.per)}`),
+    rate === null ? none() : use(inUse.starts ?? 0, rate.limit, ` per ${durationText(rate.per)}`),
     each.length === 0 ? none() : each.join(", "),
   ];
 }
@@ -99,14 +142,6 @@ function use(used, limit, more = "") {
   bar.style.width = `${Math.min(100, used / limit * 100)}%`;
   const meter = el("div", { class: used >= limit ? "meter full" : "meter" }, bar);
   return el("div", { class: "use" }, `${count(used)} of ${count(limit)}${more}`, meter);
-}
-
-function perText(per) {
-  return typeof per === "number" ? span(per) : per;
-}
-
-function rateText({ limit, per }) {
-  return `${limit} per ${typeof per === "number" ? `${per}ms` : per}`;
 }
 
 function changes(settings, load) {
@@ -125,47 +160,13 @@ function changes(settings, load) {
     paused
       ? button("Resume", resume, { needs, "aria-label": `Resume ${name}` })
       : button("Pause…", pause, { needs, "aria-label": `Pause ${name}` }),
-    button("Limits…", () => setLimits(settings, put), { needs, "aria-label": `Limits of ${name}` }),
+    button("Limits…", () => editLimits(settings).then(load), {
+      needs,
+      "aria-label": `Limits of ${name}`,
+    }),
+    button("Limit one key…", () => editKeyLimits(settings).then(load), {
+      needs,
+      "aria-label": `Limit one key of ${name}`,
+    }),
   ];
-}
-
-async function setLimits({ name, concurrency, rate, perKey }, put) {
-  const number = { type: "number", min: 1, max: 100_000, inputmode: "numeric" };
-  const rates = {
-    placeholder: "600 per minute",
-    pattern: RATE.source,
-    title: "e.g. 600 per minute",
-  };
-  const shown = (one) => one === null ? "" : rateText(one);
-  const values = await ask(`Limits of ${name}`, {
-    text: "They hold for all nodes together. Empty: no limit.",
-    fields: [
-      { label: "Jobs at once", name: "concurrency", ...number, value: concurrency ?? "" },
-      { label: "Starts in a span of time", name: "rate", ...rates, value: shown(rate) },
-      {
-        label: "Jobs of one key at once",
-        name: "keyConcurrency",
-        ...number,
-        value: perKey.concurrency ?? "",
-      },
-      {
-        label: "Starts of one key in a span of time",
-        name: "keyRate",
-        ...rates,
-        value: shown(perKey.rate),
-      },
-    ],
-    confirm: "Set",
-  });
-  if (values === null) return;
-  const whole = (text) => text === "" ? null : Number(text);
-  const rateOf = (text) => {
-    const [, limit, per] = RATE.exec(text.trim()) ?? [];
-    return limit === undefined ? null : { limit: Number(limit), per };
-  };
-  await put({
-    concurrency: whole(values.concurrency),
-    rate: rateOf(values.rate),
-    perKey: { concurrency: whole(values.keyConcurrency), rate: rateOf(values.keyRate) },
-  }, `${name} is changed`);
 }

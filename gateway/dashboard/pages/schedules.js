@@ -3,6 +3,9 @@
  * @module
  */
 import { call, get, part, post } from "../api.js";
+import { firesList } from "../editors/fires.js";
+import { planGraph } from "../editors/flow_editor.js";
+import { ruleText } from "../editors/rule_fields.js";
 import {
   act,
   ask,
@@ -11,6 +14,7 @@ import {
   card,
   code,
   crumb,
+  editorLink,
   el,
   empty,
   facts,
@@ -24,17 +28,15 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { clock, count, fullMoment, many, moment, span } from "../parts/format.js";
+import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 
 const LIMIT = 50;
 const EVERY_MS = 5_000;
 const NEXT = 10;
+/** Requests of one page of a search. */
+const READS_MAX = 40;
 
-/** The rule, in the words of the request. */
-function rule(schedule) {
-  return schedule.cron ?? schedule.rrule ?? `every ${span(schedule.every)}`;
-}
-
+/** @param {import("../app.js").Page} page */
 export function schedulesPage(page) {
   const list = el("div", {}, loading());
   const pager = el("nav", { class: "pager", "aria-label": "Pages of schedules" });
@@ -43,31 +45,38 @@ export function schedulesPage(page) {
     "ended",
     "ended",
   ]], query.state ?? "");
-  const name = el("input", { type: "search", value: query.name ?? "", "data-search": true });
+  const name = el("input", {
+    type: "search",
+    value: query.search ?? query.name ?? "",
+    placeholder: "Part of a name or handler",
+    "data-search": true,
+  });
   const form = el(
     "form",
     {
       class: "filters few",
       onsubmit: (
         event,
-      ) => (event.preventDefault(), page.filter({ state: state.value, name: name.value.trim() })),
+      ) => (event.preventDefault(), page.filter({ state: state.value, search: name.value.trim() })),
     },
-    field("Job's name", name),
+    field("Search", name),
     field("State", state),
   );
   state.addEventListener("change", () => form.requestSubmit());
-  show(page.view, page.head("Schedules"), form, list, pager);
+  show(
+    page.view,
+    page.head("Schedules", editorLink("/new/schedule", "New schedule", "primary")),
+    form,
+    list,
+    pager,
+  );
   const load = async () => {
     try {
-      const { schedules, cursor } = await get(
-        "/schedules",
-        { ...query, limit: LIMIT },
-        page.signal,
-      );
+      const { schedules, cursor } = await search(page);
       refresh(
         list,
         schedules.length === 0
-          ? empty("No schedule here", "Put one with ", el("code", {}, "PUT /schedule/{id}"), ".")
+          ? empty("No schedule here", "A schedule runs a job or a flow again and again.")
           : schedulesTable(schedules),
       );
       refresh(pager, pagerOf(page, many(schedules.length, "schedule"), cursor));
@@ -78,15 +87,35 @@ export function schedulesPage(page) {
   page.live(EVERY_MS, () => document.querySelector("tr.at") === null ? load() : undefined);
 }
 
+/** A search finds few in each request: it reads on. */
+async function search({ query, signal }) {
+  const schedules = [];
+  let { cursor } = query;
+  for (let reads = 0; reads < READS_MAX && cursor !== null && schedules.length < LIMIT; reads++) {
+    const found = await get("/schedules", { ...query, cursor, limit: LIMIT }, signal);
+    schedules.push(...found.schedules);
+    cursor = found.cursor;
+  }
+  return { schedules, cursor };
+}
+
+/** How its last run went, as a link to it. */
+function lastRun({ last }) {
+  if (last === null) return el("span", { class: "muted" }, "none yet");
+  const when = el("small", { class: "muted" }, " ", moment(last.nominalAt));
+  if (last.state === undefined) return ["no longer kept", when];
+  return [madeLink(last, badge(last.state)), when];
+}
+
 function schedulesTable(schedules) {
   const columns = [
     { label: "Schedule", kind: "lead" },
     { label: "State", kind: "bare" },
+    { label: "Last run", kind: "full" },
     { label: "Job" },
     { label: "Zone" },
-    { label: "Rule", kind: "mono" },
+    { label: "Rule", kind: "full" },
     { label: "Next" },
-    { label: "Last" },
     { label: "Fired", kind: "num" },
   ];
   return table(
@@ -97,11 +126,11 @@ function schedulesTable(schedules) {
       const cells = [
         link(href, one.id),
         badge(one.state),
+        lastRun(one),
         one.job?.name ?? "a flow",
         one.timezone,
-        rule(one),
+        ruleText(one),
         moment(one.nextAt),
-        moment(one.last?.nominalAt),
         count(one.fired),
       ];
       return { href, key: one.id, cells };
@@ -112,44 +141,57 @@ function schedulesTable(schedules) {
 export function schedulePage(page) {
   const [id] = page.params;
   const path = `/schedule/${part(id)}`;
+  let drawn = "";
   const load = async () => {
     try {
-      const [schedule, { next }, ledger] = await Promise.all([
+      const [schedule, { next }, ledger, { jobs: runs }] = await Promise.all([
         get(path, {}, page.signal),
         get(`${path}/next`, { count: NEXT }, page.signal),
         get(`${path}/occurrences`, { limit: 50 }, page.signal),
+        get("/jobs", { scheduleId: id, limit: NEXT }, page.signal),
       ]);
-      draw(page, { schedule, next, occurrences: ledger.occurrences, load });
+      const now = JSON.stringify([schedule, next, runs.map(({ version }) => version)]);
+      if (now === drawn) return;
+      drawn = now;
+      draw(page, { schedule, next, runs, occurrences: ledger.occurrences, load });
     } catch (error) {
+      drawn = "";
       if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
     }
   };
   show(page.view, page.head(id), loading());
-  load();
+  page.live(EVERY_MS, load);
 }
 
-function draw(page, { schedule, next, occurrences, load }) {
+function draw(page, { schedule, next, runs, occurrences, load }) {
   const head = page.head(schedule.id, switches(schedule, load));
   head.firstChild.after(badge(schedule.state));
   head.prepend(crumb("/schedules", "Schedules"));
   const jobs = link(`/jobs?scheduleId=${part(schedule.id)}`, "Its jobs");
-  show(
+  const { error } =
+    runs.find(({ id, state }) => id === schedule.last?.jobId && state === "failed") ?? {};
+  refresh(
     page.view,
     head,
     el(
       "div",
       { class: "stack" },
       schedule.pauseNote ? el("p", { class: "note" }, pauseText(schedule.pauseNote)) : null,
+      error &&
+        el("p", { class: "note bad" }, `The last run failed: ${error.message}`.slice(0, 500)),
       card("Details", { aside: jobs }, details(schedule)),
       el(
         "div",
         { class: "columns" },
-        card("Next fires", {}, nextTable(next, schedule)),
+        card("Next fires", { aside: el("span", {}, schedule.timezone) }, firesList(next)),
         schedule.job
-          ? card("Job", {}, code(schedule.job, "Job"))
-          : card("Flow", {}, code(schedule.flow, "Flow")),
+          ? card("Last runs", {}, runsTable(runs, schedule))
+          : card("Graph", {}, planGraph(schedule.flow)),
       ),
-      card("Ledger: what was decided, and why", {}, ledgerTable(occurrences)),
+      card("Ledger: what was decided, and why", {}, ledgerTable(occurrences, schedule)),
+      schedule.job
+        ? card("Job", {}, code(schedule.job, "Job"))
+        : card("Flow", {}, code(schedule.flow, "Flow")),
     ),
   );
 }
@@ -160,11 +202,16 @@ function pauseText(note) {
 }
 
 function details(schedule) {
-  const { misfire, dst, exclude, pauseAfterFailures } = schedule;
+  const { misfire, dst, exclude, pauseAfterFailures, timezone } = schedule;
   return facts([
-    ["Rule", el("code", {}, rule(schedule))],
+    ["Last run", lastRun(schedule)],
+    ["Rule", ruleText(schedule)],
     ["Time zone", schedule.timezone],
-    ["Next", schedule.nextAt && fullMoment(schedule.nextAt)],
+    ["Next", schedule.nextAt && fullMoment(schedule.nextAt, timezone)],
+    [
+      "Must have succeeded by",
+      schedule.succeedBy && [schedule.succeedBy, el("small", {}, timezone)],
+    ],
     ["Fired", count(schedule.fired)],
     ["Waiting", schedule.waiting > 0 ? count(schedule.waiting) : null],
     ["Overlap", schedule.overlap],
@@ -177,34 +224,32 @@ function details(schedule) {
     ["Clock changes", `gap ${dst.gap}, overlap ${dst.overlap}`],
     ["Jitter", schedule.jitter > 0 ? span(schedule.jitter) : null],
     ["Excluded", [...exclude.calendars, ...exclude.dates].join(", ")],
-    ["Starts", schedule.startAt && fullMoment(schedule.startAt)],
-    ["Ends", schedule.endAt && fullMoment(schedule.endAt)],
-    ["Created", fullMoment(schedule.createdAt)],
+    ["Starts", schedule.startAt && fullMoment(schedule.startAt, timezone)],
+    ["Ends", schedule.endAt && fullMoment(schedule.endAt, timezone)],
+    ["Created", fullMoment(schedule.createdAt, timezone)],
   ]);
 }
 
-function nextTable(next, schedule) {
-  if (next.length === 0) return empty("It does not fire again");
-  const columns = [
-    { label: `Local time (${schedule.timezone})`, kind: "full" },
-    { label: "When" },
-    {
-      label: "Fires",
-    },
-  ];
-  return table(
-    "Next fires",
-    columns,
-    next.map(({ at, local, fires, note }) => ({
-      cells: [local.replace("T", " "), moment(at), [
-        fires ? "yes" : "no",
-        note ? ` (${note})` : "",
-      ]],
-    })),
-  );
+function runsTable(jobs, { timezone }) {
+  if (jobs.length === 0) return empty("No run is kept", "Runs are here as long as their jobs are.");
+  const columns = [{ label: "Due", kind: "full bare" }, { label: "State", kind: "bare" }, {
+    label: "Took",
+    kind: "num",
+  }];
+  const row = ({ id, runAt, state, startedAt, finishedAt, sla }) => {
+    const href = `/jobs/${part(id)}`;
+    const took = startedAt && finishedAt && span(Date.parse(finishedAt) - Date.parse(startedAt));
+    const late = sla.breached.length > 0 &&
+      el("small", { class: "caution" }, " missed its deadline");
+    return {
+      href,
+      cells: [link(href, zonedClock(runAt, timezone)), [badge(state), late], took ?? "–"],
+    };
+  };
+  return table("Last runs", columns, jobs.map(row));
 }
 
-function ledgerTable(occurrences) {
+function ledgerTable(occurrences, { timezone }) {
   if (occurrences.length === 0) return empty("Nothing was decided yet");
   const columns = [{ label: "Time" }, { label: "Decision" }, { label: "Due" }, { label: "Job" }, {
     label: "Node",
@@ -214,7 +259,7 @@ function ledgerTable(occurrences) {
     columns,
     occurrences.map((one) => ({
       cells: [
-        clock(one.nominalAt),
+        zonedClock(one.nominalAt, timezone),
         badge(one.decision),
         moment(one.dueAt),
         madeLink(one),
@@ -225,9 +270,9 @@ function ledgerTable(occurrences) {
 }
 
 /** The job or the flow that came of a time. */
-function madeLink({ jobId, flowId }) {
-  if (flowId !== undefined) return link(`/flows/${part(flowId)}`, flowId);
-  return jobId === null ? "–" : link(`/jobs/${part(jobId)}`, jobId);
+function madeLink({ jobId, flowId }, label = flowId ?? jobId) {
+  if (flowId !== undefined) return link(`/flows/${part(flowId)}`, label);
+  return jobId === null ? "–" : link(`/jobs/${part(jobId)}`, label);
 }
 
 function switches(schedule, load) {
@@ -261,6 +306,8 @@ function switches(schedule, load) {
         act(() => post(`${path}/trigger`), ({ jobId, flowId }) => `Made ${flowId ?? jobId}`, load),
       { kind: "primary", needs: "write" },
     ),
+    editorLink(`/schedules/${part(schedule.id)}/edit`, "Edit"),
+    editorLink(`/new/schedule?from=${part(schedule.id)}`, "Duplicate"),
     schedule.state === "paused"
       ? button("Resume", () => act(() => post(`${path}/resume`), "It goes on", load), {
         needs: "write",

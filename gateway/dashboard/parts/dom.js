@@ -88,7 +88,7 @@ export function show(node, ...children) {
  * those without namespaces.
  * @param {string} label
  * @param {() => unknown} onclick
- * @param {{kind?: string, needs?: "write" | "admin" | "cluster" | "admin cluster"} & Attributes} [options]
+ * @param {{kind?: string, needs?: "write" | "admin" | "cluster" | "write cluster" | "admin cluster"} & Attributes} [options]
  */
 export function button(label, onclick, { kind = "", needs, ...more } = {}) {
   const attributes = { type: "button", class: `button ${kind}`, onclick, "data-needs": needs };
@@ -103,6 +103,16 @@ export function button(label, onclick, { kind = "", needs, ...more } = {}) {
  */
 export function link(path, label, attributes = {}) {
   return el("a", { href: `#${path}`, ...attributes }, label);
+}
+
+/**
+ * A link to an editor, which looks like a button, for keys that may write.
+ * @param {string} path
+ * @param {string} label
+ * @param {string} [kind]
+ */
+export function editorLink(path, label, kind = "") {
+  return link(path, label, { class: `button ${kind}`, "data-needs": "write" });
 }
 
 /**
@@ -142,7 +152,10 @@ export function refresh(node, ...children) {
   const at = before.findIndex((one) => one === document.activeElement);
   show(node, ...children);
   const after = places();
-  if (at !== -1 && after.length === before.length) after[at].focus({ preventScroll: true });
+  if (at === -1) return;
+  (after.length === before.length ? after[at] : node.querySelector("h1"))?.focus({
+    preventScroll: true,
+  });
 }
 
 /**
@@ -326,6 +339,7 @@ export function toast(text, kind = "good") {
   toasts ??= el("div", { class: "toasts", role: "status", "aria-live": "polite" });
   // An open dialog covers all else.
   const top = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body;
+  if (top !== document.body) top.addEventListener("close", () => document.body.append(toasts));
   if (toasts.parentNode !== top) top.append(toasts);
   const one = el("div", { class: `toast ${kind}` }, text);
   toasts.append(one);

@@ -3,6 +3,7 @@
  *
  * Jobs of a layer are ordered by the middle of their parents, which leaves few crossings. Large flows
  * are not drawn: nobody can read a graph of 500 boxes, and the table below it lists them all.
+ * A line that passes a layer has a place of its own there, so that no box hides it.
  * @module
  */
 import { part } from "../api.js";
@@ -12,7 +13,10 @@ const BOX = { width: 168, height: 46 };
 const GAP = { x: 64, y: 18 };
 const JOBS_MAX = 300;
 const KEY_CHARS = 20;
-const WAYS = {
+/** The height that a line takes where it passes a layer. */
+const LANE = 4;
+/** What a dependency's `onFailure` means. */
+export const WAYS = {
   fail: "only if that completes",
   ignore: "however that ends",
   compensate: "only if that fails",
@@ -23,13 +27,13 @@ export function graph(jobs) {
   if (jobs.length > JOBS_MAX) {
     return empty("Too many jobs to draw", "They are all in the list below.");
   }
-  const places = arrange(jobs);
-  const edges = jobs.flatMap((job) =>
-    job.dependsOn.map(({ key, onFailure }) => edge(places.get(key), places.get(job.key), onFailure))
+  const layers = layersOf(jobs);
+  if (layers === null) return empty("These jobs wait for one another in a circle");
+  const { width, height } = arrange(layers);
+  const places = layers.flat();
+  const edges = places.flatMap((to) =>
+    to.parents.map(({ from, onFailure }) => edge(from, to, onFailure))
   );
-  const spots = [...places.values()];
-  const width = Math.max(...spots.map(({ x }) => x)) + BOX.width + 8;
-  const height = Math.max(...spots.map(({ y }) => y)) + BOX.height + 8;
   const head = svg("marker", {
     id: "arrow",
     viewBox: "0 0 8 8",
@@ -50,7 +54,7 @@ export function graph(jobs) {
     },
     svg("defs", {}, head),
     edges,
-    jobs.map((job) => box(job, places.get(job.key))),
+    places.map((place) => place.job && box(place.job, place)),
   );
   return el(
     "div",
@@ -76,48 +80,59 @@ export function legend(jobs) {
   );
 }
 
-/** Where each job stands, by key. */
-function arrange(jobs) {
-  const byKey = new Map(jobs.map((job) => [job.key, job]));
-  const depths = new Map();
-  const depth = (key) => {
-    if (!depths.has(key)) {
-      depths.set(key, 0);
-      depths.set(
-        key,
-        Math.max(-1, ...byKey.get(key).dependsOn.map((parent) => depth(parent.key))) + 1,
-      );
-    }
-    return depths.get(key);
-  };
+/** The places of each layer: of jobs, and, without a job, of lines that pass. Null: there is a circle. */
+function layersOf(jobs) {
   const layers = [];
-  for (const job of jobs) (layers[depth(job.key)] ??= []).push(job);
   const places = new Map();
-  const tallest = Math.max(...layers.map((layer) => layer.length));
+  /** Where the line from the job `key` leaves the layer `depth`. */
+  const lineAt = (depth, { key, onFailure }) => {
+    if (places.get(key).depth === depth) return { from: places.get(key), onFailure };
+    const name = `${key} ${onFailure} ${depth}`;
+    if (!places.has(name)) {
+      places.set(name, { height: LANE, parents: [lineAt(depth - 1, { key, onFailure })] });
+      layers[depth].push(places.get(name));
+    }
+    return { from: places.get(name), onFailure };
+  };
+  for (let left = jobs; left.length > 0; left = left.filter(({ key }) => !places.has(key))) {
+    const depth = layers.length;
+    const layer = left.filter(({ dependsOn }) => dependsOn.every(({ key }) => places.has(key)))
+      .map((job) => {
+        const parents = job.dependsOn.map((parent) => lineAt(depth - 1, parent));
+        return { job, depth, height: BOX.height, parents };
+      });
+    if (layer.length === 0) return null;
+    for (const place of layer) places.set(place.job.key, place);
+    layers.push(layer);
+  }
+  return layers;
+}
+
+/** Gives every place its `x` and `y`; returns the size of all. */
+function arrange(layers) {
+  const heightOf = (layer) => layer.reduce((sum, { height }) => sum + height + GAP.y, -GAP.y);
+  const tallest = Math.max(...layers.map(heightOf));
+  const middle = ({ parents }) =>
+    parents.reduce((sum, { from }) => sum + from.y, 0) / Math.max(1, parents.length);
   layers.forEach((layer, column) => {
-    const middle = ({ dependsOn }) =>
-      dependsOn.reduce((sum, { key }) => sum + places.get(key).y, 0) /
-      Math.max(1, dependsOn.length);
-    if (column > 0) layer.sort((a, b) => middle(a) - middle(b));
-    const top = (tallest - layer.length) * (BOX.height + GAP.y) / 2;
-    layer.forEach((job, row) =>
-      places.set(job.key, {
-        x: 4 + column * (BOX.width + GAP.x),
-        y: 4 + top + row * (BOX.height + GAP.y),
-      })
-    );
+    let y = 4 + (tallest - heightOf(layer)) / 2;
+    for (const place of layer.sort((a, b) => middle(a) - middle(b))) {
+      Object.assign(place, { x: 4 + column * (BOX.width + GAP.x), y });
+      y += place.height + GAP.y;
+    }
   });
-  return places;
+  return { width: layers.length * (BOX.width + GAP.x) - GAP.x + 8, height: tallest + 8 };
 }
 
 function edge(from, to, onFailure) {
-  const [x1, y1] = [from.x + BOX.width, from.y + BOX.height / 2];
-  const [x2, y2] = [to.x - 2, to.y + BOX.height / 2];
+  const [x1, y1] = [from.x + BOX.width, from.y + from.height / 2];
+  const [x2, y2] = [to.x - 2, to.y + to.height / 2];
   const bend = (x2 - x1) / 2;
+  const onward = to.job ? "" : `H${to.x + BOX.width}`;
   return svg("path", {
     class: onFailure,
-    d: `M${x1},${y1}C${x1 + bend},${y1} ${x2 - bend},${y2} ${x2},${y2}`,
-    "marker-end": "url(#arrow)",
+    d: `M${x1},${y1}C${x1 + bend},${y1} ${x2 - bend},${y2} ${x2},${y2}${onward}`,
+    "marker-end": to.job && "url(#arrow)",
   });
 }
 

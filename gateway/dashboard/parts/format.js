@@ -83,6 +83,19 @@ export function clock(iso) {
 }
 
 /**
+ * Date and time in a zone, with the zone's short name.
+ * @param {string} iso
+ * @param {string} timeZone
+ */
+export function zonedClock(iso, timeZone) {
+  try {
+    return new Date(iso).toLocaleString("sv", { timeZone, timeZoneName: "short" });
+  } catch {
+    return iso; // The node knows a zone that this browser doesn't.
+  }
+}
+
+/**
  * A moment as a `time` element: how long ago, and exactly when it is pointed at. Null: a dash.
  * @param {string | null | undefined} iso
  */
@@ -94,9 +107,11 @@ export function moment(iso) {
 /**
  * The same, with both shown.
  * @param {string} iso
+ * @param {string} [zone]
  */
-export function fullMoment(iso) {
-  return [clock(iso), el("small", {}, moment(iso))];
+export function fullMoment(iso, zone = LOCAL_ZONE) {
+  const [date, time, name] = zonedClock(iso, zone).split(" ");
+  return [`${date} ${time ?? ""}`, el("small", {}, name && `${name} · `, moment(iso))];
 }
 
 /**

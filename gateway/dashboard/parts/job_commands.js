@@ -3,10 +3,18 @@
  * @module
  */
 import { call, part, post } from "../api.js";
+import { fieldRow, jsonField, momentField } from "../forms/fields.js";
+import { formDialog } from "../forms/form.js";
+import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
-import { act, ask, button } from "./dom.js";
+import { act, ask, button, editorLink, toast } from "./dom.js";
 
 const WAITING = ["scheduled", "pending", "retrying"];
+/** What can be changed, and what an empty field means. */
+const EMPTY = {
+  ...{ runAt: undefined, retry: undefined, queue: "default", payload: null, priority: 0 },
+  ...{ timeout: null, concurrencyKey: null, tags: [] },
+};
 const FINISHED = ["completed", "failed", "cancelled"];
 
 /**
@@ -32,6 +40,7 @@ export function jobCommands(job, load) {
     on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
     on(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
     on(WAITING, "Change…", () => change(job, load), ""),
+    editorLink(`/new/job?from=${part(job.id)}`, "Duplicate"),
     on([...WAITING, "running"], "Cancel…", () => cancel(job, load), "danger"),
     on(FINISHED, "Delete…", () => purge(job, load), "danger"),
   ];
@@ -49,24 +58,25 @@ async function cancel({ id, name, state }, load) {
 }
 
 /** Only what was changed is sent. */
-async function change({ id, runAt, priority }, load) {
-  const given = await ask("Change this job", {
+async function change(job, load) {
+  const changed = await formDialog("Change this job", {
     text: "It is changed if it has not started by then.",
     fields: [
-      { label: "Due", name: "runAt", value: runAt, required: true },
-      {
-        ...{ label: "Priority, 9 first", name: "priority", value: String(priority) },
-        ...{ type: "number", min: "0", max: "9", required: true },
-      },
+      fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
+      jsonField("Payload", "payload"),
+      optionFields(),
     ],
+    value: job,
     confirm: "Change",
+    submit(given) {
+      const changes = Object.entries(EMPTY).map(([name, none]) => [name, given[name] ?? none])
+        .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(job[name]));
+      return call("PATCH", `/job/${part(job.id)}`, { body: Object.fromEntries(changes) });
+    },
   });
-  if (given === null) return;
-  const body = {
-    ...(given.runAt !== runAt && { runAt: given.runAt }),
-    ...(Number(given.priority) !== priority && { priority: Number(given.priority) }),
-  };
-  await act(() => call("PATCH", `/job/${part(id)}`, { body }), "Changed", load);
+  if (changed === null) return;
+  toast("Changed");
+  await load();
 }
 
 async function purge({ id, name }, load) {

@@ -1,0 +1,146 @@
+/**
+ * Editor: a page on which one request is written, in a form or as JSON, with a preview beside it.
+ *
+ * What was typed for something new is kept while one looks at other pages, until it is sent or cancelled.
+ * @module
+ */
+import { jsonField } from "../forms/fields.js";
+import { form, readFields, showRefusal, writeFields } from "../forms/form.js";
+import { button, crumb, el, empty, failure, loading, show, toast } from "../parts/dom.js";
+import { settings } from "../settings.js";
+
+/**
+ * @typedef {object} Editor
+ * @property {any} value the request to begin with
+ * @property {import("../parts/dom.js").Child} fields
+ * @property {(body: any) => void} [arrange] shows the fields that a request needs, once they are set to it
+ * @property {{node: Element, update: (body: any) => unknown}} preview
+ * @property {string} confirm
+ * @property {(body: any) => Promise<{path: string, said: string, warnings?: string[]}>} submit
+ */
+
+/** The pause in typing after which the preview follows, ms. */
+const PREVIEW_MS = 200;
+/** @type {Map<string, any>} by address */
+const drafts = new Map();
+
+/**
+ * Draws what `make` gives below a heading, for keys that may write.
+ * @param {import("../app.js").Page} page
+ * @param {{title: string, back: [path: string, label: string]}} place
+ * @param {(head: HTMLElement) => Promise<Element> | Element} make
+ */
+export async function writingPage(page, { title, back }, make) {
+  const head = page.head(title);
+  head.prepend(crumb(...back));
+  const body = el("div", {}, loading());
+  show(page.view, head, body);
+  try {
+    const mayWrite = (await settings())?.key.scopes.includes("write") ?? true;
+    show(
+      body,
+      mayWrite ? await make(head) : empty("You may only read", "This needs the scope write."),
+    );
+  } catch (error) {
+    show(body, failure(error));
+  }
+}
+
+/**
+ * The page of the editor that `load` gives.
+ * @param {import("../app.js").Page} page
+ * @param {{title: string, back: [path: string, label: string]}} place
+ * @param {() => Promise<Editor> | Editor} load
+ */
+export function editorPage(page, place, load) {
+  const address = page.path.startsWith("/new/") ? location.hash : "";
+  writingPage(page, place, async (head) => {
+    const editor = await load();
+    const views = twoViews(editor, (error) => showRefusal(node, error));
+    let timer;
+    const leave = (path) => {
+      clearTimeout(timer);
+      drafts.delete(address);
+      if (!page.signal.aborted) location.hash = path;
+    };
+    const node = form({
+      fields: views.nodes,
+      buttons: [
+        button("Cancel", () => leave(place.back[0])),
+        el("button", { class: "button primary" }, editor.confirm),
+      ],
+      submit: async () => {
+        const { path, said, warnings = [] } = await editor.submit(views.read());
+        toast(said);
+        for (const warning of warnings) toast(warning, "bad");
+        leave(path);
+      },
+    });
+    const follow = () => {
+      try {
+        const body = views.read();
+        if (address !== "") drafts.set(address, body);
+        editor.preview.update(body);
+        editor.preview.node.classList.remove("stale");
+      } catch {
+        // Half-typed JSON; submitting says where.
+        editor.preview.node.classList.add("stale");
+      }
+    };
+    node.addEventListener("input", () => {
+      clearTimeout(timer);
+      timer = setTimeout(follow, PREVIEW_MS);
+    });
+    views.write(drafts.get(address) ?? editor.value);
+    editor.preview.update(views.read());
+    head.lastElementChild?.append(views.toggle);
+    return el("div", { class: "editor" }, node, editor.preview.node);
+  });
+}
+
+/** The form and the JSON, of which one is shown. */
+function twoViews({ fields, arrange = (_) => {} }, refuse) {
+  const asForm = el("div", { class: "form" }, fields);
+  const hint = "The body of the request, with any field of the API.";
+  const asJson = el(
+    "div",
+    { class: "card form" },
+    jsonField("Request", "request", { rows: 20, hint }),
+  );
+  let base = {};
+  const read = () => asJson.hidden ? readFields(asForm, base) : readFields(asJson).request ?? {};
+  const write = (body, isJson = false) => {
+    if (isJson) writeFields(asJson, { request: body });
+    else {
+      writeFields(asForm, base = body);
+      arrange(body);
+    }
+    [asForm.hidden, asJson.hidden] = [isJson, !isJson];
+    buttons.forEach((one, at) => one.ariaPressed = String(isJson === (at === 1)));
+  };
+  const buttons = ["Form", "JSON"].map((label) =>
+    button(label, () => {
+      try {
+        write(read(), label === "JSON");
+      } catch (error) {
+        refuse(error.fields ? error : new Error("The form can't show this JSON."));
+      }
+    })
+  );
+  const toggle = el("div", { class: "segments", role: "group", "aria-label": "Edit as" }, buttons);
+  return { nodes: [asForm, asJson], toggle, read, write };
+}
+
+/**
+ * A card of fields.
+ * @param {string} title
+ * @param {...import("../parts/dom.js").Child} fields
+ */
+export function section(title, ...fields) {
+  return el("section", { class: "card form" }, el("h2", {}, title), fields);
+}
+
+/** A text that nobody else has; `randomUUID` is missing on pages that came unencrypted. */
+export function randomKey() {
+  return crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
+}

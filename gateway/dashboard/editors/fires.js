@@ -1,0 +1,118 @@
+/**
+ * Fires: a schedule's coming times, and the later ones that a clock change or an excluded date touches.
+ *
+ * Intuition: the node computes all times. A rule that fires often has too many until the next clock change or holiday,
+ * so the page also asks for the times from each of those on.
+ * @module
+ */
+import { call, get, part } from "../api.js";
+import { card, el, empty, show } from "../parts/dom.js";
+import { moment } from "../parts/format.js";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** Times of one request: more than a year of a daily rule. */
+const COUNT = 400;
+const SHOWN = 6;
+const DATE = new Intl.DateTimeFormat("en-GB", {
+  ...{ weekday: "short", day: "numeric", month: "short", year: "numeric", timeZone: "UTC" },
+});
+/** What a note means for a time that is skipped, and for one that fires. */
+const NOTES = {
+  "dst-gap": ["Skipped: the clocks jump over it", "The clocks go forward: runs after the jump"],
+  "dst-overlap": ["The clocks go back: skipped this time round", "The clocks go back: runs"],
+  excluded: ["Skipped: an excluded date"],
+  moved: ["Moved to a workday", "Moved here from an excluded date"],
+};
+
+/**
+ * Times as the API tells them, by the schedule's clock.
+ * @param {{at: string, local: string, fires: boolean, note?: string}[]} times
+ */
+export function firesList(times) {
+  if (times.length === 0) return empty("It does not fire again");
+  const line = ({ at, local, fires, note = "" }) =>
+    el(
+      "li",
+      { class: fires ? "" : "off" },
+      el("span", {}, DATE.format(new Date(`${local}Z`))),
+      el("b", {}, local.slice(11, 19).replace(/:00$/, "")),
+      moment(at),
+      note && el("small", { class: "caution" }, NOTES[note]?.[Number(fires)] ?? note),
+    );
+  return el("ol", { class: "fires" }, times.map(line));
+}
+
+/**
+ * The card beside the form. `id`: of the schedule that is edited.
+ * @param {string | undefined} id
+ */
+export function firesPreview(id) {
+  const zone = el("span", {});
+  const list = el("div", { class: "stack" });
+  let asked = "";
+  const update = async ({ job: _, flow: __, ...timing }) => {
+    const body = { ...timing, id };
+    if (asked === JSON.stringify(body)) return;
+    const mine = asked = JSON.stringify(body);
+    const ask = (after) =>
+      call("POST", "/schedule/preview", { body, query: { count: COUNT, after } });
+    try {
+      const { next, warnings = [] } = await ask(null);
+      const later = await touched(next, timing, ask);
+      if (mine !== asked) return;
+      show(zone, timing.timezone ?? "UTC");
+      show(
+        list,
+        warnings.map((text) => el("p", { class: "note" }, text)),
+        firesList(next.slice(0, SHOWN)),
+        later.length > 0 && [el("h2", {}, "Clock changes and excluded dates"), firesList(later)],
+      );
+    } catch (error) {
+      if (mine !== asked) return;
+      asked = "";
+      const why = error.fields?.map(({ path, message }) => `${path}: ${message}`).join("; ");
+      show(zone);
+      show(list, empty("No times yet", why || error.message));
+    }
+  };
+  return { node: card("Next fires", { aside: zone }, list), update };
+}
+
+/** The times with a note within a year, after those that are shown anyway: one of each kind a day. */
+async function touched(next, timing, ask) {
+  const untilMs = Date.now() + 366 * DAY_MS;
+  const isCut = next.length === COUNT && timing.count === undefined;
+  const knownMs = isCut ? Date.parse(next.at(-1).at) : Infinity;
+  const starts = knownMs < untilMs ? await momentsOfNote(timing, knownMs) : [];
+  const more = await Promise.all(starts.map((ms) => ask(new Date(ms - 1).toISOString())));
+  const times = [...next.slice(SHOWN), ...more.flatMap((answer) => answer.next)]
+    .filter(({ at, note }) => note !== undefined && Date.parse(at) < untilMs)
+    .sort((a, b) => a.at.localeCompare(b.at));
+  const days = Map.groupBy(times, ({ local, note, fires }) => local.slice(0, 10) + note + fires);
+  let dates = 0;
+  return [...days.values()].map(([first]) => first)
+    .filter(({ note }) => note.startsWith("dst") || dates++ < SHOWN);
+}
+
+/** When the zone's clocks change in the year after `fromMs`, and when the next excluded dates begin; ms. */
+async function momentsOfNote({ timezone: timeZone = "UTC", exclude }, fromMs) {
+  const format = new Intl.DateTimeFormat("sv", {
+    timeZone,
+    dateStyle: "short",
+    timeStyle: "medium",
+  });
+  const offset = (ms) => Date.parse(`${format.format(ms).replace(" ", "T")}Z`) - ms;
+  const changes = [];
+  for (let ms = fromMs - fromMs % HOUR_MS; ms < fromMs + 366 * DAY_MS; ms += DAY_MS) {
+    if (offset(ms) === offset(ms + DAY_MS)) continue;
+    while (offset(ms) === offset(ms + HOUR_MS)) ms += HOUR_MS;
+    changes.push(ms);
+  }
+  const calendars = await Promise.all(
+    (exclude?.calendars ?? []).map((name) => get(`/calendar/${part(name)}`)),
+  );
+  const days = [exclude, ...calendars].flatMap((one) => one?.dates ?? []).sort()
+    .map((date) => Date.parse(date.slice(0, 10))).filter((ms) => ms > fromMs - DAY_MS);
+  return [...changes, ...days.slice(0, 3).map((ms) => Math.max(fromMs, ms - offset(ms)))];
+}

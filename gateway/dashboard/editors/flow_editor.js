@@ -1,0 +1,84 @@
+/**
+ * FlowEditor: a new flow, drawn while it is typed.
+ * @module
+ */
+import { call, part } from "../api.js";
+import { durationField, fieldRow, selectField, textField } from "../forms/fields.js";
+import { groupField, repeatedField } from "../forms/groups.js";
+import { jobFields, loadNames } from "../forms/job_fields.js";
+import { card, el, empty, show } from "../parts/dom.js";
+import { graph, legend, WAYS } from "../parts/flow_graph.js";
+import { editorPage, randomKey, section } from "./editor.js";
+
+/** @param {import("../app.js").Page} page */
+export function newFlowPage(page) {
+  const once = { "idempotency-key": randomKey() };
+  const drawing = el("div", { class: "stack" });
+  editorPage(page, { title: "New flow", back: ["/flows", "Flows"] }, () => ({
+    value: { jobs: [{}] },
+    fields: [
+      section("Flow", textField("Id", "id", { hint: "Generated, unless you give one." })),
+      section("Jobs", flowJobsField(loadNames())),
+    ],
+    preview: { node: card("Graph", {}, drawing), update: (flow) => show(drawing, planGraph(flow)) },
+    confirm: "Start the flow",
+    async submit(body) {
+      const headers = body.id === undefined ? once : {};
+      const { id, warnings } = await call("POST", "/flow", { body, headers });
+      return { path: `/flows/${part(id)}`, said: "Started", warnings };
+    },
+  }));
+}
+
+/**
+ * The jobs of a flow. A new one waits for the one before it.
+ * @param {import("../forms/job_fields.js").Names} names
+ */
+export function flowJobsField(names) {
+  const keys = () =>
+    [...node.firstChild.children].map((job) => {
+      const typed = (selector) => job.querySelector(`${selector} input`).value.trim();
+      return typed(':scope > [data-path="key"]') || typed('[data-path="name"]');
+    }).filter((key) => key !== "");
+  const onfocus = ({ target }) => show(target.list, keys().map((value) => el("option", { value })));
+  const choices = [["", "by default: if that completes"], ...Object.entries(WAYS)];
+  const dependency = () =>
+    fieldRow(
+      textField("After", "key", { suggest: [], onfocus }),
+      selectField("Runs", "onFailure", { choices }),
+    );
+  const node = repeatedField("jobs", {
+    ...{ noun: "job", kind: "boxes" },
+    fields: () => [
+      textField("Key", "key", { placeholder: "The handler's name, unless given" }),
+      groupField("job", jobFields(names, durationField("Delay", "delay"))),
+      repeatedField("dependsOn", { noun: "dependency", kind: "rows", fields: dependency, expand }),
+    ],
+    next: () => ({ dependsOn: keys().slice(-1) }),
+  });
+  return node;
+}
+
+function expand(parent) {
+  return typeof parent === "string" ? { key: parent } : parent;
+}
+
+/**
+ * The graph of a flow as it is asked for, or why there is none.
+ * @param {any} flow
+ */
+export function planGraph({ jobs = [], onFailure = "fail" }) {
+  const planned = jobs.map(({ key, job, dependsOn = [] }) => ({
+    ...{ key: key ?? job?.name, name: job?.name ?? "", state: "planned", jobId: null },
+    dependsOn: dependsOn.map((parent) => ({ onFailure, ...expand(parent) })).filter(({ key }) =>
+      key
+    ),
+  })).filter(({ key }) => key !== undefined);
+  if (planned.length === 0) return empty("Nothing to draw yet", "Choose the first job's handler.");
+  const keys = planned.map(({ key }) => key);
+  const twice = keys.find((key, at) => keys.indexOf(key) !== at);
+  if (twice !== undefined) return empty(`Two jobs are called ${twice}`, "Give one another key.");
+  const unknown = planned.flatMap((job) => job.dependsOn).find(({ key }) => !keys.includes(key));
+  if (unknown !== undefined) return empty(`No job has the key ${unknown.key}`);
+  return [graph(planned), legend(planned)];
+}

@@ -1,0 +1,186 @@
+/**
+ * ImportPage: jobs from a spreadsheet. Every change is a dry run on the node; what it shows is what is submitted.
+ * @module
+ */
+import { post } from "../api.js";
+import { fieldRow, folded, listField, selectField, textField, zoneField } from "../forms/fields.js";
+import { contentOf, fileField } from "../forms/file_field.js";
+import { form, readFields, writeFields } from "../forms/form.js";
+import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
+import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
+import { LOCAL_ZONE, many } from "../parts/format.js";
+import { randomKey, section, writingPage } from "./editor.js";
+import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
+
+/** Fields that a column can be made; by its title it can be any other, too. */
+const FIELDS = ["id", "runAt", "delay", "queue", "priority", "concurrencyKey", "tags", "payload"];
+const MARKS = [["", "Find out"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
+const TYPING_MS = 400;
+
+/** @param {import("../app.js").Page} page */
+export function importPage(page) {
+  writingPage(page, { title: "Import jobs", back: ["/jobs", "Jobs"] }, () => new Import().node);
+}
+
+class Import {
+  #names = loadNames();
+  #columns = el("div", {});
+  #report = el(
+    "div",
+    { class: "stack", "aria-live": "polite" },
+    empty("No file yet", "Nothing is submitted before you have seen what it holds."),
+  );
+  #button = el("button", { class: "button primary", disabled: true }, "Submit the jobs");
+  /** @type {{content: Promise<string>, fields: Record<string, string>, titles: string[]} | null} */
+  #file = null;
+  /** @type {any} the latest dry run, while it is up to date */
+  #read = null;
+  #reading = Promise.resolve();
+  #changes = 0;
+  #generated = "";
+  #options = this.#optionFields();
+  #all = fieldRow(
+    queueField(this.#names),
+    textField("Name of this import", "tag", {
+      ...{ required: true, pattern: "[\\w.:\\-]{1,80}", title: "Letters, digits and . _ : -" },
+      hint: "Its jobs' tag. Under the same name, no line is submitted twice.",
+    }),
+  );
+  #fields = el(
+    "fieldset",
+    { class: "form" },
+    this.#options,
+    this.#columns,
+    section("For all jobs", this.#all),
+  );
+  node = el(
+    "div",
+    { class: "editor" },
+    form({ fields: this.#fields, buttons: this.#button, submit: () => this.#submit() }),
+    card("Dry run and result", {}, this.#report),
+  );
+
+  #optionFields() {
+    const node = section(
+      "File",
+      fileField("File of jobs", {
+        hint:
+          "A sheet saved as CSV, with a row of titles; or JSON or YAML. Up to 50,000 lines and 4 MiB.",
+        chosen: (file) => this.#choose(file),
+      }),
+      handlerField(this.#names, 'Of all rows, unless a column "name" has it'),
+      folded(
+        "Times, numbers and texts",
+        fieldRow(
+          zoneField("Time zone", "timezone", { hint: "Of times that name none." }),
+          selectField("Decimal mark", "decimal", { choices: MARKS }),
+        ),
+        listField("Text columns", "texts", {
+          hint: "Titles of columns that only look like numbers.",
+        }),
+      ),
+    );
+    writeFields(node, { timezone: LOCAL_ZONE });
+    node.addEventListener("input", () => this.#changed());
+    return node;
+  }
+
+  /** Another file gets another name: its lines are other jobs. */
+  #choose(file) {
+    this.#file = { content: contentOf(file), fields: {}, titles: [] };
+    this.#file.content.catch(() => {}); // The dry run tells it.
+    const all = readFields(this.#all);
+    if (all.tag === this.#generated || all.tag === undefined) {
+      this.#generated = `import-${randomKey()}`;
+      writeFields(this.#all, { ...all, tag: this.#generated });
+    }
+    show(this.#columns);
+    this.#changed();
+  }
+
+  /** One dry run at a time, and only for the latest change. */
+  #changed() {
+    const file = this.#file;
+    if (file === null) return;
+    const change = ++this.#changes;
+    const isLatest = () => change === this.#changes;
+    this.#offer(null);
+    show(this.#report, loading(3));
+    const run = () => isLatest() ? this.#dryRun(file, isLatest) : undefined;
+    setTimeout(() => this.#reading = this.#reading.then(run), TYPING_MS);
+  }
+
+  async #dryRun(file, isLatest) {
+    try {
+      const body = {
+        ...readFields(this.#options),
+        fields: file.fields,
+        content: await file.content,
+      };
+      const [read, handlers] = await Promise.all([post("/files/jobs", body), this.#names.handlers]);
+      if (!isLatest()) return;
+      refresh(this.#columns, read.columns.length > 0 && this.#columnsCard(read.columns, file));
+      show(this.#report, dryRunReport(read, handlers));
+      this.#offer(read);
+    } catch (error) {
+      if (!isLatest()) return;
+      const [{ path = "", message = "" } = {}] = error.fields ?? [];
+      show(
+        this.#report,
+        el(
+          "p",
+          { class: "note" },
+          path === "content" ? inPageWords(`The file: ${message}`) : error.message,
+        ),
+        path === "" && button("Try again", () => this.#changed()),
+      );
+    }
+  }
+
+  #offer(read) {
+    this.#read = read;
+    this.#button.disabled = !read?.jobs.length;
+    show(
+      this.#button,
+      read === null ? "Submit the jobs" : `Submit ${many(read.jobs.length, "job")}`,
+    );
+  }
+
+  #columnsCard(columns, file) {
+    // Rows stay where they were when a column is left out.
+    if (file.titles.length === 0) file.titles = columns.map(({ column }) => column);
+    const place = ({ column }) => file.titles.indexOf(column);
+    const rows = columns.toSorted((a, b) => place(a) - place(b)).map(
+      ({ column, field, type, first }) => {
+        const choices = [
+          ...new Set([`payload.${column.replace(/^payload\./, "")}`, ...FIELDS, field, "-"]),
+        ]
+          .map((one) => [one, one === "-" ? "Leave out" : one]);
+        const onchange = ({ target }) => {
+          file.fields[column] = target.value;
+          this.#changed();
+        };
+        const choice = select(choices, field, {
+          onchange,
+          tabindex: 0,
+          "aria-label": `Field of ${column}`,
+        });
+        return { cells: [column, choice, type, JSON.stringify(first)?.slice(0, 60)] };
+      },
+    );
+    const heads = [
+      { label: "Column", kind: "lead wrap" },
+      { label: "Becomes", kind: "full bare" },
+      { label: "Read as" },
+      { label: "First value", kind: "mono wrap" },
+    ];
+    return card("Columns", {}, table("Columns", heads, rows));
+  }
+
+  async #submit() {
+    if (this.#read === null) return;
+    const all = readFields(this.#all);
+    this.#fields.disabled = true;
+    await submitJobs(this.#read, all, this.#report).finally(() => this.#fields.disabled = false);
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * ImportRun: what a dry run found, and the submission of its jobs.
+ *
+ * Intuition: a job's id is the import's name and its line, so an import that broke off can simply be repeated.
+ * @module
+ */
+import { part, post } from "../api.js";
+import { code, el, link, show } from "../parts/dom.js";
+import { count, many } from "../parts/format.js";
+
+/** Of one request. */
+const BATCH = { jobs: 500, chars: 250_000 };
+const ERRORS_SHOWN = 100;
+/** The readers name options of the command line. @type {[RegExp, string][]} */
+const OPTIONS = [
+  [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
+  [/take the column as text with --text .*/, 'name the column under "Text columns"'],
+  [/--text/, '"Text columns"'],
+  [/say --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
+  [/--decimal comma/, 'a comma as "Decimal mark"'],
+  [/--timezone Europe\/Berlin, say,/, '"Time zone"'],
+];
+
+/**
+ * A reader's message, with the fields of this page.
+ * @param {string} message
+ */
+export function inPageWords(message) {
+  return OPTIONS.reduce((text, [option, label]) => text.replace(option, label), message);
+}
+
+/**
+ * @param {any} read the answer of `POST /files/jobs`
+ * @param {string[]} handlers those of this node
+ */
+export function dryRunReport({ jobs, errors, warnings }, handlers) {
+  const unknown = [...new Set(jobs.map(({ job }) => job.name))].filter((name) =>
+    !handlers.includes(name)
+  );
+  const missing =
+    `This node has no handler ${unknown.slice(0, 3).join(", ")}: such jobs would wait. ` +
+    'If the column "name" means something else, choose a handler.';
+  return [
+    el("p", { class: "figure" }, `${many(jobs.length, "job")} would be submitted`),
+    [...unknown.length > 0 ? [missing] : [], ...warnings].map((text) =>
+      el("p", { class: "note" }, inPageWords(text))
+    ),
+    wrongLines(errors),
+    jobs.length > 0 &&
+    [el("h2", {}, `The first job, from line ${jobs[0].line}`), code(jobs[0].job, "The first job")],
+  ];
+}
+
+function wrongLines(errors) {
+  if (errors.length === 0) return null;
+  const lines = errors.slice(0, ERRORS_SHOWN).map(({ line, why }) =>
+    `Line ${line}: ${inPageWords(why)}`
+  );
+  if (errors.length > lines.length) lines.push(`and ${count(errors.length - lines.length)} more`);
+  return [
+    el("p", { class: "note bad" }, `${many(errors.length, "line")} left out`),
+    code(lines.join("\n"), "Wrong lines"),
+  ];
+}
+
+/**
+ * Submits the jobs of a dry run, and tells in `report` how far it is. It goes on when another page is opened.
+ * @param {any} read
+ * @param {{tag: string, queue?: string}} all what every job gets
+ * @param {Element} report
+ */
+export async function submitJobs({ jobs, errors }, all, report) {
+  const done = { sent: 0, accepted: 0, existing: 0, errors: [...errors] };
+  const bar = el("progress", { max: jobs.length, value: 0, "aria-label": "Submitted" });
+  const stay = (event) => event.preventDefault();
+  show(report, el("p", { class: "figure" }, "Submitting…"), bar);
+  addEventListener("beforeunload", stay);
+  try {
+    for (const batch of batches(jobs)) {
+      const answer = await post("/jobs", batch.map((item) => requestOf(item, all)));
+      done.accepted += answer.accepted;
+      for (const { index, status, takenBy, detail } of answer.errors) {
+        if (status === 409 && takenBy === undefined) done.existing++;
+        else done.errors.push({ line: batch[index].line, why: detail });
+      }
+      bar.value = done.sent += batch.length;
+    }
+  } finally {
+    removeEventListener("beforeunload", stay);
+    show(
+      report,
+      el("p", { class: "figure" }, `${many(done.accepted, "job")} submitted`),
+      done.existing > 0 &&
+        el(
+          "p",
+          { class: "note" },
+          `${count(done.existing)} not submitted: a job of that id or key is there already.`,
+        ),
+      done.sent < jobs.length &&
+        el(
+          "p",
+          { class: "note bad" },
+          "It broke off. Submit again for the rest: no line is taken twice.",
+        ),
+      wrongLines(done.errors),
+      el("p", {}, link(`/jobs?tag=${part(all.tag)}`, "Show the jobs of this import")),
+    );
+    report.scrollIntoView({ block: "nearest" });
+  }
+}
+
+/** Jobs that share a key have no id of their own. */
+function requestOf({ line, job }, all) {
+  const id = job.unique ?? job.debounce ?? job.throttle ? undefined : `${all.tag}-${line}`;
+  return { id, queue: all.queue, ...job, tags: [...job.tags ?? [], all.tag] };
+}
+
+function* batches(jobs) {
+  let from = 0;
+  let chars = 0;
+  for (const [at, item] of jobs.entries()) {
+    chars += JSON.stringify(item).length;
+    if (at + 1 - from < BATCH.jobs && chars < BATCH.chars && at + 1 < jobs.length) continue;
+    yield jobs.slice(from, at + 1);
+    [from, chars] = [at + 1, 0];
+  }
+}

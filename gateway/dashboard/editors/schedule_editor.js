@@ -1,0 +1,173 @@
+/**
+ * ScheduleEditor: a new schedule, a copy of one (`?from=`), or changes to one.
+ * @module
+ */
+import { call, get, part, post } from "../api.js";
+import {
+  choicesField,
+  durationField,
+  fieldRow,
+  folded,
+  listField,
+  momentField,
+  numberField,
+  selectField,
+  textField,
+  zoneField,
+} from "../forms/fields.js";
+import { groupField } from "../forms/groups.js";
+import { jobFields, loadNames } from "../forms/job_fields.js";
+import { field, link, select } from "../parts/dom.js";
+import { LOCAL_ZONE } from "../parts/format.js";
+import { editorPage, section } from "./editor.js";
+import { firesPreview } from "./fires.js";
+import { flowJobsField } from "./flow_editor.js";
+import { ruleFields } from "./rule_fields.js";
+
+/** What the API adds to a schedule as it was asked for. */
+const NOT_ASKED = [
+  ...["id", "state", "pauseNote", "createdAt", "fired", "last", "waiting", "nextAt", "version"],
+  ...["failures", "warnings"],
+];
+/** The choices of each policy, by its path; the first is the default. */
+const POLICIES = {
+  overlap: [
+    ["", "Skip this run"],
+    ["queue-one", "Wait; at most one run waits"],
+    ["queue-all", "Wait; all runs wait"],
+    ["allow", "Run beside it"],
+    ["cancel-previous", "Cancel it"],
+  ],
+  "misfire.policy": [["", "Run once"], ["skip", "Skip them"], ["catch-up", "Run each of them"]],
+  "dst.gap": [["", "As suits the rule"], ["run-after", "Run after the jump"], ["skip", "Skip"]],
+  "dst.overlap": [["", "As suits the rule"], ["first", "Run the first time"], [
+    "last",
+    "Run the second time",
+  ], ["both", "Run twice"]],
+  "exclude.move": [["", "Skip"], ["next-workday", "Move to the next workday"], [
+    "previous-workday",
+    "Move to the workday before",
+  ]],
+};
+
+/** @param {import("../app.js").Page} page */
+export function newSchedulePage(page) {
+  const { from, name } = page.query;
+  editorPage(page, { title: "New schedule", back: ["/schedules", "Schedules"] }, async () => ({
+    ...await scheduleForm(undefined),
+    value: from === undefined
+      ? { cron: "0 2 * * *", timezone: LOCAL_ZONE, job: { name } }
+      : await requestOf(from),
+    confirm: "Create the schedule",
+    submit: async (body) => saved(await post("/schedule", { id: body.job?.name, ...body })),
+  }));
+}
+
+/** @param {import("../app.js").Page} page */
+export function editSchedulePage(page) {
+  const [id] = page.params;
+  editorPage(page, { title: `Edit ${id}`, back: [`/schedules/${part(id)}`, id] }, async () => {
+    const [parts, value] = await Promise.all([scheduleForm(id), requestOf(id)]);
+    let seen = JSON.stringify(value);
+    const submit = async (body) => {
+      const before = seen;
+      seen = JSON.stringify(await requestOf(id));
+      if (seen === before) return saved(await call("PUT", `/schedule/${part(id)}`, { body }));
+      throw new Error(
+        "It was changed meanwhile. Reload to see how, or save again to replace that.",
+      );
+    };
+    return { ...parts, value, confirm: "Save", submit };
+  });
+}
+
+async function requestOf(id) {
+  const members = Object.entries(await get(`/schedule/${part(id)}`));
+  return Object.fromEntries(members.filter(([name]) => !NOT_ASKED.includes(name)));
+}
+
+function saved({ id, warnings }) {
+  return { path: `/schedules/${part(id)}`, said: "Saved", warnings };
+}
+
+async function scheduleForm(id) {
+  const names = loadNames();
+  const { calendars } = await get("/calendars");
+  const rule = ruleFields();
+  const job = groupField("job", jobFields(names));
+  const flow = groupField("flow", flowJobsField(names));
+  const deadline = textField("Must have succeeded by", "succeedBy", {
+    ...{ type: "time", hint: "In that zone. If it has not, an alert is raised." },
+  });
+  const reveal = () => {
+    flow.hidden = kind.value === "job";
+    job.hidden = deadline.hidden = !flow.hidden;
+  };
+  const kind = select([["job", "A job"], ["flow", "A flow of jobs"]], "job", { oninput: reveal });
+  const name = textField("Name", "id", { placeholder: "The handler's, unless given" });
+  return {
+    fields: [
+      section(
+        "What runs",
+        fieldRow(id === undefined && name, field("Each run is", kind)),
+        job,
+        flow,
+      ),
+      section(
+        "When",
+        rule.nodes,
+        fieldRow(zoneField("Time zone", "timezone", { placeholder: "UTC" }), deadline),
+        exclusionFields(calendars.map(({ name }) => name)),
+        policyFields(),
+      ),
+    ],
+    arrange(body) {
+      kind.value = body.flow === undefined ? "job" : "flow";
+      reveal();
+      rule.arrange(body);
+    },
+    preview: firesPreview(id),
+  };
+}
+
+function policyField(label, path) {
+  return selectField(label, path, { choices: POLICIES[path] });
+}
+
+function exclusionFields(choices) {
+  return folded(
+    "Holidays, start and end",
+    choicesField("Not on the dates of", "exclude.calendars", {
+      choices,
+      hint: [link("/calendars", "Calendars"), " hold dates for many schedules."],
+    }),
+    fieldRow(
+      listField("Nor on these dates", "exclude.dates", { hint: "Such as 2027-12-24, 2027-12-31." }),
+      policyField("Runs of those dates", "exclude.move"),
+    ),
+    fieldRow(momentField("Starts", "startAt"), momentField("Ends", "endAt")),
+    fieldRow(
+      textField("Each day only from", "daily.from", { type: "time" }),
+      textField("Each day only until", "daily.to", { type: "time" }),
+      numberField("Runs in all", "count", { min: 1 }),
+    ),
+  );
+}
+
+function policyFields() {
+  return folded(
+    "Overlaps, outages and clock changes",
+    fieldRow(
+      policyField("If the last run is not over", "overlap"),
+      policyField("Times missed in an outage", "misfire.policy"),
+    ),
+    fieldRow(
+      policyField("Times that the clocks skip", "dst.gap"),
+      policyField("Times that come twice", "dst.overlap"),
+    ),
+    fieldRow(
+      numberField("Pause after failures in a row", "pauseAfterFailures", { min: 1 }),
+      durationField("Jitter", "jitter", { hint: "Each run is late by up to this." }),
+    ),
+  );
+}

@@ -1,0 +1,94 @@
+/**
+ * JobFields: the fields of a job, whether it is submitted alone, by a schedule or in a flow.
+ * @module
+ */
+import { get } from "../api.js";
+import { el } from "../parts/dom.js";
+import {
+  durationField,
+  fieldRow,
+  folded,
+  jsonField,
+  listField,
+  numberField,
+  textField,
+} from "./fields.js";
+
+/** @typedef {{handlers: Promise<string[]>, queues: Promise<string[]>}} Names */
+
+/**
+ * The names to choose from; one's own handlers come first.
+ * @returns {Names}
+ */
+export function loadNames() {
+  const names = (list) => list.map(({ name }) => name);
+  const ownFirst = (list) => list.toSorted((a, b) => b.kind.localeCompare(a.kind));
+  return {
+    handlers: get("/handlers").then(({ handlers }) => names(ownFirst(handlers)), () => []),
+    queues: get("/queues").then(({ queues }) => names(queues), () => []),
+  };
+}
+
+/**
+ * Any name is allowed, because other nodes may have other handlers.
+ * @param {Names} names
+ * @param {string} [placeholder]
+ */
+export function handlerField({ handlers }, placeholder = "Choose or type") {
+  const warning = el("small", { class: "caution", role: "status" });
+  const oninput = async ({ target }) => {
+    const known = await handlers;
+    const isTyping = target === document.activeElement || target.value === "";
+    const fits = (name) => isTyping ? name.includes(target.value) : name === target.value.trim();
+    warning.textContent = known.length === 0 || known.some(fits)
+      ? ""
+      : "This node has no such handler: jobs wait until one is loaded.";
+  };
+  const options = { suggest: handlers, placeholder, oninput, onblur: oninput };
+  const node = textField("Handler", "name", options);
+  node.append(warning);
+  return node;
+}
+
+/** @param {Names} names */
+export function queueField({ queues }) {
+  return textField("Queue", "queue", { suggest: queues, placeholder: "default" });
+}
+
+/** What can also be changed while a job waits, beside its queue, time and payload. */
+export function optionFields() {
+  return [
+    fieldRow(
+      numberField("Priority", "priority", { min: 0, max: 9, hint: "0 to 9; 9 goes first." }),
+      numberField("Attempts", "retry.attempts", { min: 1, hint: "The first included." }),
+      durationField("Time-out", "timeout", { hint: "Of an attempt, such as 10m." }),
+    ),
+    fieldRow(
+      textField("Concurrency key", "concurrencyKey", { hint: "A tenant, say, for limits." }),
+      listField("Tags", "tags", { hint: "With commas between them." }),
+    ),
+  ];
+}
+
+/**
+ * All of them; `more` is among those that are folded away.
+ * @param {Names} names
+ * @param {...import("../parts/dom.js").Child} more
+ */
+export function jobFields(names, ...more) {
+  return [
+    fieldRow(handlerField(names), queueField(names)),
+    jsonField("Payload", "payload", { placeholder: 'JSON, such as {"customer": 42}' }),
+    folded(
+      "More options of the job",
+      optionFields(),
+      fieldRow(
+        durationField("Must succeed within", "sla.succeedWithin", {
+          hint: "Or an alert is raised.",
+        }),
+        durationField("Expires after", "expires", { hint: "Cancelled unless started by then." }),
+      ),
+      more,
+    ),
+  ];
+}

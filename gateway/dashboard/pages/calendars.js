@@ -1,0 +1,162 @@
+/**
+ * Calendars: dates on which schedules don't fire.
+ * @module
+ */
+import { call, get, part, post } from "../api.js";
+import { listField, textField } from "../forms/fields.js";
+import { contentOf, fileField } from "../forms/file_field.js";
+import { formDialog, showRefusal } from "../forms/form.js";
+import {
+  act,
+  ask,
+  button,
+  card,
+  crumb,
+  el,
+  empty,
+  facts,
+  failure,
+  link,
+  loading,
+  show,
+  table,
+  toast,
+} from "../parts/dom.js";
+import { count, many } from "../parts/format.js";
+
+const needs = "write cluster";
+const SOURCES = { api: "Made here or by the API", file: "A file of the configuration" };
+const DAY = new Intl.DateTimeFormat("en-GB", {
+  weekday: "short",
+  day: "numeric",
+  month: "short",
+  timeZone: "UTC",
+});
+
+/** @param {import("../app.js").Page} page */
+export function calendarsPage(page) {
+  const list = el("div", {}, loading());
+  const create = async () => {
+    const made = await editCalendar(null);
+    if (made !== null) location.hash = `/calendars/${part(made.name)}`;
+  };
+  show(
+    page.view,
+    page.head("Calendars", button("New calendar…", create, { kind: "primary", needs })),
+    list,
+  );
+  const columns = [{ label: "Calendar", kind: "lead" }, { label: "Dates" }, {
+    label: "Source",
+    kind: "full",
+  }];
+  const row = ({ name, dates, source }) => {
+    const href = `/calendars/${part(name)}`;
+    return { href, cells: [link(href, name), count(dates), SOURCES[source]] };
+  };
+  const load = async () => {
+    try {
+      const { calendars } = await get("/calendars", {}, page.signal);
+      show(
+        list,
+        calendars.length === 0
+          ? empty(
+            "No calendar yet",
+            "A calendar holds dates, such as holidays, that schedules leave out.",
+          )
+          : table("Calendars", columns, calendars.map(row)),
+      );
+    } catch (error) {
+      show(list, failure(error, load));
+    }
+  };
+  load();
+}
+
+/** @param {import("../app.js").Page} page */
+export function calendarPage(page) {
+  const [name] = page.params;
+  const load = async () => {
+    try {
+      const calendar = await get(`/calendar/${part(name)}`, {}, page.signal);
+      const { source, dates } = calendar;
+      const head = page.head(
+        name,
+        source === "api" && [
+          button("Edit…", () => editCalendar(calendar).then((made) => made && load()), { needs }),
+          button("Delete…", () => remove(name), { kind: "danger", needs }),
+        ],
+      );
+      head.prepend(crumb("/calendars", "Calendars"));
+      const day = (date) => el("div", {}, DAY.format(new Date(date)));
+      const years = Map.groupBy(dates, (date) => String(date).slice(0, 4));
+      const aside = el("span", {}, SOURCES[source]);
+      show(
+        page.view,
+        head,
+        card(
+          many(dates.length, "date"),
+          { aside },
+          facts([...years].map(([year, days]) => [year, days.map(day)])),
+        ),
+      );
+    } catch (error) {
+      if (!page.signal.aborted) show(page.view, page.head(name), failure(error, load));
+    }
+  };
+  show(page.view, page.head(name), loading());
+  load();
+}
+
+/** Null: a new one. */
+function editCalendar(calendar) {
+  const dates = listField("Dates", "dates", {
+    rows: 6,
+    class: "mono",
+    hint: "Such as 2027-12-25, with commas or line breaks between them.",
+  });
+  const text = dates.querySelector("textarea");
+  const add = async (file) => {
+    text.form.ariaBusy = "true";
+    try {
+      const read = await post("/files/calendar", {
+        fileName: file.name,
+        content: await contentOf(file),
+      });
+      text.value = [text.value.trim(), ...read.dates].filter(Boolean).join(", ");
+      toast(`Added ${many(read.dates.length, "date")}`);
+    } catch (error) {
+      showRefusal(text.form, error);
+    }
+    text.form.ariaBusy = null;
+  };
+  return formDialog(calendar === null ? "New calendar" : `Edit ${calendar.name}`, {
+    fields: [
+      calendar === null && textField("Name", "name", { required: true }),
+      dates,
+      fileField("Add from a file", { hint: ".ics, .csv, .json or .txt", chosen: add }),
+    ],
+    value: calendar ?? {},
+    confirm: "Save",
+    async submit({ name, dates }) {
+      const others = calendar === null ? (await get("/calendars")).calendars : [];
+      if (others.some((one) => one.name === name)) {
+        throw new Error(`There is a calendar ${name} already.`);
+      }
+      return await call("PUT", `/calendar/${part(name ?? "")}`, { body: { dates } });
+    },
+  });
+}
+
+async function remove(name) {
+  const agreed = await ask(`Delete ${name}?`, {
+    text: "Schedules that name it go on, and fire on these dates too.",
+    confirm: "Delete the calendar",
+    kind: "danger",
+  });
+  if (agreed === null) return;
+  await act(
+    () => call("DELETE", `/calendar/${part(name)}`),
+    "Deleted",
+    () => location.hash = "/calendars",
+  );
+}

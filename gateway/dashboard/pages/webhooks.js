@@ -1,0 +1,190 @@
+/**
+ * Webhooks: who hears of jobs, how far each receiver is, and their settings.
+ * @module
+ */
+import { call, get, part, post } from "../api.js";
+import {
+  checkField,
+  choicesField,
+  fieldRow,
+  folded,
+  listField,
+  momentField,
+  numberField,
+  textField,
+} from "../forms/fields.js";
+import { formDialog } from "../forms/form.js";
+import {
+  act,
+  ask,
+  badge,
+  button,
+  card,
+  copyable,
+  el,
+  empty,
+  facts,
+  failure,
+  loading,
+  refresh,
+  show,
+  toast,
+} from "../parts/dom.js";
+import { count, moment } from "../parts/format.js";
+
+const EVERY_MS = 3_000;
+const STATES = ["completed", "failed", "cancelled", "retrying", "running", "pending", "scheduled"];
+const SETTINGS = ["url", "description", "states", "queues", "names", "tags", "progress", "batch"];
+
+/** @param {import("../app.js").Page} page */
+export function webhooksPage(page) {
+  const list = el("div", { class: "stack" }, loading());
+  const load = async () => {
+    try {
+      const { webhooks } = await get("/webhooks", {}, page.signal);
+      refresh(
+        list,
+        webhooks.length === 0
+          ? empty(
+            "No webhook yet",
+            "A webhook sends your service a signed request when a job changes.",
+          )
+          : webhooks.map((one) => webhookCard(one, load)),
+      );
+    } catch (error) {
+      show(list, failure(error, load));
+    }
+  };
+  const add = button("New webhook…", () => create().then(load), {
+    kind: "primary",
+    needs: "admin cluster",
+  });
+  show(page.view, page.head("Webhooks", add), list);
+  page.every(EVERY_MS, load);
+}
+
+function webhookCard(webhook, load) {
+  const { id, url, description, status, why, lastError } = webhook;
+  return card(
+    id,
+    { aside: el("div", { class: "row" }, commands(webhook, load)) },
+    el(
+      "div",
+      { class: "stack" },
+      el(
+        "p",
+        { class: "wrap" },
+        el("code", {}, url),
+        description && [" · ", el("bdi", {}, description)],
+      ),
+      status !== "active" && lastError &&
+        el("p", { class: "note bad" }, lastError.message, ", ", moment(lastError.at)),
+      facts([
+        ["Status", [
+          badge(status, status === "failing" ? "bad" : status),
+          why && el("small", {}, why),
+        ]],
+        ["States", webhook.states.join(", ") || "all"],
+        ["Queues", webhook.queues.join(", ")],
+        ["Handlers", webhook.names.join(", ")],
+        ["Tags", webhook.tags.join(", ")],
+        ["Events", count(webhook.sequence)],
+        ["Waiting", count(webhook.waiting)],
+        ["Given up", webhook.lost > 0 ? count(webhook.lost) : null],
+        ["Last delivery", moment(webhook.deliveredAt)],
+        ["Next try", webhook.nextTryAt && moment(webhook.nextTryAt)],
+        ["Secret", webhook.secret],
+      ]),
+    ),
+  );
+}
+
+function commands(webhook, load) {
+  const { id, status } = webhook;
+  const path = `/webhook/${part(id)}`;
+  const command = (label, work, kind = "") =>
+    button(label, work, { kind, "aria-label": `${label.replace("…", "")} ${id}` });
+  const done = (said) => (answer) => answer && (toast(said), load());
+  const test = async () => {
+    const { delivered, error } = await post(`${path}/test`);
+    if (!delivered) throw new Error(`Not delivered: ${error}`);
+  };
+  const edit = () =>
+    formDialog(`Edit ${id}`, {
+      fields: settingFields("Empty: it stays as it is."),
+      value: Object.fromEntries(SETTINGS.map((name) => [name, webhook[name]])),
+      confirm: "Save",
+      submit: (body) => call("PUT", path, { body }),
+    }).then(done("Saved"));
+  const replay = () =>
+    formDialog(`Replay ${id}`, {
+      text:
+        "It goes on with the first kept event from that time on. Earlier ones that wait are skipped.",
+      fields: momentField("From", "from", { required: true }),
+      confirm: "Replay",
+      submit: (body) => post(`${path}/replay`, body),
+    }).then(done("Replaying"));
+  const remove = async () => {
+    const text = "Events that wait for it are not sent. This can't be undone.";
+    const agreed = await ask(`Delete ${id}?`, {
+      text,
+      confirm: "Delete the webhook",
+      kind: "danger",
+    });
+    if (agreed !== null) await act(() => call("DELETE", path), "Deleted", load);
+  };
+  return [
+    command("Test", () => act(test, "The test event was delivered", load)),
+    command("Edit…", edit),
+    status === "paused"
+      ? command("Resume", () => act(() => post(`${path}/resume`), "It goes on", load))
+      : command("Pause", () => act(() => post(`${path}/pause`), "Paused: events wait", load)),
+    command("Replay…", replay),
+    command("Delete…", remove, "danger"),
+  ];
+}
+
+function settingFields(secretHint) {
+  const patterns = { placeholder: "All", hint: "Such as mail, billing*" };
+  return [
+    textField("URL", "url", { required: true, placeholder: "https://" }),
+    choicesField("When a job becomes", "states", { choices: STATES, hint: "None ticked: all." }),
+    fieldRow(
+      listField("Queues", "queues", patterns),
+      listField("Handlers", "names", patterns),
+      listField("Tags", "tags", patterns),
+    ),
+    folded(
+      "More options",
+      textField("Description", "description", { dir: "auto" }),
+      fieldRow(
+        textField("Signing secret", "secret", {
+          type: "password",
+          autocomplete: "new-password",
+          hint: secretHint,
+        }),
+        numberField("Events per request", "batch", { min: 1, hint: "Above 1, they are an array." }),
+      ),
+      checkField("Progress", "progress", { hint: "is sent, too." }),
+    ),
+  ];
+}
+
+async function create() {
+  const made = await formDialog("New webhook", {
+    fields: [
+      textField("Name", "id", { required: true }),
+      settingFields("Empty: one is generated."),
+    ],
+    value: { states: ["completed", "failed"] },
+    confirm: "Create the webhook",
+    submit: (body) => post("/webhook", body),
+  });
+  if (!made?.signingSecret) return;
+  await ask(`The signing secret of ${made.id}`, {
+    text: "Your receiver checks requests with it. Copy it now: it is shown this once.",
+    fields: [el("p", { class: "secret" }, copyable(made.signingSecret, "the secret"))],
+    confirm: "I have it",
+    cancel: null,
+  });
+}

@@ -1,0 +1,58 @@
+/**
+ * FileRequest: a file that is sent to be read, and what is found in it.
+ * @module
+ */
+import { z } from "../../deps.ts";
+import { userDefinedName } from "../schemas/fields.ts";
+
+/** Bytes of one file: it is read whole, and its jobs are one answer. */
+export const FILE_BYTES_MAX = 4 * 1024 * 1024;
+/** Lines of a file of jobs, and its jobs. */
+export const FILE_LINES_MAX = 50_000;
+/** What to do with a file beyond a limit. */
+export const LARGER_FILES = "split it, or use orrery import, which takes larger files";
+
+const content = z.string()
+  .max(Math.ceil(FILE_BYTES_MAX / 3) * 4, `is larger than 4 MiB: ${LARGER_FILES}`)
+  .meta({ description: "The file's bytes, at most 4 MiB, in base64." });
+const title = z.string().min(1).max(1_000);
+
+/** The body of `POST /files/jobs`. All but `content` is for tables, as in `orrery import`. */
+export const jobFileSchema = z.strictObject({
+  content,
+  name: userDefinedName.optional().meta({ description: "The handler of all rows." }),
+  timezone: title.optional().meta({ description: "Of times that have no zone." }),
+  decimal: z.enum([".", ","], "must be . or ,").optional(),
+  texts: z.array(title).max(1_000).optional()
+    .meta({ description: "Columns that are text whatever they hold." }),
+  fields: z.record(title, title).optional()
+    .meta({ description: "The field that a column becomes, by its title; `-` leaves it out." }),
+}).meta({ id: "JobFile" });
+
+/** What a file of jobs holds. */
+export const jobFileResponseSchema = z.strictObject({
+  columns: z.array(z.strictObject({
+    column: z.string(),
+    field: z.string(),
+    type: z.string(),
+    first: z.unknown().optional().meta({ description: "What its first filled cell became." }),
+  })),
+  jobs: z.array(z.strictObject({ line: z.int(), job: z.record(z.string(), z.unknown()) }))
+    .meta({ description: "The valid ones, as `POST /jobs` takes them." }),
+  errors: z.array(z.strictObject({ line: z.int(), why: z.string() })),
+  warnings: z.array(z.string()),
+}).meta({ id: "JobFileRead" });
+
+/** The body of `POST /files/calendar`. */
+export const calendarFileSchema = z.strictObject({
+  content,
+  fileName: title.meta({ description: "Ends in .ics, .json, .csv or .txt." }),
+}).meta({ id: "CalendarFile" });
+
+/** A file, and what it should be. */
+export type FileRequest =
+  | { readonly kind: "jobs" } & z.output<typeof jobFileSchema>
+  | { readonly kind: "calendar" } & z.output<typeof calendarFileSchema>;
+
+/** The answer's JSON text, or what is wrong with the file. */
+export type FileOutcome = { readonly json: string } | { readonly problem: string };

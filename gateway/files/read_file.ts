@@ -1,0 +1,66 @@
+/**
+ * ReadFile: what a sent file holds, by the readers of the command line.
+ * @module
+ */
+import { readCalendar } from "../../actors/calendar/file.ts";
+import type { z } from "../../deps.ts";
+import { LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
+import { FileError, orFileError } from "../cli/import/file_error.ts";
+import { jobsOf } from "../cli/import/job_file.ts";
+import type { JobTable, TableOptions } from "../cli/import/job_table.ts";
+import { rehearsal } from "../cli/runs/rehearsal.ts";
+import { writeJson } from "../client/json_text.ts";
+import {
+  FILE_LINES_MAX,
+  type FileOutcome,
+  type FileRequest,
+  type jobFileResponseSchema,
+  LARGER_FILES,
+} from "./file_request.ts";
+
+/** Characters of all jobs: each row repeats the titles, so they may be many more than the file's. */
+const JOBS_CHARS_MAX = 32 * 1024 * 1024;
+const WARNINGS_MAX = 20;
+const WHY_CHARS_MAX = 300;
+
+type JobFileRead = z.output<typeof jobFileResponseSchema>;
+
+/** Reads it. Cost: up to seconds without a pause. */
+export async function readFile(request: FileRequest): Promise<FileOutcome> {
+  try {
+    const bytes = orFileError("is not base64", () => Uint8Array.fromBase64(request.content));
+    if (request.kind === "jobs") return { json: writeJson(await readJobs(textOf(bytes), request)) };
+    const read = readCalendar(request.fileName, plainly(() => textOf(bytes)));
+    return read.ok ? { json: JSON.stringify({ dates: read.dates }) } : { problem: read.problem };
+  } catch (error) {
+    if (error instanceof FileError || error instanceof TextError) return { problem: error.message };
+    throw error;
+  }
+}
+
+async function readJobs(text: string, options: TableOptions): Promise<JobFileRead> {
+  const tooMany = new FileError(`has more than ${FILE_LINES_MAX} lines or jobs: ${LARGER_FILES}`);
+  // One more for a header.
+  if (text.trimEnd().split(LINE_END, FILE_LINES_MAX + 2).length > FILE_LINES_MAX + 1) throw tooMany;
+  const read: JobFileRead = { columns: [], jobs: [], errors: [], warnings: [] };
+  const table = ({ columns, warnings }: Omit<JobTable, "rows">) => {
+    read.columns = [...columns];
+    read.warnings = [...warnings];
+  };
+  const check = await rehearsal();
+  const input = { bytes: null, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) };
+  let chars = 0;
+  for await (const { line, job } of jobsOf(input, { ...options, table })) {
+    if (read.jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
+    chars += writeJson(job).length;
+    if (chars > JOBS_CHARS_MAX) throw new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
+    const { problems, warnings } = typeof job === "string"
+      ? { problems: [job], warnings: [] }
+      : check(job);
+    if (typeof job !== "string" && problems.length === 0) read.jobs.push({ line, job });
+    else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
+    if (read.warnings.length >= WARNINGS_MAX) continue;
+    read.warnings.push(...warnings.map((warning) => `line ${line}: ${warning}`));
+  }
+  return read;
+}

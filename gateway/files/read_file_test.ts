@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { jobFileResponseSchema } from "./file_request.ts";
+import { readFile } from "./read_file.ts";
+
+Deno.test("readFile() tells a table's columns, valid jobs and wrong lines", async () => {
+  const content = btoa("tenant;id;note;priority\nacme;7;x;1\nacme;8;y;12\n");
+  const fields = { tenant: "concurrencyKey", id: "payload.id", note: "-" };
+  const outcome = await readFile({ kind: "jobs", content, name: "bill", fields });
+  assert.ok("json" in outcome);
+  const { columns, jobs, errors } = jobFileResponseSchema.parse(JSON.parse(outcome.json));
+  assert.deepEqual(columns.map(({ field }) => field), [
+    "concurrencyKey",
+    "payload.id",
+    "priority",
+    "-",
+  ]);
+  const job = { name: "bill", concurrencyKey: "acme", payload: { id: 7 }, priority: 1 };
+  assert.deepEqual(jobs, [{ line: 2, job }]);
+  assert.match(JSON.stringify(errors), /^\[\{"line":3,"why":"priority: [^"]*"\}\]$/);
+});
+
+Deno.test("readFile() says why a file can't be read", async () => {
+  const cases: [string, RegExp, Record<string, string>?][] = [
+    ["%%%", /not base64/],
+    [btoa("PK\x03\x04 a workbook"), /save the sheet as CSV/],
+    [btoa("name\n".repeat(50_002)), /more than 50000 lines/],
+    [btoa("name\necho"), /no column tenant/, { tenant: "queue" }],
+    [btoa("name,a\necho,1"), /qeue is no field/, { a: "qeue" }],
+  ];
+  for (const [content, problem, fields] of cases) {
+    const outcome = await readFile({ kind: "jobs", content, fields });
+    assert.match("problem" in outcome ? outcome.problem : "", problem);
+  }
+});

@@ -1,0 +1,244 @@
+/** A week's ordinary tasks, done in the dashboard alone, on one node that is never restarted. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import type { Page } from "./browser/deps.ts";
+import { openPage, picture } from "./support/browser.ts";
+import type { Client } from "./support/client.ts";
+import { browserTest } from "./support/dashboard_look.ts";
+import { LONG_NUMBER } from "./support/dashboard_node.ts";
+import { eventually } from "./support/eventually.ts";
+import { Receiver } from "./support/receiver.ts";
+import { LONG } from "./support/test_length.ts";
+import { Workspace } from "./support/workspace.ts";
+
+const BILL = `export default { name: "bill", run(_, { customer, iban }) {
+  if (!iban) throw new Error("customer " + customer + " has no IBAN");
+} };`;
+const ROWS = LONG ? 5_000 : 600;
+
+/** Somebody at the page, who goes by what it says. */
+class User {
+  constructor(readonly page: Page, readonly client: Client, readonly receiver: Receiver) {}
+
+  async follow(...names: string[]): Promise<void> {
+    for (const name of names) {
+      await this.page.getByRole("link", { name: new RegExp(`^${name}`) }).first().click();
+    }
+  }
+
+  press(name: string): Promise<void> {
+    return this.page.getByRole("button", { name, exact: true }).last().click();
+  }
+
+  field(label: string) {
+    return this.page.getByLabel(label, { exact: true }).filter({ visible: true }).last();
+  }
+
+  async fill(values: Readonly<Record<string, string>>): Promise<void> {
+    for (const [label, text] of Object.entries(values)) await this.field(label).fill(text);
+  }
+
+  upload(label: string, { name, text }: { name: string; text: string }): Promise<void> {
+    return this.field(label).setInputFiles({
+      name,
+      mimeType: "text/csv",
+      buffer: Buffer.from(text),
+    });
+  }
+
+  sees(text: string | RegExp): Promise<void> {
+    return this.page.getByText(text).filter({ visible: true }).first().waitFor();
+  }
+
+  async stored(path: string): Promise<Record<string, unknown>> {
+    return (await this.client.request<Record<string, unknown>>(path)).body;
+  }
+}
+
+async function schedulesReport(user: User): Promise<void> {
+  await user.follow("Schedules", "New schedule");
+  await user.fill({ Name: "nightly", Handler: "bill", Payload: '{"customer": 1}', At: "02:30" });
+  await user.fill({ "Time zone": "berlin", "Must have succeeded by": "06:00" });
+  await user.sees("The clocks go forward");
+  await picture(user.page, "task-schedule");
+  await user.press("Create the schedule");
+  await user.sees("Every day at 02:30");
+  const { cron, timezone, succeedBy } = await user.stored("/schedule/nightly");
+  assert.deepEqual([cron, timezone, succeedBy], ["30 2 * * *", "Europe/Berlin", "06:00"]);
+}
+
+async function importsSheet(user: User): Promise<void> {
+  const rows = Array.from({ length: ROWS }, (_, n) => `${n};acme;12,50;01.02.2099 09:00`);
+  const text = ["customer;tenant;amount;due", ...rows, "7;acme;1,00;soon"].join("\r\n");
+  await user.follow("Jobs", "Import");
+  await user.fill({ Handler: "bill", Queue: "sheet", "Name of this import": "feb" });
+  await user.upload("File of jobs", { name: "customers.csv", text });
+  await user.field("Field of due").selectOption("runAt");
+  await user.sees(`Line ${ROWS + 2}: due is soon`);
+  await picture(user.page, "task-import");
+  const total = async () => (await user.stored("/jobs/counts?queue=sheet"))["total"];
+  assert.equal(await total(), 0);
+  const all = ROWS.toLocaleString("en");
+  for (const said of [`${all} jobs submitted`, `${all} not submitted`]) {
+    await user.press(`Submit ${all} jobs`);
+    await user.sees(said);
+    assert.equal(await total(), ROWS);
+  }
+  const { payload, state } = await user.stored("/job/feb-9");
+  assert.deepEqual([payload, state], [{ customer: 7, tenant: "acme", amount: 12.5 }, "scheduled"]);
+}
+
+async function mendsJob(user: User): Promise<void> {
+  const job = { name: "bill", payload: { customer: 4711 }, retry: { attempts: 1 } };
+  const { id } = await user.client.submit(job);
+  await user.client.reach(id, "failed");
+  await user.follow("Jobs", "bill");
+  await user.press("Edit and retry…");
+  await user.fill({ Payload: '{"customer": 4711, "iban": DE89}' });
+  await user.press("Run it again");
+  await user.sees("is not JSON");
+  await picture(user.page, "task-mend");
+  await user.fill({ Payload: '{"customer": 4711, "iban": "DE89"}' });
+  await user.press("Run it again");
+  await user.client.reach(id, "completed");
+}
+
+async function limitsTenant(user: User): Promise<void> {
+  await user.follow("Queues");
+  await user.press("Limit one key of mail");
+  await user.fill({ "Concurrency key": "acme", "Jobs at once": "2" });
+  await user.press("Set");
+  await user.sees("Keys with limits of their own");
+  const job = { name: "sleep", queue: "mail", payload: { ms: 600_000 } };
+  await user.client.bulk(
+    ["acme", "other"].flatMap((key) => [1, 2, 3].map(() => ({ ...job, concurrencyKey: key }))),
+  );
+  await eventually(async () => {
+    const waiting = await user.client.list("queue=mail&state=pending");
+    const isHeld = /key \\"acme\\" of .* at most 2/.test(JSON.stringify(waiting));
+    return (waiting.length === 1 && isHeld) || undefined;
+  }, { what: "one job that waits for its key" });
+  await picture(user.page, "task-limit");
+}
+
+async function editsSchedule(user: User): Promise<void> {
+  const holiday = new Date(Date.now() + 100 * 86_400_000).toISOString().slice(0, 10);
+  await user.follow("Calendars");
+  await user.press("New calendar…");
+  await user.fill({ Name: "holidays" });
+  await user.upload("Add from a file", { name: "days.csv", text: `day\n${holiday}` });
+  await user.sees("Added 1 date");
+  await user.press("Save");
+  await user.page.getByRole("heading", { name: "holidays" }).waitFor();
+  const asked = async () => ({
+    ...await user.stored("/schedule/nightly"),
+    version: 0,
+    nextAt: 0,
+    fired: 0,
+    last: 0,
+  });
+  const before = await asked() as Record<string, unknown>;
+  await user.follow("Schedules", "nightly", "Edit");
+  await user.page.getByText("Holidays, start and end").click();
+  await user.field("holidays").check();
+  await user.fill({ "Cron expression": "*/5 * * * *" });
+  await user.sees("Skipped: an excluded date");
+  await user.fill({ "Cron expression": "30 2 * * *" });
+  await user.page.getByText("More options of the job").click();
+  await user.fill({ Attempts: "1" });
+  for (const name of ["JSON", "Form", "Save"]) await user.press(name);
+  await user.sees("Ledger");
+  assert.deepEqual(await asked(), {
+    ...before,
+    exclude: { dates: [], calendars: ["holidays"] },
+    job: JSON.parse(JSON.stringify(before["job"]).replace(/"attempts":\d+/, '"attempts":1')),
+  });
+  await user.press("Trigger now");
+  await user.sees("The last run failed: customer 1 has no IBAN");
+  await user.follow("Schedules");
+  await user.fill({ Search: "NIGHT" });
+  await user.page.keyboard.press("Enter");
+  await user.page.waitForSelector('tr[data-key="nightly"] .badge.failed');
+}
+
+async function worksByKeyboard(user: User): Promise<void> {
+  const { page, page: { keyboard } } = user;
+  const tabTo = async (label: string) => {
+    const isThere = () => user.field(label).evaluate((node) => node.matches(":focus"));
+    for (let tabs = 0; !await isThere(); tabs++) {
+      assert.ok(tabs < 10, `Tab does not lead to ${label}`);
+      await keyboard.press("Tab");
+    }
+  };
+  await user.follow("Flows");
+  await keyboard.type("cj");
+  const typed = { Handler: "echo", Payload: `[${LONG_NUMBER}]`, "After a delay": "1 moon" };
+  for (const [label, text] of Object.entries(typed)) {
+    await tabTo(label);
+    await keyboard.insertText(text);
+  }
+  await keyboard.press("Enter");
+  await page.waitForSelector('[data-path="delay"] [aria-invalid]:focus');
+  await keyboard.press("Control+a");
+  await keyboard.insertText("1h");
+  await keyboard.press("Control+Enter");
+  await user.sees("Timeline");
+  await keyboard.type("gj");
+  await page.waitForSelector("tbody tr");
+  await keyboard.type("j\n");
+  await user.sees(LONG_NUMBER);
+  await page.getByRole("button", { name: "Cancel…" }).press("Enter");
+  await page.goBack();
+  await page.waitForSelector("dialog", { state: "detached" });
+}
+
+async function startsFlowWithWebhook(user: User): Promise<void> {
+  await user.follow("Webhooks");
+  await user.press("New webhook…");
+  await user.fill({ Name: "crm", URL: `${user.receiver.url}/crm`, Handlers: "noop" });
+  await user.press("Create the webhook");
+  await user.sees("whsec_");
+  await user.press("I have it");
+  await user.follow("Flows", "New flow");
+  await user.fill({ Id: "order", Handler: "echo" });
+  await user.press("Add a job");
+  await user.fill({ Handler: "noop" });
+  await user.page.getByRole("group", { name: "Graph of 2 jobs" }).waitFor();
+  await picture(user.page, "task-flow");
+  await user.press("Start the flow");
+  await heard(user, "/crm", "order/noop");
+  assert.match(JSON.stringify(await user.stored("/flow/order")), /"dependsOn":\[\{"key":"echo"/);
+}
+
+function heard({ receiver }: User, path: string, text: string) {
+  return eventually(
+    () => receiver.requests.find((one) => one.path === path && one.text.includes(text)),
+    { what: `${text} at ${path}` },
+  );
+}
+
+const TASKS = {
+  "a nightly report that must have succeeded by 06:00 Berlin": schedulesReport,
+  [`${ROWS} jobs from a spreadsheet, none twice`]: importsSheet,
+  "a customer's failed job is mended and runs": mendsJob,
+  "one tenant is held to two at once": limitsTenant,
+  "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
+  "a job is made and opened by keyboard": worksByKeyboard,
+  "a flow is started, and a webhook hears of it": startsFlowWithWebhook,
+};
+
+browserTest("ordinary tasks are done on the page alone", async (test, browser) => {
+  await using receiver = Receiver.start();
+  await using workspace = await Workspace.create({
+    config: { queues: { mail: {} }, webhooks: { allowPrivate: true } },
+  });
+  await workspace.writeHandler("bill", BILL);
+  const { node, client } = await workspace.serve();
+  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
+  await page.goto(node.url);
+  const user = new User(page, client, receiver);
+  for (const [name, task] of Object.entries(TASKS)) {
+    if (!await test.step(name, () => task(user))) break;
+  }
+  assert.deepEqual(complaints.filter((text) => !text.includes("status of 400")), []);
+});
