@@ -19,13 +19,7 @@ import type { Config } from "./config/schema.ts";
 import { jobChangeOf } from "./services/events/buffered_feed.ts";
 import { createGateway, type Gateway, type GatewayServices } from "./gateway/gateway.ts";
 import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
-import { behindPublicUrl } from "./gateway/http/public_address.ts";
-import {
-  type ServedGateway,
-  servedHosts,
-  serveGateway,
-  StartupResponder,
-} from "./gateway/serve.ts";
+import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
 import { hostActors } from "./node/actors.ts";
 import type { NodeAlerts } from "./node/alerts.ts";
@@ -33,6 +27,7 @@ import { NodeCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import type { NodeCluster, NodeClusterOptions } from "./node/cluster.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
+import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
 import { type NodeSecurity, type NodeSecurityOptions, openSecurity } from "./node/security.ts";
 import { applyQueues, makeSlots, pollSettings, queueCacheOf, quotasOf } from "./node/queues.ts";
@@ -100,7 +95,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { config, log } = options;
   const calendars = new NodeCalendars({ paths: config.calendars, log });
   const front = new StartupResponder(config.node.id);
-  const served = serve(front, options);
+  const served = listen(front, options);
   const undo: (() => unknown)[] = [() => served.stop()];
   /** The result of a step; if it fails, everything that was opened before it is closed. */
   const orUndo = <Result>(step: Promise<Result>): Promise<Result> =>
@@ -128,7 +123,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   // Before the gateway opens: accepted jobs need the retry rules of their handlers.
   front.setReason("handlers: being loaded");
   await reload(parts);
-  const gateway = gatewayOf(parts, { url: served.url, options });
+  const gateway = gatewayOf({ ...parts, store }, { url: served.url, options });
   front.handOver(gateway);
   for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
   const ready = becomeReady(parts, { url: served.url, options });
@@ -153,16 +148,6 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       return stopped ??= stop({ ...parts, gateway, served, store }, options);
     },
   };
-}
-
-/** Answers requests from now on; the path of the public URL is removed from theirs. */
-function serve(front: StartupResponder, { config, siblings }: NodeOptions): ServedGateway {
-  const { http, hosts } = config.node;
-  const fetch = behindPublicUrl(hosts.publicUrl, (...asked) => front.fetch(...asked));
-  return serveGateway({ fetch, stop: () => front.stop() }, {
-    ...http,
-    reusePort: siblings !== undefined,
-  });
 }
 
 /**
@@ -272,13 +257,13 @@ function assemble(
 }
 
 function gatewayOf(
-  parts: Parts,
+  parts: Parts & { readonly store: Store },
   { url, options }: { readonly url: string; readonly options: NodeOptions },
 ): Gateway {
   const { config, log } = options;
   const { services, retries, clock } = parts;
   const { guard: { security, audit } } = parts;
-  const node = nodeServiceOf(parts, { url, options });
+  const node = { ...nodeServiceOf(parts, { url, options }), backup: parts.store.backup };
   const { names, publicUrl } = config.node.hosts;
   const hosts = servedHosts(config.node.http.host, names);
   return createGateway({ ...services, node }, {

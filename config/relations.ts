@@ -27,6 +27,7 @@ export function checkRelations(config: KnownSections): Problem[] {
     ...signInProblems(config),
     ...contradictions(config),
     ...processProblems(config),
+    ...credentialProblems(config),
     ...alertProblems(config),
     ...keyProblems(config),
   ];
@@ -112,6 +113,26 @@ function* processProblems({ node, store, security }: KnownSections): Generator<P
       message: "the API asks for keys, but any program on this machine could join the processes: " +
         "set security.curve (orrery keygen makes keys)",
     };
+  }
+}
+
+/** Credentials that the store's address leaves unused, or has itself. */
+function* credentialProblems({ store }: KnownSections): Generator<Problem> {
+  if (store === undefined) return;
+  const { url } = store;
+  const rules = [
+    ["tls", !url.startsWith("rediss"), "needs a store.url that begins with rediss"],
+    ["passwordFile", !url.startsWith("redis"), "needs Redis as the store"],
+    ["passwordFile", /\/\/[^:@/]*:[^@/]+@/.test(url), "store.url has a password, too: remove one"],
+    ["sentinelPasswordFile", !/^rediss?-sentinel:/.test(url), "needs redis-sentinel://…"],
+    [
+      "sentinelPasswordFile",
+      url.includes("sentinelPassword="),
+      "store.url has one, too: remove one",
+    ],
+  ] as const;
+  for (const [name, isWrong, message] of rules) {
+    if (isWrong && store[name] !== null) yield { path: `store.${name}`, message };
   }
 }
 

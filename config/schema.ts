@@ -12,6 +12,7 @@ import { rules } from "./alerts/rules.ts";
 import { hosts } from "./hosts.ts";
 import { PROCESSES_MAX } from "./roles.ts";
 import { security } from "./security.ts";
+import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
 import { duration, endpoint, field, name, rate, storeUrl, traceUrl } from "./values.ts";
@@ -30,6 +31,7 @@ const node = z.strictObject({
     relation:
       "For addresses that other machines can reach, set `security.keys` or `security.insecure`.",
   }),
+  tls: nodeTls,
   hosts: field(hosts().prefault([]), {
     description:
       "Further host names of the API, as behind a proxy. One can be a URL, such as `https://example.com/orrery`: the public address.",
@@ -75,6 +77,7 @@ const store = z.strictObject({
     description:
       "Where jobs are stored: `sqlite:PATH`, or a Redis that several nodes share: `redis://…`, `redis-sentinel://…` or `redis-cluster://…`, with `rediss` for TLS; see docs/cluster.md.",
   }),
+  ...storeCredentials,
   durability: field(z.enum(["local", "replicated"]).default("local"), {
     description: "When a write counts as done: on this store's disk, or also on a replica.",
     relation: "`replicated` needs a replica, and doesn't work with a Redis Cluster.",

@@ -23,6 +23,7 @@ import type { Lifecycle } from "./http/lifecycle.ts";
 import type { Route } from "./http/route.ts";
 import type { GatewayOptions, GatewayServices } from "./gateway.ts";
 import { GatewayLimits } from "./limits.ts";
+import { backupRoute } from "./routes/backup.ts";
 import { calendarRoutes } from "./calendars/calendar_routes.ts";
 import { dashboardFileRoutes, dashboardRoute, dashboardSettingsRoute } from "./routes/dashboard.ts";
 import { documentationRoutes } from "./routes/documentation.ts";
@@ -72,6 +73,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     historyRoute(services.history),
     ...fileRoutes(clock),
     ...operationRoutes(services.node),
+    backupRoute(services.node),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
     graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch }),

@@ -15,6 +15,7 @@
  * Not here: what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { RefusedError } from "./client/failures.ts";
 import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox/calls.ts";
@@ -52,6 +53,7 @@ export {
   UnreachableError,
   UnsendableError,
 } from "./client/failures.ts";
+export type { Backup } from "./client/backup.ts";
 export type { ItemProblem } from "./client/bulk.ts";
 export type { ProblemDocument } from "./client/failures.ts";
 export type {
@@ -254,6 +256,11 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
       if (event === "job") yield { kind: "job", id: id ?? "", job: data as unknown as JobEvent };
       if (event === "reset") yield { kind: "reset", detail: String(data.detail) };
     }
+  }
+
+  /** Begins to download the node's embedded store. */
+  backup({ signal }: CallOptions = {}): Promise<Backup> {
+    return openBackup(this.#requester, signal);
   }
 
   /** A conflict on an id that only we know, or after an answer that was lost, may be the job that we made. */

@@ -12,6 +12,7 @@
  * open internet belongs behind a proxy.
  * @module
  */
+import type { KeyPair } from "../runtime/files/credentials_driver.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Connection } from "./http/mount.ts";
 import { Problem, problemResponse } from "./http/problem.ts";
@@ -25,6 +26,8 @@ export interface ServeOptions {
   readonly port: number;
   /** Share the port with other processes. */
   readonly reusePort?: boolean;
+  /** Absent: HTTP. */
+  readonly tls?: KeyPair | undefined;
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
 }
@@ -34,10 +37,14 @@ export interface ServedGateway {
   /** E.g. `http://127.0.0.1:8080`. */
   readonly url: string;
   readonly port: number;
+  /** Shows new connections another certificate; null, or why the old one stays. Rejects when the port is lost. */
+  renew(tls: KeyPair): Promise<string | null>;
   /** Refuses new work, ends streams, waits for requests under way, closes the port. Idempotent. */
   stop(): Promise<void>;
 }
 
+/** How often a port that is being closed is tried: for about a second. */
+const LISTEN_TRIES_MAX = 45;
 /** Host names under which a loopback address may be asked. */
 const LOOPBACK_HOSTS: readonly string[] = ["localhost", "127.0.0.1", "[::1]"];
 
@@ -61,25 +68,48 @@ export function serveGateway(
   options: ServeOptions,
 ): ServedGateway {
   const abort = new AbortController();
-  const server = listen(gateway, options, abort.signal);
+  let { tls } = options;
+  let server = listen(gateway, options, abort.signal);
   const { port } = server.addr;
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;
+  /** Servers with earlier certificates, which finish their requests. */
+  let earlier: Promise<unknown> = Promise.resolve();
   let stopped: Promise<void> | null = null;
   const stop = async (): Promise<void> => {
     const cut = setTimeout(() => abort.abort(), options.stopGraceMs ?? STOP_GRACE_MS);
     await Promise.race([gateway.stop(), server.finished]);
-    await server.shutdown();
+    await Promise.all([server.shutdown(), earlier]);
     clearTimeout(cut);
   };
-  return { url: `http://${host}:${port}`, port, stop: () => stopped ??= stop() };
+  // The platform can't change the certificate of a server, so another one takes over its port.
+  const renew = async (next: KeyPair): Promise<string | null> => {
+    earlier = Promise.all([earlier, server.shutdown()]);
+    let refusal: string | null = null;
+    for (let tries = 0; stopped === null; tries++) {
+      try {
+        const pair: KeyPair | undefined = refusal === null ? next : tls;
+        server = listen(gateway, { ...options, port, tls: pair }, abort.signal);
+        tls = pair;
+        break;
+      } catch (error) {
+        if (tries === LISTEN_TRIES_MAX) throw error;
+        const { cause } = error as Error;
+        if (!(cause instanceof Deno.errors.AddrInUse)) refusal = String(cause);
+        await new Promise((resume) => setTimeout(resume, tries));
+      }
+    }
+    return refusal;
+  };
+  const url = `${tls === undefined ? "http" : "https"}://${host}:${port}`;
+  return { url, port, renew, stop: () => stopped ??= stop() };
 }
 
 function listen(
   gateway: Pick<Gateway, "fetch">,
-  { host, port, reusePort = false }: ServeOptions,
+  { host, port, tls, reusePort = false }: ServeOptions,
   signal: AbortSignal,
 ): Deno.HttpServer<Deno.NetAddr> {
-  const options = { hostname: host, port, reusePort, signal, onListen: () => {} };
+  const options = { hostname: host, port, reusePort, signal, ...tls, onListen: () => {} };
   try {
     return Deno.serve(options, (request, connection) => gateway.fetch(request, connection));
   } catch (error) {

@@ -92,7 +92,7 @@ export class NodeCluster {
         bornMs: systemClock.wallMs(),
         meta: {
           peer: transport.address,
-          http: hasRole(config, "gateway") ? new URL(url).host : "",
+          http: hasRole(config, "gateway") ? url.replace(/^https?:\/\//, "") : "",
           roles: node.roles,
           weight: node.weight,
           slots: slotsOf(config),
@@ -205,6 +205,7 @@ export class NodeCluster {
     }
     return this.cluster.members().map((member, at) =>
       viewOf(member, {
+        scheme: new URL(this.#options.url).protocol,
         running: at === 0 ? this.#options.running() : member.load?.running ?? 0,
         shards: shards.get(member.boot) ?? 0,
       })
@@ -271,15 +272,20 @@ export class NodeCluster {
 
 const NO_ROOM = { name: "NoRoom", message: "the node has no room" };
 
+/** `scheme` is this node's: all nodes of a cluster have HTTPS, or none. */
 function viewOf(
   { name, state, meta }: MemberView,
-  { running, shards }: { readonly running: number; readonly shards: number },
+  { scheme, running, shards }: {
+    readonly scheme: string;
+    readonly running: number;
+    readonly shards: number;
+  },
 ): NodeView {
   return {
     id: name,
     state,
     roles: meta.roles,
-    http: meta.http === "" ? null : `http://${meta.http}`,
+    http: meta.http === "" ? null : `${scheme}//${meta.http}`,
     peer: meta.peer,
     load: { running, slots: meta.slots },
     shards,

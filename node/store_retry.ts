@@ -58,6 +58,7 @@ export async function openConfiguredStore(
     warn: (message) => log("warn", message, { event: "store.warning" }),
     durability,
     groups,
+    credentials: config.store,
   });
   return metrics?.store.wrap(store) ?? store;
 }

@@ -18,6 +18,7 @@ import {
   type ReadText,
   type RequestPlan,
 } from "./command.ts";
+import { BACKUP_COMMANDS } from "./backup/backup_commands.ts";
 import { helpOf, overview, type Section } from "./help.ts";
 import { HISTORY_COMMAND } from "./history/history_command.ts";
 import { IMPORT_COMMAND } from "./migrate/import_command.ts";
@@ -77,6 +78,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Alerts", commands: ALERT_COMMANDS },
   { title: "Webhooks", commands: WEBHOOK_COMMANDS },
   { title: "Nodes", commands: { ...NODE_COMMANDS, bench } },
+  { title: "Backups", commands: BACKUP_COMMANDS },
   {
     title: "Keys and this program",
     commands: {

@@ -143,6 +143,11 @@ export class Requester {
     });
   }
 
+  /** The API's address. */
+  get url(): string {
+    return this.#options.url;
+  }
+
   /** How long to wait after the `attempt`th failure, ms. */
   backoffMs(attempt: number): number {
     return this.#random() * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (attempt - 1));

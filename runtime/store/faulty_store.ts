@@ -26,7 +26,7 @@ import type {
 } from "./port.ts";
 
 /** A method of the store that can fail. */
-export type StoreOp = Exclude<keyof Store, "close" | "commitWritesMax">;
+export type StoreOp = Exclude<keyof Store, "close" | "commitWritesMax" | "backup">;
 
 /** What happens to one call. An empty plan: nothing. */
 export interface FaultPlan {

@@ -12,6 +12,7 @@ import { Fault } from "../fault.ts";
 import { MemoryStore } from "./memory.ts";
 import type { Store, StoreParameters } from "./port.ts";
 import { isRedisUrl } from "./redis/link/address.ts";
+import type { CredentialFiles } from "./redis/link/credentials.ts";
 import { SqliteStore } from "./sqlite/driver.ts";
 
 export interface OpenStoreOptions {
@@ -21,6 +22,8 @@ export interface OpenStoreOptions {
   readonly synchronous?: "full" | "normal";
   /** `replicated`: a write is acknowledged when a replica of Redis has it, too. Default `local`. */
   readonly durability?: "local" | "replicated";
+  /** Passwords and certificates for Redis. */
+  readonly credentials?: CredentialFiles;
   /** Storage groups of a Redis. Default 1. */
   readonly groups?: number;
   /** Called with problems that don't keep the store from working. */
@@ -37,10 +40,10 @@ export async function openStore(
 ): Promise<Store> {
   if (url === "memory:") return new MemoryStore(options.clock, parameters);
   const { warn = () => {} } = options;
-  const { durability = "local", groups = 1 } = options;
+  const { durability = "local", groups = 1, credentials = {} } = options;
   if (isRedisUrl(url)) {
     const { RedisStore } = await import("./redis/driver.ts");
-    return await RedisStore.open({ url, warn, durability, groups, ...parameters });
+    return await RedisStore.open({ url, warn, durability, groups, credentials, ...parameters });
   }
   if (durability !== "local" || groups !== 1) {
     const message = "store.durability and store.groups other than local and 1 need Redis";
@@ -59,6 +62,7 @@ export async function openStore(
     shards: parameters.shards,
     synchronous,
     ...(pagesMax === undefined ? {} : { pagesMax }),
+    warn,
   });
 }
 

@@ -208,10 +208,21 @@ export interface Claimant {
   readonly boot: InstanceId;
 }
 
+/** The whole store at one moment, as a file. */
+export interface StoreBackup {
+  /** It has every write that was acknowledged before. */
+  readonly atMs: number;
+  readonly bytes: number;
+  /** To be read to its end, or cancelled. */
+  readonly content: ReadableStream<Uint8Array>;
+}
+
 /** The port. All times are the wall clock in ms; `storeNowMs` is the store's own clock. */
 export interface Store {
   /** The preferred number of writes in a commit; absent: `BATCH_WRITES_MAX`. More are still one commit. */
   readonly commitWritesMax?: number;
+  /** Begins a backup; null while another is under way. Absent unless the store is a file. */
+  readonly backup?: (() => Promise<StoreBackup | null>) | undefined;
 
   /**
    * One durable commit of up to `BATCH_WRITES_MAX` writes; the outcomes are in the writes' order (store.S1–store.S5).

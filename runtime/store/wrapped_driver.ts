@@ -11,7 +11,7 @@ export type StoreInterceptor = <Answer>(
   work: () => Promise<Answer>,
 ) => Promise<Answer>;
 
-/** `inner` with `around` applied to each of its calls except `close`. */
+/** `inner` with `around` applied to each of its calls except `backup` and `close`. */
 export function wrapStore(inner: Store, around: StoreInterceptor): Store {
   const { commitWritesMax } = inner;
   return {
@@ -33,6 +33,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     release: (claimant, shards, reservation) =>
       around("release", () => inner.release(claimant, shards, reservation)),
     fences: () => around("fences", () => inner.fences()),
+    backup: inner.backup,
     close: () => inner.close(),
   };
 }

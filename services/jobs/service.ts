@@ -4,6 +4,7 @@
  * Not here: HTTP and validation (gateway/jobs), how it is done over the actor system (job_service.ts).
  * @module
  */
+import type { Store } from "../../runtime/store/port.ts";
 import type { HandlerInfo, HandlersStatus } from "../../actors/executor/port.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import type { OnBehalfOf } from "../../actors/ownership/ownership.ts";
@@ -291,6 +292,7 @@ export interface NodeService {
   readonly metrics?:
     | (() => Promise<{ readonly contentType: string; readonly text: string }>)
     | undefined;
+  readonly backup?: Store["backup"];
   /** The handlers of this node, and what is wrong with the others. */
   handlers(): HandlersStatus;
   /** Reads the handlers folder again; resolves when its new code is in use. */

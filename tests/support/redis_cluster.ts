@@ -22,7 +22,10 @@ export class RedisCluster implements AsyncDisposable {
   private constructor(readonly primaries: readonly RedisProcess[]) {}
 
   /** Starts so many primaries and waits until all know all and take writes. */
-  static async start(count: number): Promise<RedisCluster> {
+  static async start(
+    count: number,
+    more: () => readonly string[] = () => [],
+  ): Promise<RedisCluster> {
     const buses = Array.from({ length: count }, freePort);
     const primaries = await Promise.all(buses.map((bus) => {
       const announced = ["--cluster-announce-ip", "127.0.0.1"];
@@ -32,6 +35,7 @@ export class RedisCluster implements AsyncDisposable {
         "--cluster-port",
         `${bus}`,
         ...announced,
+        ...more(),
       ]);
     }));
     const cluster = new RedisCluster(primaries);

@@ -32,7 +32,7 @@ export class RedisProcess implements AsyncDisposable {
   }
 
   /** Starts a Sentinel that watches the primary at `primaryPort` as `jobs`, with a quorum of one. */
-  static async sentinel(primaryPort: number): Promise<RedisProcess> {
+  static async sentinel(primaryPort: number, more: readonly string[] = []): Promise<RedisProcess> {
     const port = freePort();
     const dir = await Deno.makeTempDir({ prefix: "orrery-sentinel-" });
     await Deno.writeTextFile(
@@ -45,7 +45,7 @@ sentinel down-after-milliseconds jobs 500
 sentinel failover-timeout jobs 3000
 `,
     );
-    const redis = new RedisProcess(port, dir, [`${dir}/sentinel.conf`, "--sentinel"]);
+    const redis = new RedisProcess(port, dir, [`${dir}/sentinel.conf`, "--sentinel", ...more]);
     await redis.#answering();
     return redis;
   }

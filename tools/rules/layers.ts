@@ -87,6 +87,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/executor/port.ts",
       "actors/dispatch/step_journal.ts",
       "runtime/transport/zmq/key_file.ts",
+      "runtime/store/sqlite/store_file.ts",
       "runtime/ring/hash.ts",
       "gateway/**",
       "services/**",

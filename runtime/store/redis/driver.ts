@@ -53,6 +53,7 @@ import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
 import { clientFor } from "./link/connection.ts";
+import { type CredentialFiles, credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
 import { pageOf, serialBehind, summed } from "./found_parts.ts";
@@ -64,6 +65,7 @@ import { allOf, GroupMapping, type GroupPart, groupPrefixes, inPlace } from "./g
 export interface RedisOptions extends StoreParameters {
   /** See address.ts. */
   readonly url: string;
+  readonly credentials?: CredentialFiles;
   /** `local` (default): a write is acknowledged when the primary has it; `replicated`: when a replica has it, too. */
   readonly durability?: "local" | "replicated";
   /** Storage groups that the shards are spread over, for a Redis Cluster; 1 (default) to `REDIS_GROUPS_MAX`. */
@@ -115,8 +117,9 @@ export class RedisStore implements Store {
       const message = `store.groups is 1 to ${REDIS_GROUPS_MAX}, not ${groups}`;
       throw new Fault("store.open", "mismatch", { message });
     }
-    const redis = clientFor(address);
-    const committing = durability === "replicated" ? clientFor(address) as Redis : null;
+    const fromFiles = credentialOptions(options.credentials ?? {}, warn);
+    const redis = clientFor(address, fromFiles);
+    const committing = durability === "replicated" ? clientFor(address, fromFiles) as Redis : null;
     const clients = committing === null ? [redis] : [redis, committing];
     const calls = new RedisCalls(redis, committing);
     try {

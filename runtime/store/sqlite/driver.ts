@@ -24,6 +24,7 @@ import type {
   Reservation,
   Session,
   Store,
+  StoreBackup,
   Write,
   WriteOutcome,
 } from "../port.ts";
@@ -38,24 +39,31 @@ import {
   unpackSnapshots,
 } from "./protocol.ts";
 
+type SqliteOptions = DatabaseOptions & {
+  /** Told why a backup failed: its reader only sees it break off. */
+  readonly warn?: (message: string) => void;
+};
+
 /** One per file and machine: a second one is refused with `unavailable`. */
 export class SqliteStore implements Store {
+  readonly backup: Store["backup"];
   readonly #channel: ThreadClient;
   #closing: Promise<void> | undefined;
 
-  private constructor(channel: ThreadClient) {
+  private constructor(channel: ThreadClient, { path, warn }: SqliteOptions) {
     this.#channel = channel;
+    this.backup = path === ":memory:" ? undefined : () => this.#backup(warn);
   }
 
   /** Opens or creates the store; rejects with a `Fault` that names the problem. */
   static async open(
-    options: DatabaseOptions,
+    options: SqliteOptions,
     startThread: () => ThreadPort = startWorker,
   ): Promise<SqliteStore> {
     const channel = new ThreadClient(startThread());
     try {
-      await channel.call("open", options);
-      return new SqliteStore(channel);
+      await channel.call("open", { ...options, warn: undefined });
+      return new SqliteStore(channel, options);
     } catch (error) {
       channel.end("the store could not be opened");
       throw error;
@@ -134,6 +142,30 @@ export class SqliteStore implements Store {
 
   fences(): Promise<readonly Fence[]> {
     return this.#call("fences");
+  }
+
+  async #backup(warn: SqliteOptions["warn"]): Promise<StoreBackup | null> {
+    const begun = await this.#call("beginBackup");
+    if (begun === null) return null;
+    const { id, atMs, bytes } = begun;
+    const end = () => this.#call("endBackup", id).catch(() => {});
+    let left = bytes;
+    const content = new ReadableStream<Uint8Array>({
+      pull: async (stream) => {
+        const piece = await this.#call("readBackup", id).catch(async (error) => {
+          warn?.(error.message);
+          await end();
+          throw error;
+        });
+        left -= piece.length;
+        const isLast = left <= 0 || piece.length === 0;
+        if (isLast) await end();
+        stream.enqueue(piece);
+        if (isLast) stream.close();
+      },
+      cancel: end,
+    });
+    return { atMs, bytes, content };
   }
 
   /** Calls sent before are answered first; then the file is closed. */

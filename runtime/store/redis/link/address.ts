@@ -47,8 +47,8 @@ export type RedisAddress =
 
 const SINGLE = /^rediss?:\/\/[^/]/;
 const SEVERAL =
-  /^redis(s?)-(sentinel|cluster):\/\/(?:([^:@/]*):([^@/]*)@)?([^@/?]+)(?:\/([^/?]+))?(?:\/(\d+))?(?:\?(.*))?$/;
-const SENTINEL_QUERY = /^(?:sentinelUsername=([^&=]*)&)?sentinelPassword=([^&=]*)$/;
+  /^redis(s?)-(sentinel|cluster):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^@/?]+)(?:\/([^/?]+))?(?:\/(\d+))?(?:\?(.*))?$/;
+const SENTINEL_PARAMETER = /^sentinel(Username|Password)=([^=]*)$/;
 const HOST = /^(\[[0-9a-fA-F:]+\]|[^:[\]]+):(\d{1,5})$/;
 
 /** Tells whether `url` is meant for Redis, well-formed or not. */
@@ -58,7 +58,7 @@ export function isRedisUrl(url: string): boolean {
 
 /** The address in `url`; throws a `mismatch` Fault (`store.open`) that names the expected form. */
 export function parseRedisUrl(url: string): RedisAddress {
-  if (SINGLE.test(url)) return { kind: "single", url };
+  if (SINGLE.test(url) && URL.canParse(url)) return { kind: "single", url };
   const [, secure, kind, username, password, hosts = "", name, db = "0", query] =
     SEVERAL.exec(url) ?? [];
   const [tls, credentials] = [secure === "s", credentialsOf(username, password)];
@@ -75,9 +75,13 @@ export function parseRedisUrl(url: string): RedisAddress {
 
 function sentinelCredentialsOf(query: string | undefined): Credentials {
   if (query === undefined) return {};
-  const [all, username, password] = SENTINEL_QUERY.exec(query) ?? [];
-  if (all === undefined) throw unreadable();
-  return credentialsOf(username, password);
+  const given = new Map<string, string | undefined>();
+  for (const parameter of query.split("&")) {
+    const [, name, value] = SENTINEL_PARAMETER.exec(parameter) ?? [];
+    if (name === undefined || given.has(name)) throw unreadable();
+    given.set(name, value);
+  }
+  return credentialsOf(given.get("Username"), given.get("Password"));
 }
 
 function hostsOf(text: string): HostPort[] {

@@ -2,6 +2,15 @@ import assert from "node:assert/strict";
 import { Fault } from "../../../fault.ts";
 import { isRedisUrl, parseRedisUrl } from "./address.ts";
 
+Deno.test("parseRedisUrl() takes the Sentinels' credentials in any order", () => {
+  const parse = (query: string) => parseRedisUrl(`redis-sentinel://app@a:1/jobs?${query}`);
+  assert.deepEqual(
+    parse("sentinelPassword=own&sentinelUsername=watch"),
+    parse("sentinelUsername=watch&sentinelPassword=own"),
+  );
+  assert.throws(() => parse("sentinelPassword=one&sentinelPassword=two"), /can't be read/);
+});
+
 Deno.test("parseRedisUrl() leaves one server's URL to the client", () => {
   for (const url of ["redis://h:1", "rediss://u:p@h:1/3"]) {
     assert.deepEqual(parseRedisUrl(url), { kind: "single", url });

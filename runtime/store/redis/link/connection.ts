@@ -7,6 +7,7 @@
  *   closes nothing.
  * @module
  */
+import type { Socket } from "node:net";
 import { Cluster, Redis } from "../../../deps.ts";
 import { unreachable } from "../../../fault.ts";
 import {
@@ -16,6 +17,7 @@ import {
   STORE_RETRY_MIN_MS,
 } from "../../../limits.ts";
 import type { RedisAddress } from "./address.ts";
+import type { CredentialOptions } from "./credentials.ts";
 import { refusalCode } from "./faults.ts";
 import { SCRIPTS } from "../scripts.ts";
 
@@ -49,11 +51,31 @@ const OPTIONS = {
   reconnectOnError: (error: Error) => refusalCode(error.message) === "READONLY",
 } as const;
 
+// A TLS connection that a server refuses reports two errors. The client only listens for one, and the other would end
+// the process. It makes further clients itself, for Sentinels and clusters, so this is done for all of them.
+const SOCKET = Symbol("socket");
+Object.defineProperty(Redis.prototype, "stream", {
+  configurable: true,
+  get() {
+    return this[SOCKET];
+  },
+  set(socket: Socket | undefined) {
+    this[SOCKET] = socket?.on("error", (error) => {
+      // Those that only ask where the primaries are would report "Connection is closed" instead.
+      if (this.options.enableReadyCheck === false) this.flushQueue(error);
+    });
+  },
+});
+
 /** A client for `address`, not yet connected. */
-export function clientFor(address: RedisAddress): RedisClient {
+export function clientFor(address: RedisAddress, fromFiles: CredentialOptions = {}): RedisClient {
   switch (address.kind) {
-    case "single":
-      return new Redis(address.url, OPTIONS);
+    case "single": {
+      const redis = new Redis(address.url, OPTIONS);
+      // Afterwards: the empty password of `redis://USER@HOST` would win over an option.
+      Object.assign(redis.options, fromFiles);
+      return redis;
+    }
     case "sentinel": {
       const { sentinels, name, db, credentials, sentinelCredentials, tls } = address;
       const { username, password } = sentinelCredentials;
@@ -68,7 +90,8 @@ export function clientFor(address: RedisAddress): RedisClient {
         // A Sentinel that hangs must not delay the next one.
         sentinelCommandTimeout: REDIS_SENTINEL_MS,
         sentinelRetryStrategy: pauseMs,
-        ...(tls && { tls: {}, sentinelTLS: {}, enableTLSForSentinelMode: true }),
+        ...(tls && { tls: {}, sentinelTLS: fromFiles.tls ?? {}, enableTLSForSentinelMode: true }),
+        ...fromFiles,
       });
     }
     case "cluster":
@@ -85,6 +108,7 @@ export function clientFor(address: RedisAddress): RedisClient {
             ...address.credentials,
             ...CONNECTION,
             ...(address.tls && { tls: {} }),
+            ...fromFiles,
           },
           // Certificates are issued for names.
           ...(address.tls && { dnsLookup: (host, done) => done(null, host) }),

@@ -45,6 +45,18 @@ const TEXTS: readonly (readonly [RegExp, FaultCode])[] = [
  */
 const UNSENT = /isn't writeable|isn't ready|^connect E|^getaddrinfo /;
 
+/** What to do about errors of TLS. They are tried again: a server may be about to get its new certificate. */
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/fatal alert: (\w*Certificate|UnknownCA|DecryptError)/, "it needs another store.tls.certFile"],
+  [/altnames/, "store.tls.serverName names what its certificate is for"],
+  [/self.signed|unable to (verify|get)|UnknownIssuer/, "store.tls.caFile names its authority"],
+];
+
+function withRemedy(message: string): string {
+  const remedy = REMEDIES.find(([text]) => text.test(message))?.[1];
+  return remedy === undefined ? message : `${message}; ${remedy}`;
+}
+
 /** The code of the refusal in `message`, such as `READONLY`; undefined when there is none. */
 export function refusalCode(message: string): string | undefined {
   for (const place of CODE) {
@@ -64,10 +76,10 @@ export function faultOf(
   { writes, refusal: why }: { readonly writes: boolean; readonly refusal?: Error | undefined },
 ): Fault {
   if (error instanceof Fault) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = withRemedy(error instanceof Error ? error.message : String(error));
   if (UNSENT.test(message)) {
     return new Fault(op, "unavailable", {
-      message: `Redis is out of reach: ${why?.message ?? message}`,
+      message: `Redis is out of reach: ${why ? withRemedy(why.message) : message}`,
     });
   }
   const refusal = refusalCode(message);

@@ -9,7 +9,7 @@
  * @module
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { Fault } from "../../../fault.ts";
+import { Fault, invariant } from "../../../fault.ts";
 import { breaksConnection, faultOf, isLocked } from "../faults.ts";
 import { fileProblem, makeFolder } from "./files.ts";
 import { SCHEMA, SCHEMA_VERSION } from "./schema.ts";
@@ -126,6 +126,25 @@ export class Database {
     } catch (error) {
       this.#broken ||= breaksConnection(error);
       throw faultOf(error, { op, committing: false });
+    }
+  }
+
+  /** Moves every commit into the file, which then stays as it is until {@link resumeCheckpoints} or `close`. */
+  suspendCheckpoints(): void {
+    this.read("backup", () => {
+      const [busy, logged, moved] = this.prepare("PRAGMA wal_checkpoint(FULL)").get() ?? [];
+      invariant(busy === 0 && logged === moved, "the only connection can complete a checkpoint");
+      this.prepare("PRAGMA wal_autocheckpoint = 0").all();
+    });
+  }
+
+  resumeCheckpoints(): void {
+    this.prepare(`PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`).all();
+    try {
+      // At once: if the log has filled the disk, no commit would succeed and cause one.
+      this.prepare("PRAGMA wal_checkpoint(FULL)").all();
+    } catch {
+      // The log keeps everything, and the next commit reports what is wrong with the disk.
     }
   }
 

@@ -40,6 +40,7 @@ import type {
   Write,
   WriteOutcome,
 } from "../../port.ts";
+import { BackupSource, type BackupStart } from "../backup_source.ts";
 import { Database, type DatabaseOptions, type Statement } from "./database.ts";
 import { DueReads, type IsMine } from "./due.ts";
 import { TimeIndex } from "./time_index.ts";
@@ -62,6 +63,7 @@ export class Engine {
   readonly #search: Search;
   readonly #due: DueReads;
   readonly #sweeper: ExpiryDeletion;
+  readonly #backups: BackupSource;
   readonly #snapshot: Statement;
   readonly #lines: Statement;
   readonly #putFence: Statement;
@@ -80,6 +82,7 @@ export class Engine {
     this.#search = new Search(database, { terms, marks, shards: options.shards });
     this.#due = new DueReads(database, terms);
     this.#sweeper = new ExpiryDeletion(database, { terms, marks, postings });
+    this.#backups = new BackupSource(database, options.path);
     this.#snapshot = database.prepare(
       `SELECT ${SNAPSHOT_COLUMNS} FROM actor WHERE id = ?`,
     );
@@ -174,6 +177,7 @@ export class Engine {
 
   sweep(query: { nowMs: number; limit: number }): number {
     checkLimit(query.limit, SWEEP_ACTORS_MAX);
+    this.#backups.enforceLimits(query.nowMs);
     if (!this.#database.read("sweep", () => this.#sweeper.due(query.nowMs))) return 0;
     return this.#database.transaction(
       "sweep",
@@ -227,8 +231,21 @@ export class Engine {
     return this.#ownership.fences();
   }
 
+  beginBackup(): BackupStart | null {
+    return this.#backups.begin();
+  }
+
+  readBackup(id: string): Uint8Array {
+    return this.#backups.read(id);
+  }
+
+  endBackup(id: string): void {
+    this.#backups.end(id);
+  }
+
   close(): void {
     this.#database.close();
+    this.#backups.close();
   }
 
   #save(fences: readonly Fence[]): void {
@@ -246,6 +263,7 @@ export class Engine {
   }
 
   #reload(): void {
+    this.#backups.giveUp("a commit failed; is the disk full?");
     this.#terms.reload();
     this.#postings.reload();
     this.#marks.reload();

@@ -1,0 +1,39 @@
+/**
+ * Tls: certificates of the API, and certificates and passwords for Redis.
+ * @module
+ */
+import { z } from "../../deps.ts";
+import { field } from "../values.ts";
+
+const optional = (description: string) =>
+  field(z.string().min(1).nullable().default(null), { description });
+
+/** The field `node.tls`. */
+export const nodeTls = field(
+  z.strictObject({
+    certFile: field(z.string().min(1), { description: "The certificate, then its chain, as PEM." }),
+    keyFile: field(z.string().min(1), { description: "Its private key, as PEM." }),
+  }).nullable().default(null),
+  { description: "Serve HTTPS at `node.http`, see docs/tls.md; null: HTTP." },
+);
+
+/** Fields of the section `store`. */
+export const storeCredentials = {
+  passwordFile: optional("File with the password for Redis, instead of one in `store.url`."),
+  sentinelPasswordFile: optional("The same for the Sentinels."),
+  tls: field(
+    z.strictObject({
+      caFile: optional("The certificate authorities to trust, as PEM; null: the public ones."),
+      certFile: optional("The client certificate, then its chain, as PEM."),
+      keyFile: optional("Its private key, as PEM."),
+      serverName: optional("The name in the servers' certificates; null: each server's host."),
+    }).refine(
+      ({ certFile, keyFile }) => (certFile === null) === (keyFile === null),
+      "give both certFile and keyFile, or neither",
+    ).nullable().default(null),
+    {
+      description: "Certificates for Redis and its Sentinels, see docs/tls.md.",
+      relation: "Needs a `store.url` that begins with `rediss`.",
+    },
+  ),
+};

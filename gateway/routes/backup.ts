@@ -1,0 +1,44 @@
+/**
+ * Backup: the embedded store as one file, while the node runs.
+ * @module
+ */
+import type { NodeService } from "../../services/jobs/service.ts";
+import { authorizationProblem } from "../auth/access_requirements.ts";
+import { Problem } from "../http/problem.ts";
+import { type Route, route } from "../http/route.ts";
+
+const TYPE = "application/vnd.sqlite3";
+const NO_FILE =
+  "this node's store is not a file; for Redis use redis-cli --rdb, see docs/backups.md";
+
+/** `POST /backup`. */
+export function backupRoute(node: NodeService): Route {
+  return route({
+    method: "POST",
+    path: "/backup",
+    access: { scope: "admin", over: "cluster" },
+    id: "backup",
+    tag: "operations",
+    summary: "Download the embedded store as it is at this moment",
+    description: "Needs the scope `read`, too. `Backup-Time` is the moment.",
+    responses: {
+      200: { description: "A SQLite file", type: TYPE },
+      409: { description: "The store is Redis, or another backup is under way" },
+    },
+    handle: async (_request, { principal }) => {
+      const denied = authorizationProblem(principal, { scope: "read", over: "cluster" });
+      if (denied !== null) return denied;
+      if (node.backup === undefined) return new Problem("conflict", NO_FILE);
+      const backup = await node.backup();
+      if (backup === null) return new Problem("conflict", "another backup is under way");
+      const headers = {
+        "content-type": TYPE,
+        "content-length": String(backup.bytes),
+        "backup-time": new Date(backup.atMs).toISOString(),
+        "cache-control": "no-store, no-transform",
+        "x-content-type-options": "nosniff",
+      };
+      return new Response(backup.content, { headers });
+    },
+  });
+}
