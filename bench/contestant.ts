@@ -16,7 +16,7 @@ export interface BenchJob {
 export interface BenchPayload {
   /** Unique within its run, so that every delivery can be counted. */
   readonly n: number;
-  /** The start of its lag measurement (ms, wall clock). */
+  /** The start of its lag measurement, ms by the workload's clock. */
   readonly fromMs: number;
   readonly filler: string;
 }

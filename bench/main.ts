@@ -1,8 +1,8 @@
 /**
- * `deno task bench [--only NAME,…] [--side orrery|bullmq] [--pairs N] [--seconds N] [--store sqlite|redis]`
+ * `deno task bench [--only NAME,…] [--side NAME,…] [--pairs N] [--seconds N] [--store sqlite|redis]`
  *
- * Orrery, embedded and durable (or on the competitor's own Redis, with `--store redis`), and BullMQ on a local Redis do the same work in turn, each run in a
- * new process on an empty store. Prints a Markdown table: medians with their ranges, and the
+ * Orrery, embedded and durable (or on the peers' own Redis, with `--store redis`), and its peers do the same work in
+ * turn, each run in a new process on an empty store. Prints a Markdown table: medians with their ranges, and the
  * median of the pairwise ratios. `--only memory` measures what a million pending jobs cost a node,
  * `--only nodes` what it costs to be several,
  * `--only telemetry` what measuring itself costs a node, `--only traces` what it costs to be traced,
@@ -12,17 +12,16 @@
  * `--only recovery` how soon a cluster goes on after what the chaos tests do to it.
  * @module
  */
-import { installBullMq } from "./bullmq/install.ts";
-import { PACKAGES } from "./bullmq/library.ts";
-import { type Contest, CONTESTS, contestsOn } from "./contests.ts";
+import { installPeers, PACKAGES } from "./peers/install.ts";
+import { type Contest, contestsOn } from "./contests.ts";
 import { startRedis } from "./harness/redis.ts";
 import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
 import { measureRecovery } from "./standalone/recovery.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
-import { rowsOf, TABLE_HEAD } from "./report.ts";
-import { measure, type RunOptions, type Side } from "./runs.ts";
+import { type ContestRuns, rowsOf, TABLE_HEAD } from "./report.ts";
+import { measure, type RunOptions } from "./runs.ts";
 import { measureTelemetry } from "./standalone/telemetry.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
@@ -41,28 +40,44 @@ const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]
   recovery: measureRecovery,
 };
 
-async function run(contest: Contest, options: BenchOptions & Pick<RunOptions, "redis">) {
-  const figures: Record<Side, Figures[]> = { orrery: [], bullmq: [] };
+/** Round after round of all contests. Two that ask the same of a peer share its run, which lies between theirs. */
+async function run(
+  contests: readonly Contest[],
+  options: BenchOptions & Pick<RunOptions, "redis">,
+): Promise<string[]> {
+  const all = contests.map((contest) => ({ contest, runs: {} as ContestRuns }));
   for (let pair = 1; pair <= options.pairs; pair++) {
-    for (const side of options.sides) {
-      const result = await measure(contest, { ...options, side });
-      figures[side].push(result);
-      console.error(`${contest.name} ${pair}/${options.pairs} ${side}: ${JSON.stringify(result)}`);
+    const round = new Map<string, Figures>();
+    for (const { contest, runs } of all) {
+      const { name, mode, peers } = contest;
+      const work = mode.kind === "http" ? mode.connections : mode.workload(options.seconds);
+      for (const side of ["orrery" as const, ...peers]) {
+        if (!options.sides.includes(side)) continue;
+        const key = side === "orrery" ? name : JSON.stringify([side, work]);
+        const figures = round.get(key) ?? await measure(contest, { ...options, side });
+        round.set(key, figures);
+        (runs[side] ??= []).push(figures);
+        console.error(`${name} ${pair}/${options.pairs} ${side}: ${JSON.stringify(figures)}`);
+      }
     }
   }
-  return { contest, ours: figures.orrery, theirs: figures.bullmq };
+  return all.flatMap(({ contest, runs }) => rowsOf(contest, runs));
 }
 
 async function main(options: BenchOptions): Promise<void> {
   const contests = contestsOn(options.store).filter(({ name }) => options.wants(name));
-  const comparing = contests.length > 0 && options.sides.includes("bullmq");
-  if (comparing) await installBullMq();
+  const comparing = contests.length > 0 && options.sides.some((side) => side !== "orrery");
+  if (comparing) await installPeers();
   const redis = comparing || options.store === "redis" ? await startRedis() : undefined;
   try {
-    const rows: string[] = [];
-    for (const contest of contests) rows.push(...rowsOf(await run(contest, { ...options, redis })));
+    const rows = await run(contests, { ...options, redis });
+    const versions = {
+      Deno: Deno.version.deno,
+      Redis: redis?.version ?? "–",
+      ...comparing && PACKAGES,
+    };
     console.log(
-      `Deno ${Deno.version.deno}, BullMQ ${PACKAGES.bullmq}, Redis ${redis?.version ?? "–"}; ` +
+      `${Object.entries(versions).map((one) => one.join(" ")).join(", ")}; ` +
         `${navigator.hardwareConcurrency} cores; ${options.pairs} pairs of ${options.seconds} s; ` +
         "median (min–max)\n",
     );
@@ -76,8 +91,10 @@ async function main(options: BenchOptions): Promise<void> {
   }
 }
 
-const names = [...CONTESTS.map((contest) => contest.name), ...Object.keys(ALONE)];
-const parsed = parseOptions(Deno.args, names);
+const known = contestsOn("sqlite");
+const usual = known.filter(({ long }) => !long).map(({ name }) => name);
+const names = [...known.map((contest) => contest.name), ...Object.keys(ALONE)];
+const parsed = parseOptions(Deno.args, names, usual);
 if (typeof parsed === "string") {
   console.error(parsed);
   Deno.exit(2);

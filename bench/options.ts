@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Side } from "./runs.ts";
+import { type Peer, PEERS, type Side } from "./contests.ts";
 
 export interface BenchOptions {
   readonly sides: readonly Side[];
@@ -18,16 +18,17 @@ export interface BenchOptions {
   readonly wants: (name: string) => boolean;
 }
 
-/** Shorter runs are not reliable; they are for testing the benchmark itself. */
+const SIDES: readonly Side[] = ["orrery", ...Object.keys(PEERS) as Peer[]];
 const FLAGS = ["--only", "--side", "--pairs", "--seconds", "--jobs", "--store"];
 const SECONDS_DEFAULT = 5;
 const PAIRS_DEFAULT = 5;
 const JOBS_DEFAULT = 1_000_000;
 
-/** Parses `args`; returns text when they are invalid. */
+/** Parses `args`; returns text when they are invalid. `usual`: those of `names` that run without `--only`. */
 export function parseOptions(
   args: readonly string[],
   names: readonly string[],
+  usual: readonly string[] = names,
 ): BenchOptions | string {
   const given = new Map<string, string>();
   for (let at = 0; at < args.length; at += 2) {
@@ -36,12 +37,12 @@ export function parseOptions(
     if (value === undefined) return `${flag} needs a value`;
     given.set(flag, value);
   }
-  const only = given.get("--only")?.split(",") ?? names;
+  const only = given.get("--only")?.split(",") ?? usual;
   const stranger = only.find((name) => !names.includes(name));
   if (stranger !== undefined) return `no contest ${stranger}; there are ${names.join(", ")}`;
-  const side = given.get("--side");
-  if (side !== undefined && side !== "orrery" && side !== "bullmq") {
-    return "--side is orrery or bullmq; without it both run";
+  const sides = (given.get("--side")?.split(",") ?? SIDES) as readonly Side[];
+  if (sides.some((side) => !SIDES.includes(side))) {
+    return `--side is some of ${SIDES.join(", ")}; without it all run`;
   }
   const store = given.get("--store") ?? "sqlite";
   if (store !== "sqlite" && store !== "redis") return "--store is sqlite or redis";
@@ -53,6 +54,5 @@ export function parseOptions(
   for (const [name, value] of Object.entries(numbers)) {
     if (!Number.isInteger(value) || value < 1) return `--${name} is a number from 1`;
   }
-  const sides: readonly Side[] = side === undefined ? ["orrery", "bullmq"] : [side];
   return { ...numbers, sides, store, wants: (name) => only.includes(name) };
 }

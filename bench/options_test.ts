@@ -3,10 +3,10 @@ import { parseOptions } from "./options.ts";
 
 const NAMES = ["bulk", "http"];
 
-Deno.test("parseOptions() measures everything on both sides by default", () => {
+Deno.test("parseOptions() measures everything on all sides by default", () => {
   const options = parseOptions([], NAMES);
   assert.ok(typeof options !== "string");
-  assert.deepEqual([options.pairs, options.seconds, options.sides], [5, 5, ["orrery", "bullmq"]]);
+  assert.deepEqual([options.pairs, options.seconds, options.sides.length], [5, 5, 6]);
   assert.ok(options.wants("bulk") && options.wants("http"));
 });
 
@@ -25,7 +25,7 @@ Deno.test("parseOptions() reports mistakes", () => {
     [["--pairs", "0"], /--pairs is a number from 1/],
     [["--seconds", "x"], /--seconds is a number from 1/],
     [["--only", "bulk,nope"], /no contest nope; there are bulk, http/],
-    [["--side", "redis"], /orrery or bullmq/],
+    [["--side", "redis"], /orrery, bullmq/],
   ];
   for (const [args, message] of cases) assert.match(String(parseOptions(args, NAMES)), message);
 });

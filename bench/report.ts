@@ -3,59 +3,53 @@
  *
  * @module
  */
-import type { Contest, Figure } from "./contests.ts";
-import { judge, ratios, summarize, type Summary, type Verdict } from "./stats.ts";
+import { type Contest, type Figure, type Peer, PEERS, type Side, type Target } from "./contests.ts";
+import { judge, median, ratios, summarize, type Summary } from "./stats.ts";
 import type { Figures } from "./workloads.ts";
 
 /** The figures of one contest, run by run. A side that did not run has none. */
-export interface ContestRuns {
-  readonly contest: Contest;
-  readonly ours: readonly Figures[];
-  readonly theirs: readonly Figures[];
-}
+export type ContestRuns = Partial<Record<Side, Figures[]>>;
 
 /** With fewer runs the result is undecided, however far from the target. */
 const RUNS_MIN = 5;
 
 /** The head of the table. */
-export const TABLE_HEAD = "| | Orrery | BullMQ | Orrery ÷ BullMQ | target | |\n" +
+export const TABLE_HEAD = "| | program | result | CPU, µs a job | Orrery ÷ it | target |\n" +
   "| --- | --- | --- | --- | --- | --- |";
 
-/** The rows of one contest. */
-export function rowsOf(runs: ContestRuns): string[] {
-  return runs.contest.figures.map((figure) => {
-    const ours = runs.ours.map((one) => one[figure.key] ?? NaN);
-    const theirs = runs.theirs.map((one) => one[figure.key] ?? NaN);
-    const paired = ours.length > 0 && theirs.length > 0;
-    const ratio = paired
-      ? ratios(ours.map((value, at) => ({ ours: value, theirs: theirs[at] ?? NaN })))
-      : summarize([]);
-    const cells = [
-      figure.title,
-      describe(summarize(ours)),
-      describe(summarize(theirs)),
-      describe(ratio),
-      describeTarget(figure),
-      verdictOf(figure, { ours: summarize(ours), ratio, runs: ours.length }),
-    ];
-    return `| ${cells.join(" | ")} |`;
-  });
+/** The rows of one contest: one for each figure and side. */
+export function rowsOf(contest: Pick<Contest, "figures">, runs: ContestRuns): string[] {
+  const sides = ["orrery" as const, ...Object.keys(PEERS) as Peer[]].filter((side) => runs[side]);
+  return contest.figures.flatMap((figure, number) =>
+    sides.map((side, at) => {
+      const cpuUs = number === 0 ? median(valuesOf(runs[side], "cpuUs")) : NaN;
+      const cells = [
+        at === 0 ? figure.title : "",
+        side === "orrery" ? "Orrery" : PEERS[side],
+        describe(summarize(valuesOf(runs[side], figure.key))),
+        Number.isNaN(cpuUs) ? "" : cpuUs.toFixed(0),
+        ...comparison(figure, side, runs),
+      ];
+      return `| ${cells.join(" | ")} |`;
+    })
+  );
 }
 
-function verdictOf(
-  figure: Figure,
-  series: { ours: Summary; ratio: Summary; runs: number },
-): Verdict | "" {
-  if (figure.target === undefined || Number.isNaN(series.ours.median)) return "";
-  if (series.runs < RUNS_MIN) return "undecided";
-  return figure.target.of === "ratio"
-    ? judge(series.ratio, figure.target)
-    : judge(series.ours, figure.target);
+function valuesOf(runs: readonly Figures[] | undefined, key: string): number[] {
+  return (runs ?? []).map((run) => run[key] ?? NaN);
 }
 
-function describeTarget({ target }: Figure): string {
+function comparison({ key, targets }: Figure, side: Side, runs: ContestRuns): string[] {
+  const [ours, theirs] = [valuesOf(runs.orrery, key), valuesOf(runs[side], key)];
+  if (side === "orrery") return ["", verdictOf(targets?.orrery, summarize(ours), ours.length)];
+  const ratio = ratios(ours.map((value, at) => ({ ours: value, theirs: theirs[at] ?? NaN })));
+  return [describe(ratio), verdictOf(targets?.[side], ratio, ours.length)];
+}
+
+function verdictOf(target: Target | undefined, series: Summary, runs: number): string {
   if (target === undefined) return "";
-  return target.of === "ratio" ? `≥ ${target.least}×` : `≤ ${target.most}`;
+  const bound = "least" in target ? `≥ ${target.least}` : `≤ ${target.most}`;
+  return `${bound}: ${runs < RUNS_MIN ? "undecided" : judge(series, target)}`;
 }
 
 /** `median (min–max)`. */
@@ -64,7 +58,7 @@ function describe({ median, min, max }: Summary): string {
 }
 
 function short(value: number): string {
-  if (value >= 10_000) return `${(value / 1_000).toFixed(1)}k`;
+  if (value >= 1_000) return `${(value / 1_000).toFixed(1)}k`;
   if (value >= 100) return value.toFixed(0);
   return Number.isInteger(value) ? `${value}` : value.toFixed(value < 10 ? 2 : 1);
 }

@@ -4,15 +4,14 @@
  *
  * @module
  */
-import type { Contest } from "./contests.ts";
+import type { Contest, Side } from "./contests.ts";
 import { ChildProcess } from "./harness/process.ts";
+import { processorMs } from "./harness/processor_time.ts";
 import type { RedisServer } from "./harness/redis.ts";
 import type { LoadOrder, LoadResult } from "./load/load_main.ts";
 import { startNodeProcess } from "./orrery/node_process.ts";
+import { BUN } from "./peers/install.ts";
 import type { Figures, Workload } from "./workloads.ts";
-
-/** The measured system. */
-export type Side = "orrery" | "bullmq";
 
 export interface RunOptions {
   readonly side: Side;
@@ -24,6 +23,8 @@ export interface RunOptions {
 
 const WARM_UP_SECONDS = 1;
 const SLOTS = 100;
+/** They get a quarter of the backlog at a time: all of it would take many times the length of a run. */
+const SLOW_DRAINS: readonly Side[] = ["bullmq-sandboxed", "bunqueue"];
 const RUN = ["run", "--allow-all"];
 /** The competitor's packages are in a folder of their own, without Orrery's configuration. */
 const RUN_APART = [...RUN, "--no-config", "--no-lock"];
@@ -39,19 +40,36 @@ async function measureDirect(
   mode: Extract<Contest["mode"], { kind: "direct" }>,
   options: RunOptions,
 ): Promise<Figures> {
-  const url = options.side === "orrery" ? await storeUrl(options) : "";
-  const child = new ChildProcess(
-    options.side === "orrery"
-      ? [...RUN, "bench/orrery/contestant_main.ts", mode.handler, `${SLOTS}`, url]
-      : [...RUN_APART, "bench/bullmq/contestant_main.ts", `${await emptied(options.redis)}`],
-  );
+  const url = await storeUrl(options);
+  const child = startContestant(mode.handler, url, options);
   try {
     await child.ask(warmUpOf(mode.workload(WARM_UP_SECONDS)));
-    return await child.ask(mode.workload(options.seconds)) as Figures;
+    const workload = mode.workload(options.seconds);
+    const isSlow = workload.kind === "drain" && SLOW_DRAINS.includes(options.side);
+    return await child.ask(isSlow ? { ...workload, jobs: workload.jobs / 4 } : workload) as Figures;
   } finally {
     await child.stop();
     await removeStore(url);
   }
+}
+
+function startContestant(handler: string, url: string, options: RunOptions): ChildProcess {
+  const env = usesRedis(options) ? { BENCH_REDIS_PID: `${options.redis?.pid}` } : {};
+  const [port, file] = [`${options.redis?.port}`, url.slice("sqlite:".length)];
+  const args: Record<Side, string[]> = {
+    "orrery": [...RUN, "bench/orrery/contestant_main.ts", handler, `${SLOTS}`, url],
+    "bullmq": [...RUN_APART, "bench/peers/bullmq_main.ts", port],
+    "bullmq-sandboxed": [...RUN_APART, "bench/peers/bullmq_main.ts", port, "sandboxed"],
+    "bee-queue": [...RUN_APART, "bench/peers/bee_queue_main.ts", port],
+    "bunqueue": ["--no-install", "bench/peers/bunqueue_main.ts", file],
+    "bunqueue-durable": ["--no-install", "bench/peers/bunqueue_main.ts", file, "durable"],
+  };
+  const program = options.side.startsWith("bunqueue") ? BUN : undefined;
+  return new ChildProcess(args[options.side], env, program);
+}
+
+function usesRedis({ side, store }: RunOptions): boolean {
+  return side === "orrery" ? store === "redis" : !side.startsWith("bunqueue");
 }
 
 /** The same work, less of it: enough to load the code and to fill the caches. */
@@ -71,12 +89,16 @@ async function measureHttp(
   try {
     const order = orderFor(server.url, mode);
     const warm = await load.ask({ ...order, seconds: WARM_UP_SECONDS }) as LoadResult;
+    const pids = [server.pid, ...(usesRedis(options) ? [options.redis!.pid] : [])];
+    const usedMs = () => pids.reduce((sum, pid) => sum + processorMs(pid), 0);
+    const beforeMs = usedMs();
     const result = await load.ask({ ...order, seconds: options.seconds }) as LoadResult;
+    const cpuUs = (usedMs() - beforeMs) / result.accepted * 1_000;
     const accepted = warm.accepted + result.accepted;
     const stored = await server.stored();
     if (result.refused > 0) throw new Error(`${result.refused} requests were refused`);
     if (stored !== accepted) throw new Error(`accepted ${accepted} jobs, the store has ${stored}`);
-    return { ...result };
+    return { jobsPerSecond: result.requestsPerSecond, p99Ms: result.p99Ms, cpuUs };
   } finally {
     await load.stop();
     await server.stop();
@@ -85,6 +107,7 @@ async function measureHttp(
 
 interface HttpServer {
   readonly url: URL;
+  readonly pid: number;
   stored(): Promise<number>;
   stop(): Promise<void>;
 }
@@ -98,9 +121,9 @@ function orderFor(
   return { host: url.hostname, port: Number(url.port), path: "/job", body, headers, connections };
 }
 
-/** Orrery's store in this run: a new file, or the emptied Redis. */
-async function storeUrl({ store, redis }: RunOptions): Promise<string> {
-  if (store === "redis") return `redis://127.0.0.1:${await emptied(redis)}`;
+/** The store of this run: a new file, or the emptied Redis. */
+async function storeUrl(options: RunOptions): Promise<string> {
+  if (usesRedis(options)) return `redis://127.0.0.1:${await emptied(options.redis)}`;
   const dir = await Deno.makeTempDir({ prefix: "orrery-bench-" });
   return `sqlite:${dir}/orrery.db`;
 }
@@ -116,6 +139,7 @@ async function ourServer(store: string): Promise<HttpServer> {
   if (!paused.ok) throw new Error(`pausing the queue: ${paused.status} ${await paused.text()}`);
   return {
     url: node.url,
+    pid: node.pid,
     stored: () => countStored(node.url),
     stop: async () => {
       await node.stop("SIGTERM");
@@ -133,12 +157,13 @@ async function removeStore(url: string): Promise<void> {
 async function theirServer(redis: RedisServer | undefined): Promise<HttpServer> {
   const child = new ChildProcess([
     ...RUN_APART,
-    "bench/bullmq/http_main.ts",
+    "bench/peers/bullmq_http_main.ts",
     `${await emptied(redis)}`,
   ]);
   const { url } = await child.answer() as { readonly url: string };
   return {
     url: new URL(url),
+    pid: child.pid,
     stored: async () => await child.ask("stored") as number,
     stop: () => child.stop(),
   };

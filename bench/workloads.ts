@@ -14,6 +14,8 @@ export type Figures = Readonly<Record<string, number>>;
 export interface WorkloadClock {
   readonly wallMs: () => number;
   readonly monotonicMs: () => number;
+  /** Processor time so far of the contestant, its children and its Redis. */
+  readonly processorMs: () => number;
   readonly sleep: (ms: number) => Promise<void>;
 }
 
@@ -49,8 +51,8 @@ export type Workload =
 const FILLER = "x".repeat(64);
 const BATCH = 1_000;
 const FAR_MS = 30 * 86_400_000;
-/** Time to store everything before the first job is due. */
-const LEAD_MS = 5_000;
+/** Time to store everything before the first job is due, for each job. */
+const LEAD_MS = 0.5;
 /** A run without progress for this long has lost jobs. */
 const STALL_MS = 20_000;
 
@@ -74,47 +76,37 @@ class Bench {
     private readonly clock: WorkloadClock,
   ) {}
 
-  async submit({ seconds, inFlight }: { seconds: number; inFlight: number }): Promise<Figures> {
-    const before = await this.contestant.stored();
-    const firstMade = this.#made;
-    const startedMs = this.clock.monotonicMs();
-    const untilMs = startedMs + seconds * 1_000;
-    const lane = async () => {
-      while (this.clock.monotonicMs() < untilMs) await this.contestant.submit(this.#job());
-    };
-    await Promise.all(Array.from({ length: inFlight }, lane));
-    const tookMs = this.clock.monotonicMs() - startedMs;
-    return { jobsPerSecond: await this.#rate(before, { made: this.#made - firstMade, tookMs }) };
+  submit({ seconds, inFlight }: { seconds: number; inFlight: number }): Promise<Figures> {
+    return this.#submitting({ seconds, inFlight }, () => this.contestant.submit(this.#job()));
   }
 
-  async bulk({ seconds, batch }: { seconds: number; batch: number }): Promise<Figures> {
-    const before = await this.contestant.stored();
-    const firstMade = this.#made;
-    const startedMs = this.clock.monotonicMs();
-    while (this.clock.monotonicMs() < startedMs + seconds * 1_000) {
-      await this.contestant.submitBulk(this.#jobs(batch));
-    }
-    const tookMs = this.clock.monotonicMs() - startedMs;
-    return { jobsPerSecond: await this.#rate(before, { made: this.#made - firstMade, tookMs }) };
+  bulk({ seconds, batch }: { seconds: number; batch: number }): Promise<Figures> {
+    return this.#submitting(
+      { seconds, inFlight: 1 },
+      () => this.contestant.submitBulk(this.#jobs(batch)),
+    );
   }
 
   async drain(
     { seconds, jobs, slots }: { seconds: number; jobs: number; slots: number },
   ): Promise<Figures> {
     let spentMs = 0;
+    let usedUs = 0;
     let drained = 0;
     while (spentMs < seconds * 1_000) {
       await this.#preload(jobs);
       const work = new Tally(jobs);
+      const usedMs = this.clock.processorMs();
       const startedMs = this.clock.monotonicMs();
       await this.contestant.work(slots, work);
       await this.#finish(work);
       spentMs += this.clock.monotonicMs() - startedMs;
+      usedUs += this.#usedUs(usedMs);
       await this.contestant.rest();
       work.check();
       drained += jobs;
     }
-    return { jobsPerSecond: drained / spentMs * 1_000, jobs: drained };
+    return { jobsPerSecond: drained / spentMs * 1_000, jobs: drained, cpuUs: usedUs / drained };
   }
 
   async lag(
@@ -129,33 +121,41 @@ class Bench {
     const work = new Tally(jobs, this.clock.wallMs);
     await this.contestant.work(slots, work);
     // Jobs become due only after all of them are stored.
-    const firstMs = this.clock.wallMs() + LEAD_MS;
+    const firstMs = this.clock.wallMs() + Math.max(1_000, Math.ceil(jobs * LEAD_MS));
     await this.#preload(jobs, (at) => firstMs + Math.round(at * overMs / jobs));
     if (this.clock.wallMs() >= firstMs) throw new Error("storing took longer than the lead");
+    const usedMs = this.clock.processorMs();
     await this.#finish(work);
+    const cpuUs = this.#usedUs(usedMs) / jobs;
     await this.contestant.rest();
     work.check();
-    return work.lags();
+    return { ...work.lags(), cpuUs };
   }
 
   async paced(
     { seconds, perSecond, slots }: { seconds: number; perSecond: number; slots: number },
   ): Promise<Figures> {
     const jobs = seconds * perSecond;
-    const work = new Tally(jobs, this.clock.wallMs);
+    const work = new Tally(jobs, this.clock.monotonicMs);
     await this.contestant.work(slots, work);
+    const usedMs = this.clock.processorMs();
     const startedMs = this.clock.monotonicMs();
     const submitted: Promise<unknown>[] = [];
     while (submitted.length < jobs) {
       const owed = Math.min(jobs, (this.clock.monotonicMs() - startedMs) / 1_000 * perSecond);
-      while (submitted.length < owed) submitted.push(this.contestant.submit(this.#job()));
+      while (submitted.length < owed) {
+        // The wall clock has whole milliseconds only.
+        const payload = { ...this.#job().payload, fromMs: this.clock.monotonicMs() };
+        submitted.push(this.contestant.submit({ payload }));
+      }
       await this.clock.sleep(1);
     }
     await Promise.all(submitted);
     await this.#finish(work);
+    const cpuUs = this.#usedUs(usedMs) / jobs;
     await this.contestant.rest();
     work.check();
-    return work.lags();
+    return { ...work.lags(), cpuUs };
   }
 
   #job(runAtMs?: number): BenchJob {
@@ -175,10 +175,27 @@ class Bench {
     }
   }
 
-  async #rate(before: number, run: { made: number; tookMs: number }): Promise<number> {
+  async #submitting(
+    { seconds, inFlight }: { seconds: number; inFlight: number },
+    submit: () => Promise<unknown>,
+  ): Promise<Figures> {
+    const before = await this.contestant.stored();
+    const usedMs = this.clock.processorMs();
+    const startedMs = this.clock.monotonicMs();
+    const lane = async () => {
+      while (this.clock.monotonicMs() < startedMs + seconds * 1_000) await submit();
+    };
+    await Promise.all(Array.from({ length: inFlight }, lane));
+    const made = this.#made;
+    const jobsPerSecond = made / (this.clock.monotonicMs() - startedMs) * 1_000;
+    const cpuUs = this.#usedUs(usedMs) / made;
     const stored = await this.contestant.stored() - before;
-    if (stored !== run.made) throw new Error(`submitted ${run.made} jobs, the store has ${stored}`);
-    return run.made / run.tookMs * 1_000;
+    if (stored !== made) throw new Error(`submitted ${made} jobs, the store has ${stored}`);
+    return { jobsPerSecond, cpuUs };
+  }
+
+  #usedUs(sinceMs: number): number {
+    return (this.clock.processorMs() - sinceMs) * 1_000;
   }
 
   async #finish(work: Tally): Promise<void> {
@@ -205,20 +222,20 @@ class Tally {
   finishes = 0;
   readonly #lagsMs: number[] = [];
   readonly #seen = new Set<number>();
-  readonly #wallMs: (() => number) | undefined;
+  readonly #nowMs: (() => number) | undefined;
   #starts = 0;
   #resolve: (value: boolean) => void = () => {};
 
-  constructor(expected: number, wallMs?: () => number) {
+  constructor(expected: number, nowMs?: () => number) {
     this.expected = expected;
-    this.#wallMs = wallMs;
+    this.#nowMs = nowMs;
     this.done = new Promise((resolve) => this.#resolve = resolve);
   }
 
   started(payload: BenchPayload): void {
     this.#starts++;
     this.#seen.add(payload.n);
-    if (this.#wallMs !== undefined) this.#lagsMs.push(this.#wallMs() - payload.fromMs);
+    if (this.#nowMs !== undefined) this.#lagsMs.push(this.#nowMs() - payload.fromMs);
   }
 
   finished(): void {

@@ -63,6 +63,7 @@ function setup(flaws: Flaws = {}) {
   const clock: WorkloadClock = {
     wallMs: () => nowMs,
     monotonicMs: () => nowMs,
+    processorMs: () => nowMs / 2,
     sleep: (ms) => {
       nowMs += ms;
       run();
@@ -74,12 +75,12 @@ function setup(flaws: Flaws = {}) {
 
 Deno.test("runWorkload() submit measures the rate of accepted jobs", async () => {
   const figures = await runWorkload({ kind: "submit", seconds: 2, inFlight: 1 }, setup());
-  assert.deepEqual(figures, { jobsPerSecond: 1_000 });
+  assert.deepEqual(figures, { jobsPerSecond: 1_000, cpuUs: 500 });
 });
 
 Deno.test("runWorkload() bulk measures jobs, not batches", async () => {
   const figures = await runWorkload({ kind: "bulk", seconds: 2, batch: 50 }, setup());
-  assert.deepEqual(figures, { jobsPerSecond: 50_000 });
+  assert.deepEqual(figures, { jobsPerSecond: 50_000, cpuUs: 10 });
 });
 
 Deno.test("runWorkload() submit and bulk fail when the store holds fewer jobs than were accepted", async () => {

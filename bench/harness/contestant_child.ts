@@ -7,10 +7,15 @@ import process from "node:process";
 import type { Contestant } from "../contestant.ts";
 import { runWorkload, type Workload, type WorkloadClock } from "../workloads.ts";
 import { serveRequests } from "./process.ts";
+import { processorMs } from "./processor_time.ts";
+
+/** The Redis that works for this contestant, if any. */
+const redisPid = process.env["BENCH_REDIS_PID"];
 
 const clock: WorkloadClock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
+  processorMs: () => processorMs(process.pid) + (redisPid ? processorMs(Number(redisPid)) : 0),
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
 };
 
@@ -26,5 +31,5 @@ export async function serveContestant(contestant: Contestant): Promise<void> {
     return { ...figures, cpuSeconds: (user + system) / 1e6 };
   });
   await contestant.close();
-  Deno.exit(0);
+  process.exit(0);
 }

@@ -4,6 +4,8 @@
  * When a child exits, its unanswered requests are rejected.
  * @module
  */
+import process from "node:process";
+import { createInterface } from "node:readline";
 import { lines } from "./lines.ts";
 
 /** A running child. */
@@ -13,8 +15,12 @@ export class ChildProcess {
   readonly #answers: AsyncGenerator<string>;
 
   /** `env`: variables besides those of this process. */
-  constructor(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    this.#child = new Deno.Command(Deno.execPath(), {
+  constructor(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+    program = Deno.execPath(),
+  ) {
+    this.#child = new Deno.Command(program, {
       args: [...args],
       env: { ...env },
       stdin: "piped",
@@ -56,7 +62,7 @@ export class ChildProcess {
 
 /** The child's side: answers each line of standard input with what `handle` returns, until it ends. */
 export async function serveRequests(handle: (request: unknown) => Promise<unknown>): Promise<void> {
-  for await (const line of lines(Deno.stdin.readable)) {
+  for await (const line of createInterface({ input: process.stdin })) {
     try {
       say({ ok: await handle(JSON.parse(line)) ?? null });
     } catch (error) {

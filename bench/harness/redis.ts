@@ -10,6 +10,7 @@
 /** A running server. */
 export interface RedisServer {
   readonly port: number;
+  readonly pid: number;
   readonly version: string;
   /** Deletes everything in it. */
   flush(): Promise<void>;
@@ -35,6 +36,7 @@ export async function startRedis(): Promise<RedisServer | undefined> {
   await untilAnswering(port);
   return {
     port,
+    pid: child.pid,
     version,
     flush: async () => void await send(port, "FLUSHALL"),
     memoryBytes: async () => {

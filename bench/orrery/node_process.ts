@@ -9,9 +9,6 @@ import { lines } from "../harness/lines.ts";
 /** The command of `deno task node`, without the task's own process. */
 const NODE_ARGS = manifest.tasks.node.split(" ").slice(1);
 
-/** The unit of Linux's process times on all common machines. */
-const TICK_MS = 10;
-
 /** A ready node. */
 export interface NodeProcess {
   readonly url: URL;
@@ -102,20 +99,6 @@ export async function untilCompleted(
 export function residentMiB(pid: number): number {
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
   return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? NaN) / 1_024;
-}
-
-/** Processor time that the process `pid` and its children have used, ms. */
-export function processorMs(pid: number): number {
-  const children = Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`);
-  const pids = [pid, ...children.split(" ").filter((child) => child !== "").map(Number)];
-  return pids.reduce((sum, one) => sum + ticksOf(one) * TICK_MS, 0);
-}
-
-/** User and system time of one process, of all its threads. */
-function ticksOf(pid: number): number {
-  const stat = Deno.readTextFileSync(`/proc/${pid}/stat`);
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return Number(fields[11]) + Number(fields[12]);
 }
 
 function parse(line: string): Readonly<Record<string, unknown>> {

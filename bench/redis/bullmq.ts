@@ -3,7 +3,7 @@
  * server.
  * @module
  */
-import { connectionTo, loadBullMq } from "../bullmq/library.ts";
+import { connectionTo, loadBullMq } from "../peers/bullmq.ts";
 import type { RedisServer } from "../harness/redis.ts";
 
 const BULK = 1_000;

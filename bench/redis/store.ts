@@ -24,7 +24,7 @@ import { openStore } from "../../runtime/store/open_driver.ts";
 import type { Claimant, FindQuery, Store, Write } from "../../runtime/store/port.ts";
 import { lanesOf } from "../../runtime/store/testing/fixtures.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
-import { installBullMq } from "../bullmq/install.ts";
+import { installPeers } from "../peers/install.ts";
 import { startRedis } from "../harness/redis.ts";
 import { Jobs, PAYLOAD } from "./jobs.ts";
 import { bullMqBytes } from "./bullmq.ts";
@@ -197,7 +197,7 @@ async function epochsOf(store: Store) {
   };
 }
 
-await installBullMq();
+await installPeers();
 const redis = await startRedis();
 if (redis === undefined) throw new Error("no redis-server on this machine");
 try {

@@ -8,10 +8,10 @@
  * @module
  */
 import { ChildProcess } from "../harness/process.ts";
+import { processorMs } from "../harness/processor_time.ts";
 import type { LoadOrder, LoadResult } from "../load/load_main.ts";
 import {
   type NodeProcess,
-  processorMs,
   send,
   startNodeProcess,
   untilCompleted,

@@ -1,14 +1,11 @@
 /**
- * Library: the part of BullMQ that the benchmark uses, loaded from a folder of its own.
+ * BullMQ: the part of it that the benchmark uses, loaded from a folder of its own.
  *
  * BullMQ is no dependency of Orrery: its packages are installed when the benchmark first runs, and the types here cover
  * the part that is used.
  * @module
  */
-import { createRequire } from "node:module";
-
-/** The competitor's packages, pinned. */
-export const PACKAGES = { bullmq: "6.7.0", ioredis: "6.0.0", hono: "4.13.19" } as const;
+import { loadPeer } from "./install.ts";
 
 /** Connection settings, as ioredis takes them. */
 export interface Connection {
@@ -24,6 +21,8 @@ export interface BullQueue {
   addBulk(
     jobs: readonly { name: string; data: unknown; opts?: { delay: number } }[],
   ): Promise<unknown>;
+  pause(): Promise<void>;
+  resume(): Promise<void>;
   getJobCounts(...states: string[]): Promise<Record<string, number>>;
   waitUntilReady(): Promise<unknown>;
   close(): Promise<void>;
@@ -41,7 +40,7 @@ export interface BullMq {
   readonly Queue: new (name: string, options: { connection: Connection }) => BullQueue;
   readonly Worker: new (
     name: string,
-    handler: (job: { readonly data: unknown }) => Promise<unknown>,
+    handler: string | ((job: { readonly data: unknown }) => Promise<unknown>),
     options: { connection: Connection; concurrency: number },
   ) => BullWorker;
 }
@@ -58,16 +57,14 @@ export interface HonoContext {
   json(body: unknown, status: number): Response;
 }
 
-const require = createRequire(new URL("../../data/bench-peers/package.json", import.meta.url));
-
 /** BullMQ as installed by `install.ts`. */
 export function loadBullMq(): BullMq {
-  return require("bullmq") as BullMq;
+  return loadPeer("bullmq") as BullMq;
 }
 
 /** Hono's class, of the same version as Orrery's. */
 export function loadHono(): new () => HonoApp {
-  return (require("hono") as { readonly Hono: new () => HonoApp }).Hono;
+  return (loadPeer("hono") as { readonly Hono: new () => HonoApp }).Hono;
 }
 
 /** The connection settings for the benchmark's Redis. */

@@ -1,11 +1,11 @@
 /**
- * The HTTP competitor: `http_main.ts REDIS_PORT`, a Hono route on Deno that calls BullMQ's `add`. Prints `{ok: {url}}`
+ * The HTTP competitor: `bullmq_http_main.ts REDIS_PORT`, a Hono route on Deno that calls BullMQ's `add`. Prints `{ok: {url}}`
  * when it listens, and ends with standard input.
  *
  * @module
  */
 import { say, serveRequests } from "../harness/process.ts";
-import { connectionTo, loadBullMq, loadHono } from "./library.ts";
+import { connectionTo, loadBullMq, loadHono } from "./bullmq.ts";
 
 const { Queue } = loadBullMq();
 const queue = new Queue("bench", { connection: connectionTo(Number(Deno.args[0])) });

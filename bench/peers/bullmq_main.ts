@@ -1,12 +1,12 @@
 /**
- * BullMQ's process: `contestant_main.ts PORT`, a queue and a worker on the Redis at PORT, with
+ * BullMQ's process: `bullmq_main.ts PORT [sandboxed]`, a queue and a worker on the Redis at PORT, with
  * BullMQ's defaults.
  *
  * @module
  */
 import type { BenchJob, BenchPayload, Contestant, WorkListener } from "../contestant.ts";
 import { serveContestant } from "../harness/contestant_child.ts";
-import { type BullWorker, connectionTo, loadBullMq } from "./library.ts";
+import { type BullWorker, connectionTo, loadBullMq } from "./bullmq.ts";
 
 const { Queue, Worker } = loadBullMq();
 const connection = connectionTo(Number(Deno.args[0]));
@@ -42,4 +42,24 @@ const contestant: Contestant = {
   close: () => queue.close(),
 };
 
-await serveContestant(contestant);
+/** Each slot of a sandboxed processor is a process, and more than two a core are no faster. */
+const PROCESSES = 4 * navigator.hardwareConcurrency;
+let told: WorkListener | undefined;
+
+/** The worker stays between rounds, so that the start of its processes is part of the warm-up. */
+const sandboxed: Contestant = {
+  ...contestant,
+  work(slots, listener) {
+    told = listener;
+    if (worker !== undefined) return queue.resume();
+    const file = `${import.meta.dirname}/bullmq_processor.cjs`;
+    worker = new Worker("bench", file, { connection, concurrency: Math.min(slots, PROCESSES) });
+    worker.on("completed", () => told?.finished());
+    worker.on("error", (error) => console.error("worker:", error));
+    return worker.waitUntilReady();
+  },
+  rest: () => queue.pause(),
+  close: () => Promise.all([worker?.close(), queue.close()]),
+};
+
+await serveContestant(Deno.args[1] === "sandboxed" ? sandboxed : contestant);

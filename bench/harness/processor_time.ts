@@ -1,0 +1,29 @@
+/**
+ * ProcessorTime: what processes have used, as Linux counts it. Runs under Deno and Bun.
+ *
+ * @module
+ */
+import { existsSync, readFileSync } from "node:fs";
+
+/** The unit of Linux's process times on all common machines. */
+const TICK_MS = 10;
+
+/** User and system time of all threads of the process `pid` and its children, ms; NaN on other systems. */
+export function processorMs(pid: number): number {
+  if (!existsSync("/proc/self/stat")) return NaN;
+  const stat = textOf(`/proc/${pid}/stat`);
+  // Its own times, and those of the children that have ended.
+  const ticks = stat.slice(stat.lastIndexOf(")") + 2).split(" ").slice(11, 15);
+  const children = textOf(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+  return [...ticks.map((one) => Number(one) * TICK_MS), ...children.map(Number).map(processorMs)]
+    .reduce((sum, ms) => sum + ms, 0);
+}
+
+/** Empty for a process that has just ended. */
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}

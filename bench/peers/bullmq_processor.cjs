@@ -1,0 +1,2 @@
+/** A sandboxed processor of BullMQ that does nothing. */
+module.exports = () => Promise.resolve();
