@@ -69,7 +69,8 @@ async function schedulesReport(user: User): Promise<void> {
 
 async function importsSheet(user: User): Promise<void> {
   const rows = Array.from({ length: ROWS }, (_, n) => `${n};acme;12,50;01.02.2099 09:00`);
-  const text = ["customer;tenant;amount;due", ...rows, "7;acme;1,00;soon"].join("\r\n");
+  const titles = "customer;tenant;amount;due";
+  const text = [titles, ...rows, "7;acme;1,00;soon"].join("\r\n");
   await user.follow("Jobs", "Import");
   await user.fill({ Handler: "bill", Queue: "sheet", "Name of this import": "feb" });
   await user.upload("File of jobs", { name: "customers.csv", text });
@@ -79,13 +80,15 @@ async function importsSheet(user: User): Promise<void> {
   const total = async () => (await user.stored("/jobs/counts?queue=sheet"))["total"];
   assert.equal(await total(), 0);
   const all = ROWS.toLocaleString("en");
-  for (const said of [`${all} jobs submitted`, `${all} not submitted`]) {
-    await user.press(`Submit ${all} jobs`);
-    await user.sees(said);
-    assert.equal(await total(), ROWS);
-  }
-  const { payload, state } = await user.stored("/job/feb-9");
-  assert.deepEqual([payload, state], [{ customer: 7, tenant: "acme", amount: 12.5 }, "scheduled"]);
+  await user.press(`Submit ${all} jobs`);
+  await user.sees(`${all} jobs submitted`);
+  const mended = [titles, "7;acme;1,25;02.02.2099 09:00", ...rows].join("\r\n");
+  await user.upload("File of jobs", { name: "customers.csv", text: mended });
+  await user.press(`Submit ${(ROWS + 1).toLocaleString("en")} jobs`);
+  await user.sees(`${all} not submitted`);
+  assert.equal(await total(), ROWS + 1);
+  const [last] = (await user.stored("/jobs?tag=feb&limit=1"))["jobs"] as Record<string, unknown>[];
+  assert.deepEqual(last?.["payload"], { customer: 7, tenant: "acme", amount: 1.25 });
 }
 
 async function mendsJob(user: User): Promise<void> {

@@ -37,7 +37,16 @@ export const jobFileResponseSchema = z.strictObject({
     type: z.string(),
     first: z.unknown().optional().meta({ description: "What its first filled cell became." }),
   })),
-  jobs: z.array(z.strictObject({ line: z.int(), job: z.record(z.string(), z.unknown()) }))
+  jobs: z.array(
+    z.strictObject({
+      line: z.int(),
+      job: z.record(z.string(), z.unknown()),
+      digest: z.string().meta({
+        description:
+          "Unique in the file, and the same for the same job on another line: for its id.",
+      }),
+    }),
+  )
     .meta({ description: "The valid ones, as `POST /jobs` takes them." }),
   errors: z.array(z.strictObject({ line: z.int(), why: z.string() })),
   warnings: z.array(z.string()),

@@ -2,6 +2,7 @@
  * ReadFile: what a sent file holds, by the readers of the command line.
  * @module
  */
+import { createHash } from "node:crypto";
 import { readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
@@ -49,18 +50,29 @@ async function readJobs(text: string, options: TableOptions): Promise<JobFileRea
   };
   const check = await rehearsal();
   const input = { bytes: null, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) };
+  const seen = new Map<string, number>();
   let chars = 0;
   for await (const { line, job } of jobsOf(input, { ...options, table })) {
     if (read.jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
-    chars += writeJson(job).length;
+    const json = writeJson(job);
+    chars += json.length;
     if (chars > JOBS_CHARS_MAX) throw new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
     const { problems, warnings } = typeof job === "string"
       ? { problems: [job], warnings: [] }
       : check(job);
-    if (typeof job !== "string" && problems.length === 0) read.jobs.push({ line, job });
-    else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
+    if (typeof job !== "string" && problems.length === 0) {
+      read.jobs.push({ line, job, digest: digestOf(json, seen) });
+    } else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
     read.warnings.push(...warnings.map((warning) => `line ${line}: ${warning}`));
   }
   return read;
+}
+
+/** Equal jobs are counted in `seen`, and differ by that. */
+function digestOf(json: string, seen: Map<string, number>): string {
+  const digest = createHash("sha256").update(json).digest("hex").slice(0, 16);
+  const before = seen.get(digest) ?? 0;
+  seen.set(digest, before + 1);
+  return before === 0 ? digest : `${digest}-${before}`;
 }

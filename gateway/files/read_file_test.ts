@@ -15,8 +15,19 @@ Deno.test("readFile() tells a table's columns, valid jobs and wrong lines", asyn
     "-",
   ]);
   const job = { name: "bill", concurrencyKey: "acme", payload: { id: 7 }, priority: 1 };
-  assert.deepEqual(jobs, [{ line: 2, job }]);
+  assert.deepEqual(jobs.map(({ line, job }) => [line, job]), [[2, job]]);
   assert.match(JSON.stringify(errors), /^\[\{"line":3,"why":"priority: [^"]*"\}\]$/);
+});
+
+Deno.test("readFile() gives equal rows different digests, which other rows don't change", async () => {
+  const digests = async (text: string) => {
+    const outcome = await readFile({ kind: "jobs", content: btoa(text) });
+    assert.ok("json" in outcome);
+    return jobFileResponseSchema.parse(JSON.parse(outcome.json)).jobs.map(({ digest }) => digest);
+  };
+  const all = await digests("name\na\nb\nb");
+  assert.equal(new Set(all).size, 3);
+  assert.deepEqual(await digests("name\nb\nb"), all.slice(1));
 });
 
 Deno.test("readFile() says why a file can't be read", async () => {

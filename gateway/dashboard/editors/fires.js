@@ -11,6 +11,8 @@ import { moment } from "../parts/format.js";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+/** A clock change comes again within 53 weeks. */
+const AHEAD_MS = 372 * DAY_MS;
 /** Times of one request: more than a year of a daily rule. */
 const COUNT = 400;
 const SHOWN = 6;
@@ -81,7 +83,7 @@ export function firesPreview(id) {
 
 /** The times with a note within a year, after those that are shown anyway: one of each kind a day. */
 async function touched(next, timing, ask) {
-  const untilMs = Date.now() + 366 * DAY_MS;
+  const untilMs = Date.now() + AHEAD_MS;
   const isCut = next.length === COUNT && timing.count === undefined;
   const knownMs = isCut ? Date.parse(next.at(-1).at) : Infinity;
   const starts = knownMs < untilMs ? await momentsOfNote(timing, knownMs) : [];
@@ -104,7 +106,7 @@ async function momentsOfNote({ timezone: timeZone = "UTC", exclude }, fromMs) {
   });
   const offset = (ms) => Date.parse(`${format.format(ms).replace(" ", "T")}Z`) - ms;
   const changes = [];
-  for (let ms = fromMs - fromMs % HOUR_MS; ms < fromMs + 366 * DAY_MS; ms += DAY_MS) {
+  for (let ms = fromMs - fromMs % HOUR_MS; ms < fromMs + AHEAD_MS; ms += DAY_MS) {
     if (offset(ms) === offset(ms + DAY_MS)) continue;
     while (offset(ms) === offset(ms + HOUR_MS)) ms += HOUR_MS;
     changes.push(ms);

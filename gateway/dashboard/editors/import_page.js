@@ -30,20 +30,24 @@ class Import {
     { class: "stack", "aria-live": "polite" },
     empty("No file yet", "Nothing is submitted before you have seen what it holds."),
   );
-  #button = el("button", { class: "button primary", disabled: true }, "Submit the jobs");
-  /** @type {{content: Promise<string>, fields: Record<string, string>, titles: string[]} | null} */
+  // Not the form's own: Enter in a field must not submit thousands of jobs.
+  #button = button("Submit the jobs", () => this.#button.form.requestSubmit(), {
+    kind: "primary",
+    disabled: true,
+  });
+  /** @type {{name: string, content: Promise<string>, fields: Record<string, string>, titles: string[]} | null} */
   #file = null;
   /** @type {any} the latest dry run, while it is up to date */
   #read = null;
   #reading = Promise.resolve();
   #changes = 0;
-  #generated = "";
   #options = this.#optionFields();
   #all = fieldRow(
     queueField(this.#names),
     textField("Name of this import", "tag", {
       ...{ required: true, pattern: "[\\w.:\\-]{1,80}", title: "Letters, digits and . _ : -" },
-      hint: "Its jobs' tag. Under the same name, no line is submitted twice.",
+      value: `import-${randomKey()}`,
+      hint: "Its jobs' tag. Under the same name, no job is submitted twice.",
     }),
   );
   #fields = el(
@@ -85,15 +89,11 @@ class Import {
     return node;
   }
 
-  /** Another file gets another name: its lines are other jobs. */
+  /** A file of the same name was mended: its columns stay as they were chosen. */
   #choose(file) {
-    this.#file = { content: contentOf(file), fields: {}, titles: [] };
+    const fields = this.#file !== null && this.#file.name === file.name ? this.#file.fields : {};
+    this.#file = { name: file.name, content: contentOf(file), fields, titles: [] };
     this.#file.content.catch(() => {}); // The dry run tells it.
-    const all = readFields(this.#all);
-    if (all.tag === this.#generated || all.tag === undefined) {
-      this.#generated = `import-${randomKey()}`;
-      writeFields(this.#all, { ...all, tag: this.#generated });
-    }
     show(this.#columns);
     this.#changed();
   }
@@ -132,6 +132,8 @@ class Import {
           { class: "note" },
           path === "content" ? inPageWords(`The file: ${message}`) : error.message,
         ),
+        Object.keys(file.fields).length > 0 &&
+          button("Reset the columns", () => (file.fields = {}, this.#changed())),
         path === "" && button("Try again", () => this.#changed()),
       );
     }

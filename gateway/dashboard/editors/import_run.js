@@ -1,7 +1,8 @@
 /**
  * ImportRun: what a dry run found, and the submission of its jobs.
  *
- * Intuition: a job's id is the import's name and its line, so an import that broke off can simply be repeated.
+ * Intuition: a job's id is the import's name and a digest of the job, so an import that broke off can be repeated,
+ * and so can one whose file was mended.
  * @module
  */
 import { part, post } from "../api.js";
@@ -100,7 +101,7 @@ export async function submitJobs({ jobs, errors }, all, report) {
         el(
           "p",
           { class: "note bad" },
-          "It broke off. Submit again for the rest: no line is taken twice.",
+          "It broke off. Submit again for the rest: no job is taken twice.",
         ),
       wrongLines(done.errors),
       el("p", {}, link(`/jobs?tag=${part(all.tag)}`, "Show the jobs of this import")),
@@ -110,8 +111,8 @@ export async function submitJobs({ jobs, errors }, all, report) {
 }
 
 /** Jobs that share a key have no id of their own. */
-function requestOf({ line, job }, all) {
-  const id = job.unique ?? job.debounce ?? job.throttle ? undefined : `${all.tag}-${line}`;
+function requestOf({ digest, job }, all) {
+  const id = job.unique ?? job.debounce ?? job.throttle ? undefined : `${all.tag}-${digest}`;
   return { id, queue: all.queue, ...job, tags: [...job.tags ?? [], all.tag] };
 }
 

@@ -97,7 +97,10 @@ async function scheduleForm(id) {
   const job = groupField("job", jobFields(names));
   const flow = groupField("flow", flowJobsField(names));
   const deadline = textField("Must have succeeded by", "succeedBy", {
-    ...{ type: "time", hint: "In that zone. If it has not, an alert is raised." },
+    ...{
+      type: "time",
+      hint: ["In that zone. Rules under ", link("/alerts", "Alerts"), " say who is told."],
+    },
   });
   const reveal = () => {
     flow.hidden = kind.value === "job";

@@ -84,7 +84,7 @@ export function jobFields(names, ...more) {
       optionFields(),
       fieldRow(
         durationField("Must succeed within", "sla.succeedWithin", {
-          hint: "Or an alert is raised.",
+          hint: "After its time, such as 4h.",
         }),
         durationField("Expires after", "expires", { hint: "Cancelled unless started by then." }),
       ),
