@@ -95,7 +95,7 @@ async function mendsJob(user: User): Promise<void> {
   const job = { name: "bill", payload: { customer: 4711 }, retry: { attempts: 1 } };
   const { id } = await user.client.submit(job);
   await user.client.reach(id, "failed");
-  await user.follow("Jobs", "bill");
+  await user.follow("Failures", "Error customer 4711");
   await user.press("Edit and retry…");
   await user.fill({ Payload: '{"customer": 4711, "iban": DE89}' });
   await user.press("Run it again");
@@ -122,6 +122,16 @@ async function limitsTenant(user: User): Promise<void> {
     return (waiting.length === 1 && isHeld) || undefined;
   }, { what: "one job that waits for its key" });
   await picture(user.page, "task-limit");
+}
+
+async function tellsSlack(user: User): Promise<void> {
+  await user.follow("Alerts");
+  await user.press("New channel…");
+  await user.fill({ Name: "ops", "Webhook URL": `${user.receiver.url}/slack` });
+  await user.press("Save");
+  await user.sees("The test was delivered to ops");
+  await user.client.submit({ name: "bill", payload: { customer: 815 }, retry: { attempts: 1 } });
+  await heard(user, "/slack", "customer 815 has no IBAN");
 }
 
 async function editsSchedule(user: User): Promise<void> {
@@ -225,6 +235,7 @@ const TASKS = {
   [`${ROWS} jobs from a spreadsheet, none twice`]: importsSheet,
   "a customer's failed job is mended and runs": mendsJob,
   "one tenant is held to two at once": limitsTenant,
+  "Slack is told of a failure": tellsSlack,
   "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
   "a job is made and opened by keyboard": worksByKeyboard,
   "a flow is started, and a webhook hears of it": startsFlowWithWebhook,
