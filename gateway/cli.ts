@@ -7,7 +7,9 @@
 import manifest from "../deno.json" with { type: "json" };
 import { execute } from "./cli/execute.ts";
 import { PROCESS_WORLD } from "./cli/process_world.ts";
+import { terminalWorld } from "./cli/terminal/terminal_world.ts";
 
 if (import.meta.main) {
-  Deno.exit(await execute(Deno.args, PROCESS_WORLD, { version: manifest.version }));
+  const world = await terminalWorld(PROCESS_WORLD);
+  Deno.exit(await execute(Deno.args, world, { version: manifest.version }));
 }

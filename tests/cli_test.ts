@@ -200,6 +200,16 @@ nodeSuite("the command line", {
   "has tried every command": async (context) => {
     assert.match(await done(context, "handlers", "reload"), /greet/);
     assert.match(await done(context, "nodes"), /^NODE +STATE/);
+    assert.equal(await done(context, "health"), "ready");
+    assert.match(await done(context, "history"), /^since|^no job/);
+    assert.match(await done(context, "queues"), /^default /m);
+    assert.match(await done(context, "metrics"), /^# TYPE orrery_/m);
+    assert.match(await done(context, "whoami"), /^scopes +\[/m);
+    assert.equal(await done(context, "steps", "j1", "--json"), '{"steps":[]}');
+    assert.match(await done(context, "list", "--name", "greet", "--during", "2h"), /^j1 /m);
+    assert.equal(await done(context, "list", "--to", "yesterday"), "");
+    assert.match(await done(context, "alert", "counts", "--json"), /^\{"raised":/);
+    assert.match((await cli(context, "webhook", "put", "none", context.node().url)).err, /^404/);
     assert.equal(await done(context, "alerts"), "");
     assert.equal((await cli(context, "alert", "get", "none")).code, 1);
     assert.equal((await cli(context, "alert", "silence", "none")).code, 1);

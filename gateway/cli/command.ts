@@ -38,6 +38,8 @@ export interface RequestPlan extends GlobalArguments {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | null;
   readonly show: (answer: Answer) => string;
+  /** Tells whether the answer says that what was asked for did not happen. */
+  readonly failed?: (answer: Answer) => boolean;
   /** What goes on after the answer was shown; null: nothing. */
   readonly next: ((answer: Answer) => ProgramPlan) | null;
 }
@@ -59,7 +61,7 @@ const FORMS: typeof OPTIONS & Readonly<Record<string, OptionForm>> = OPTIONS;
 export type Values = ReturnType<typeof parseCommand>["values"];
 /** What a command adds to a plan. */
 export type Request =
-  & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes">>
+  & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "failed">>
   & Pick<RequestPlan, "path" | "show">
   & { readonly next?: (answer: Answer) => Pick<ProgramPlan, "operands" | "run"> };
 
@@ -115,6 +117,20 @@ export function parseCommand(args: readonly string[]) {
   return { ...parsed, notes: [...new Set(others)].map(lastCounts) };
 }
 
+/** The words, and the options that no command has, of arguments that {@link parseCommand} may refuse. */
+export function outlineOf(args: readonly string[]) {
+  const { positionals, tokens } = parseArgs({
+    args: [...args],
+    options: FORMS,
+    strict: false,
+    tokens: true,
+  });
+  const unknown = tokens.filter((token) =>
+    token.kind === "option" && !Object.hasOwn(FORMS, token.name)
+  );
+  return { words: positionals, unknown: unknown.map(({ index }) => args[index]!.split("=")[0]!) };
+}
+
 /** Said of an option that was given twice. */
 export function lastCounts(name: string): string {
   return `--${name} is given twice: the last one counts`;
@@ -157,6 +173,11 @@ export function readNumber(option: string, value: string): number {
   const number = Number(value);
   if (value.trim() === "" || Number.isNaN(number)) throw new Error(`--${option} takes a number`);
   return number;
+}
+
+/** The same of an option that may be missing. */
+export function optionalNumber(option: string, value: string | undefined): number | undefined {
+  return value === undefined ? undefined : readNumber(option, value);
 }
 
 /** `value` as a whole number from 1 to `max`; `fallback` when it was not given. Throws when it is none. */

@@ -8,10 +8,12 @@
  * @module
  */
 import { readTextFileSync } from "../../runtime/files/text_file_driver.ts";
+import { commandHint, didYouMean } from "./arguments/suggestions.ts";
 import {
   type Command,
   type Commands,
   EXIT,
+  outlineOf,
   parseCommand,
   type ProgramCommand,
   type ProgramPlan,
@@ -110,15 +112,20 @@ export function planCommand(
 ): RequestPlan | ProgramPlan | NoPlan {
   let command: string | null = null;
   try {
-    const parsed = parseCommand(args);
-    const [name, operands] = nameOf(parsed.positionals);
+    const { words, unknown: [unknown] } = outlineOf(args);
+    const isHelp = words[0] === "help" || unknown === "-h";
+    const [name, operands] = nameOf(words.slice(words[0] === "help" ? 1 : 0));
     const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     command = found === undefined ? null : name;
-    const { values } = parsed;
+    if (isHelp) return { kind: "usage", problem: null, command };
+    if (unknown !== undefined) throw strayOption(unknown, command);
+    const { values, notes } = parseCommand(args);
     if (values.version === true) return { kind: "version" };
     if (values.help === true || name === "") return { kind: "usage", problem: null, command };
-    if (found === undefined) throw new Error(`unknown command: ${name}`);
-    return plan(name, found, { operands, values, notes: parsed.notes, defaultUrl, readText });
+    if (found === undefined) {
+      throw new Error(`unknown command: ${name}${commandHint(words, Object.keys(COMMANDS))}`);
+    }
+    return plan(name, found, { operands, values, notes, defaultUrl, readText });
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error);
     return { kind: "usage", problem, command };
@@ -128,6 +135,12 @@ export function planCommand(
 function nameOf(positionals: readonly string[]): [name: string, operands: readonly string[]] {
   const words = GROUPS.has(positionals[0] ?? "") ? 2 : 1;
   return [positionals.slice(0, words).join(" "), positionals.slice(words)];
+}
+
+function strayOption(option: string, name: string | null): Error {
+  const known = [...GLOBAL_OPTIONS, ...COMMANDS[name ?? ""]?.options ?? ["version"]];
+  const hint = didYouMean(option.replace(/^-+/, ""), known, "--");
+  return new Error(`${name === null ? "there is" : `${name} takes`} no ${option}${hint}`);
 }
 
 interface Arguments {
@@ -151,7 +164,7 @@ function plan(
   }
   const known: readonly string[] = [...GLOBAL_OPTIONS, ...command.options];
   const stray = Object.keys(values).find((option) => !known.includes(option));
-  if (stray !== undefined) throw new Error(`${name} takes no --${stray}`);
+  if (stray !== undefined) throw strayOption(`--${stray}`, name);
   const asking = {
     notes,
     json: values.json ?? false,

@@ -2,9 +2,10 @@
  * Connection: how a command reaches the node that it asks.
  * @module
  */
-import { type Client, createClient } from "../client.ts";
-import type { AnyHandlers } from "../client.ts";
-import type { GlobalArguments } from "./command.ts";
+import { parseAsWritten } from "../../runtime/json/numbers.ts";
+import { type AnyHandlers, type Client, createClient, UnreachableError } from "../client.ts";
+import { addressOf } from "../client/requester.ts";
+import type { Answer, GlobalArguments, RequestPlan } from "./command.ts";
 import { chosenKey } from "./credentials.ts";
 import type { World } from "./world.ts";
 
@@ -33,6 +34,30 @@ export function keyHeader(
   return key === undefined ? {} : { authorization: `Bearer ${key}` };
 }
 
+/** One request, and the text of whatever answers it. Rejects with an UnreachableError when nothing does. */
+export async function exchange(
+  plan:
+    & GlobalArguments
+    & Pick<RequestPlan, "path">
+    & Partial<Pick<RequestPlan, "method" | "headers" | "body">>,
+  world: World,
+): Promise<{ readonly response: Response; readonly text: string }> {
+  const headers = { ...plan.headers, ...keyHeader(plan, world) };
+  const url = nodeUrl(plan.url);
+  try {
+    const response = await world.fetch(addressOf(url, plan.path), {
+      method: plan.method ?? "GET",
+      headers,
+      // A key is for the node that was asked, not for whom it points to.
+      redirect: "manual",
+      ...(plan.body != null && { body: plan.body }),
+    });
+    return { response, text: await response.text() };
+  } catch (error) {
+    throw new UnreachableError(plan.url, error);
+  }
+}
+
 /** A client for what is more than one request. Throws when a key is named that is none. */
 export function connect(asking: GlobalArguments, world: World): Client<AnyHandlers> {
   const key = keyOf(asking, world);
@@ -48,4 +73,13 @@ function keyOf(
 ): string | undefined {
   const [ORRERY_KEY, ORRERY_KEY_FILE] = [env("ORRERY_KEY"), env("ORRERY_KEY_FILE")];
   return chosenKey(credentials, { ORRERY_KEY, ORRERY_KEY_FILE }, readText);
+}
+
+/** Payloads and results are shown digit by digit. */
+export function readAnswer(text: string, url: string): Answer {
+  try {
+    return parseAsWritten(text) as Answer;
+  } catch {
+    throw new UnreachableError(url, new Error("what answers there is no node of Orrery"));
+  }
 }

@@ -36,6 +36,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "flow create": (id, queue) => [JSON.stringify({ jobs: [{ job: jobOf(queue) }] }), "--id", id],
   "alert silence": (id) => [id, "--for", "2h"],
   "webhook create": (id) => [id, "https://receiver.example/in", "--states", "failed"],
+  "webhook put": (id) => [id, "https://receiver.example/in"],
   "webhook replay": (id) => [id, "--sequence", "1"],
   "key add": (id) => [id, "--scopes", "read"],
   "key change": (id) => [id, "--scopes", "read"],

@@ -5,13 +5,12 @@
  * refusal with `--json`, which is an answer. cli.X2. No key is ever shown.
  * @module
  */
-import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client.ts";
 import { problemOf } from "../client/failures.ts";
-import { addressOf } from "../client/requester.ts";
-import { type Answer, EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./command.ts";
+import { didYouMean } from "./arguments/suggestions.ts";
+import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./command.ts";
 import { helpText, planCommand } from "./commands.ts";
-import { keyHeader, nodeUrl, URL_DEFAULT } from "./connection.ts";
+import { exchange, readAnswer, URL_DEFAULT } from "./connection.ts";
 import { PROGRAM } from "./help.ts";
 import type { World } from "./world.ts";
 
@@ -50,27 +49,13 @@ export async function execute(
 
 /** Sends the request and shows its answer; then whatever goes on from there. */
 async function send(plan: RequestPlan, world: World): Promise<ExitCode> {
-  const headers = { ...plan.headers, ...keyHeader(plan, world) };
-  const url = nodeUrl(plan.url);
-  let response: Response;
-  let text: string;
-  try {
-    response = await world.fetch(addressOf(url, plan.path), {
-      method: plan.method,
-      headers,
-      // A key is for the node that was asked, not for whom it points to.
-      redirect: "manual",
-      ...(plan.body !== null && { body: plan.body }),
-    });
-    text = await response.text();
-  } catch (error) {
-    throw new UnreachableError(plan.url, error);
-  }
+  const { response, text } = await exchange(plan, world);
   if (!response.ok) throw new RefusedError(problemOf(response, text));
   const answer = readAnswer(text, plan.url);
   const shown = plan.json ? text.trimEnd() : plan.show(answer);
   if (shown !== "") world.print(shown);
   if (Array.isArray(answer["warnings"])) tell(answer["warnings"], plan, world);
+  if (plan.failed?.(answer)) return EXIT.refused;
   const next = plan.next?.(answer);
   return next === undefined ? EXIT.done : await next.run(next, world);
 }
@@ -80,27 +65,19 @@ function tell(texts: readonly string[], { json }: Pick<RequestPlan, "json">, wor
   for (const text of json ? [] : texts) world.complain(text);
 }
 
-/** Payloads and results are shown digit by digit. */
-function readAnswer(text: string, url: string): Answer {
-  try {
-    return parseAsWritten(text) as Answer;
-  } catch {
-    throw new UnreachableError(url, new Error("what answers there is no node of Orrery"));
-  }
-}
-
 /** What a failure becomes: words, and a code. */
 async function guarded(
   run: () => Promise<ExitCode>,
-  { json, url }: RequestPlan | ProgramPlan,
+  plan: RequestPlan | ProgramPlan,
   world: World,
 ): Promise<ExitCode> {
+  const { json, url } = plan;
   try {
     return await run();
   } catch (error) {
     if (error instanceof RefusedError) {
       if (json) world.print(JSON.stringify(error.problem));
-      else world.complain(refusalText(error.problem));
+      else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan));
       return [429, 502, 503, 504].includes(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {
@@ -116,6 +93,15 @@ async function guarded(
   } finally {
     world.status?.("");
   }
+}
+
+/** Of a value in the query that is none of those that the refusal lists. */
+function choiceHint({ errors = [] }: ProblemDocument, plan: RequestPlan | ProgramPlan): string {
+  const query = new URLSearchParams(plan.kind === "plan" ? plan.path.split("?")[1] : "");
+  return errors.map(({ path, message }) => {
+    const choices = /^must be (?:one of )?(.*)/.exec(message)?.[1]?.split(/, | or /) ?? [];
+    return query.has(path) ? didYouMean(query.get(path)!, choices) : "";
+  }).join("");
 }
 
 function refusalText({ status, title, detail, errors }: ProblemDocument): string {

@@ -174,3 +174,19 @@ Deno.test("a node is asked below the path of its address, which needs no http://
   assert.equal(await execute(["get", "j1", "--url", "ftp://x"], world, { version: "1" }), 2);
   assert.match(complaints[0] ?? "", /^ftp:\/\/x is no node's address: write http:\/\/HOST:PORT/);
 });
+
+Deno.test("a command exits with 1 when its answer says that it did not happen", async () => {
+  for (
+    const [command, answer, code] of [
+      ["alert test ops", { delivered: false, error: null }, 1],
+      ["alert test ops", { delivered: true }, 0],
+      ["webhook test a --json", { delivered: false }, 1],
+      ["handlers reload --json", { problems: [{}] }, 1],
+      ["retry-all --state failed", { refused: 2, cursor: null }, 1],
+      ["retry-all --queue mail", { refused: 2, cursor: null }, 0],
+    ] as const
+  ) {
+    const { world } = fakeWorld({ fetch: () => Promise.resolve(Response.json(answer)) });
+    assert.equal(await execute(command.split(" "), world, { version: "1" }), code, command);
+  }
+});

@@ -4,7 +4,7 @@
  */
 import type { CommandForm } from "./command.ts";
 import { GLOBAL_OPTIONS, type OptionForm, type OptionName, OPTIONS } from "./options.ts";
-import { table } from "./table.ts";
+import { paragraph, table } from "./table.ts";
 
 /** How the program is called in its own texts. */
 export const PROGRAM = "orrery";
@@ -17,25 +17,18 @@ export interface Section {
 
 const EXIT_TEXT = `Exit codes:
   0  done
-  1  refused, or it did not end well: a watched job failed, some of many were refused
+  1  refused, even in part, or it ended badly: a watched job or a test failed
   2  wrong arguments
   3  no answer, or the node is full or draining: try again`;
 
 /** All commands, one line each. */
 export function overview(sections: readonly Section[]): string {
-  const width = Math.max(
-    ...sections.flatMap(({ commands }) =>
-      Object.entries(commands).map(([name, form]) => call(name, form).length)
-    ),
-  );
-  const lines = sections.map(({ title, commands }) =>
-    [
-      `${title}:`,
-      ...Object.entries(commands).map(([name, form]) =>
-        `  ${call(name, form).padEnd(width)}  ${form.summary}`
-      ),
-    ].join("\n")
-  );
+  const lines = sections.map(({ title, commands }) => {
+    const rows = Object.entries(commands).map((
+      [name, form],
+    ) => [`  ${call(name, form)}`, form.summary]);
+    return `${title}:\n${table(rows)}`;
+  });
   return [
     `Usage: ${PROGRAM} COMMAND [OPTION…]      (in a checkout: deno task cli COMMAND)`,
     ...lines,
@@ -50,7 +43,7 @@ export function helpOf(name: string, form: CommandForm): string {
   const options = form.options.length === 0 ? "" : " [OPTION…]";
   return [
     `${PROGRAM} ${call(name, form)}${options}`,
-    `${form.summary.charAt(0).toUpperCase()}${form.summary.slice(1)}.`,
+    paragraph(`${form.summary.charAt(0).toUpperCase()}${form.summary.slice(1)}.`),
     `Example:\n${form.examples.map((example) => `  ${PROGRAM} ${example}`).join("\n")}`,
     ...(form.options.length === 0
       ? []

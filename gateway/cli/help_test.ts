@@ -2,11 +2,7 @@ import assert from "node:assert/strict";
 import { parseCommand } from "./command.ts";
 import { COMMANDS, helpText, planCommand } from "./commands.ts";
 import { OPTIONS } from "./options.ts";
-
-/** The words of a shell's line: quotes of one kind hold words together. */
-function shellWords(line: string): string[] {
-  return [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, bare]) => quoted ?? bare!);
-}
+import { shellWords } from "./testing/planned.ts";
 
 Deno.test("every example of every command is one that the command takes", () => {
   for (const [name, { examples }] of Object.entries(COMMANDS)) {

@@ -1,7 +1,21 @@
 /**
- * Table: rows and single things for people: columns as wide as their widest cell.
+ * Table: rows and single things for people: columns as wide as their widest cell, or fitted to the terminal.
  * @module
  */
+import { fittedTable, type Screen, wrapped } from "./terminal/layout.ts";
+
+/** A process has one stdout; null: it is no terminal. */
+let screen: Screen | null = null;
+
+/** From now on, tables and paragraphs fit `terminal`. */
+export function fitTo(terminal: Screen): void {
+  screen = terminal;
+}
+
+/** A sentence or more; in a terminal, the lines behind the first are indented by `indent`. */
+export function paragraph(text: string, indent = 0): string {
+  return screen === null ? text : wrapped(text, { start: "", indent, screen }).join("\n");
+}
 
 /** The rows as lines, two spaces between columns, below `header`; nothing when there are none. Rows have equally many cells. */
 export function table(
@@ -9,6 +23,7 @@ export function table(
   header?: readonly string[],
 ): string {
   if (rows.length === 0) return "";
+  if (screen !== null) return fittedTable(rows, { header, screen }).join("\n");
   const all = header === undefined ? rows : [header, ...rows];
   const widths = all[0]!.map((_, column) => Math.max(...all.map((row) => row[column]!.length)));
   return all.map((row) =>

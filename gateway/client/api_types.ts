@@ -236,9 +236,9 @@ export interface JobRequest {
   /** A tag. */
   readonly tags?: readonly string[];
   readonly retention?: {
-    /** ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+    /** How long it is kept when it has completed. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
     readonly completed?: number | string;
-    /** ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+    /** How long it is kept when it has failed or was cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
     readonly failed?: number | string;
   };
   /** One of a tenant, say: the queue's limits of each key hold for it. */
@@ -279,12 +279,15 @@ export interface JobRequest {
 export interface RetryRequest {
   /** Attempts in all, the first included. */
   readonly attempts?: number;
+  /** Whether delays between attempts grow. */
   readonly backoff?: "exponential" | "fixed";
-  /** ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+  /** The delay before the first retry. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
   readonly base?: number | string;
+  /** By how much delays grow. */
   readonly factor?: number;
-  /** ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+  /** The longest delay between attempts. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
   readonly max?: number | string;
+  /** The share by which delays vary. */
   readonly jitter?: number;
   /** Only errors of these names are retried. */
   readonly on?: readonly string[];

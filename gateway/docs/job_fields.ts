@@ -10,10 +10,19 @@ const HEADER = `/**
  * @module
  */
 `;
-/** Fields whose options have shorter names. */
+/** Fields whose options have other names. */
 const OPTION_NAMES: Readonly<Record<string, string>> = {
   tags: "tag",
   "retry.attempts": "attempts",
+  "retry.backoff": "backoff",
+  "retry.base": "retry-base",
+  "retry.factor": "retry-factor",
+  "retry.max": "retry-max",
+  "retry.jitter": "retry-jitter",
+  "retry.on": "retry-on",
+  "retry.notOn": "retry-not-on",
+  "retention.completed": "keep-completed",
+  "retention.failed": "keep-failed",
 };
 /** Operands, not options. */
 const OPERANDS: readonly string[] = ["name", "payload"];
@@ -78,7 +87,7 @@ function optionText({ path, form, schema }: Field): string {
       ? "TIME"
       : typesOf(schema).length > 1
       ? "10m"
-      : name.split("-").at(-1)!.toUpperCase());
+      : name.split("-").at(-1)!.replace(/^on$/, "error").toUpperCase());
   const members = {
     ...{ type: "string", ...(form === "list" && { multiple: true }), takes },
     what: first.toLowerCase() + others.join("") + (form === "list" ? "; may be repeated" : ""),

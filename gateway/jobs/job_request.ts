@@ -38,11 +38,14 @@ const errorNames = z.array(z.string().min(1).max(200)).max(20);
 
 const retrySchema = z.strictObject({
   attempts: whole(1, 100).optional().meta({ description: "Attempts in all, the first included." }),
-  backoff: z.enum(["exponential", "fixed"], "must be exponential or fixed").optional(),
-  base: duration().optional(),
-  factor: z.number().min(1).max(100).optional(),
-  max: duration().optional(),
-  jitter: z.number().min(0).max(1).optional(),
+  backoff: z.enum(["exponential", "fixed"], "must be exponential or fixed").optional()
+    .meta({ description: "Whether delays between attempts grow." }),
+  base: duration({ about: "The delay before the first retry" }).optional(),
+  factor: z.number().min(1).max(100).optional().meta({ description: "By how much delays grow." }),
+  max: duration({ about: "The longest delay between attempts" }).optional(),
+  jitter: z.number().min(0).max(1).optional().meta({
+    description: "The share by which delays vary.",
+  }),
   on: errorNames.optional().meta({ description: "Only errors of these names are retried." }),
   notOn: errorNames.optional().meta({ description: "Errors of these names are never retried." }),
 }).superRefine((retry, context) => {
@@ -77,8 +80,11 @@ export const jobShape = {
     .optional().meta({ description: "Whether a lost attempt is made again." }),
   tags: z.array(tagText).max(TAGS_MAX, `must be at most ${TAGS_MAX} tags`).optional()
     .meta({ description: "A tag." }),
-  retention: z.strictObject({ completed: duration().optional(), failed: duration().optional() })
-    .optional(),
+  retention: z.strictObject({
+    completed: duration({ about: "How long it is kept when it has completed" }).optional(),
+    failed: duration({ about: "How long it is kept when it has failed or was cancelled" })
+      .optional(),
+  }).optional(),
   concurrencyKey: tagText.optional().meta({
     description: "One of a tenant, say: the queue's limits of each key hold for it.",
   }),

@@ -28,7 +28,7 @@ export function idOf(text: string): string {
 
 /** The name of a handler or a queue: `send mail` is `send-mail`, and `{mail}` is `mail`. */
 export function nameOf(text: string): string {
-  return idOf(text.replace(/[{}]|^_+|_+$/g, "").replace(/[ /]+/g, "-"));
+  return idOf(text.normalize("NFKC").replace(/[{}]|^_+|_+$/g, "").replace(/[ /]+/g, "-"));
 }
 
 /** The priority of `level` among a queue's `levels`, the least urgent first. More than ten share priorities. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Document } from "../../client.ts";
-import { table } from "../table.ts";
+import { paragraph, table } from "../table.ts";
 
 /** Things that the text names for one reason or note; JSON names all that are skipped. */
 const NAMED_MAX = 5;
@@ -73,9 +73,10 @@ export class Report {
       [from, queue, name, imported, existing].map(String)
     );
     const schedules = this.schedules.map(({ from, id, outcome, request, nextAt }) => {
-      const { cron, rrule, every } = request;
+      const { cron, rrule, every, job } = request;
       const rule = cron ?? rrule ?? `every ${Number(every) / 1_000} s`;
-      return [from, id, rule, outcome === "existing" ? "there already" : nextAt ?? "-"].map(String);
+      const next = outcome === "existing" ? "there already" : nextAt ?? "-";
+      return [from, (job as Document)["name"], rule, next, id].map(String);
     });
     const queues = this.queues.map(({ from, id, request }) => [from, id, JSON.stringify(request)]);
     const notes = [...this.#notes].map(([text, { from, count }]) => about(from, count, text));
@@ -84,7 +85,7 @@ export class Report {
     );
     return [
       table(jobs, ["JOBS OF", "QUEUE", "HANDLER", "NEW", "THERE"]),
-      table(schedules, ["SCHEDULE OF", "ID", "RULE", "NEXT"]),
+      table(schedules, ["SCHEDULE OF", "HANDLER", "RULE", "NEXT", "ID"]),
       table(queues, ["SETTINGS OF", "QUEUE", "SETTINGS"]),
       section("Notes:", notes),
       section("Skipped (--json names all):", skipped),
@@ -106,7 +107,7 @@ function counted(count: number, noun: string): string {
 
 function about(from: readonly string[], count: number, text: string): string {
   const more = count > from.length ? ` and ${count - from.length} more` : "";
-  return `  ${from.join(", ")}${more}: ${text}`;
+  return paragraph(`  ${from.join(", ")}${more}: ${text}`, 4);
 }
 
 function section(title: string, lines: readonly string[]): string {

@@ -21,6 +21,13 @@ export const ALERT_COMMANDS: Commands = {
         }),
     }),
   },
+  "alert counts": {
+    operands: [0, 0],
+    summary: "count the events that the asked node has raised, by kind",
+    examples: ["alert counts"],
+    options: [],
+    request: () => ({ path: "/alerts/counts", show: ({ raised }) => card(raised as Answer) }),
+  },
   "alert get": {
     operands: [1, 1],
     takes: "ID",
@@ -66,6 +73,7 @@ export const ALERT_COMMANDS: Commands = {
       path: "/alerts/test",
       ...jsonBody({ channel }),
       show: testText,
+      failed: ({ delivered }) => delivered !== true,
     }),
   },
 };

@@ -2,15 +2,16 @@
  * JobCommands: what the command line can do about jobs with one request.
  * @module
  */
+import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
   type Answer,
   type Commands,
   givenAny,
   jsonBody,
   lastCounts,
+  optionalNumber,
   queryText,
   readJson,
-  readNumber,
   type Request,
   type RequestCommand,
   type Values,
@@ -23,8 +24,6 @@ import { card, pageText, table } from "../table.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
 
-const FILTER = ["name", "queue", "tag"] as const satisfies readonly OptionName[];
-const FILTER_MEANINGS = { tag: "only those with this tag" } as const;
 const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName[];
 
 /** The commands by their names. */
@@ -76,7 +75,10 @@ export const JOB_COMMANDS: Commands = {
     summary: "list failed jobs, and why they failed",
     options: [...FILTER, ...PAGE],
     meanings: FILTER_MEANINGS,
-    examples: ["failed --name send-invoice --order oldest"],
+    examples: [
+      "failed --name send-invoice --order oldest",
+      "failed --schedule nightly --during yesterday",
+    ],
     request: (_, values) => listed({ ...values, state: "failed" }, failureTable),
   },
   "logs": {
@@ -90,6 +92,21 @@ export const JOB_COMMANDS: Commands = {
       show: logText,
       ...(follow === true &&
         { next: ({ next }: Answer) => ({ operands: [id, String(next)], run: followLogs }) }),
+    }),
+  },
+  "steps": {
+    operands: [1, 1],
+    takes: "ID",
+    summary: "show the steps that a job has completed",
+    options: [],
+    examples: ["steps order-7"],
+    request: ([id]) => ({
+      path: `${job(id)}/steps`,
+      show: ({ steps }) =>
+        table(
+          (steps as Answer[]).map(({ name, result }) => [String(name), JSON.stringify(result)]),
+          ["STEP", "RESULT"],
+        ),
     }),
   },
   "counts": {
@@ -162,20 +179,23 @@ function onMany(command: "cancel" | "retry" | "purge", summary: string): Request
     meanings: FILTER_MEANINGS,
     summary: `${summary}, a bounded number at a time`,
     examples: [`${command}-all --queue mail --tag batch-7`],
-    request: (_, values) => ({
-      method: "POST",
-      path: `/jobs/${command}`,
-      ...jsonBody({
-        ...{ state: values.state, name: values.name, queue: values.queue, tag: oneTag(values) },
-        ...{ all: values.all, fromStart: values["from-start"], cursor: values.cursor },
-        limit: values.limit === undefined ? undefined : readNumber("limit", values.limit),
-      }),
-      show: ({ matched, done, refused, cursor }) =>
-        pageText(`${matched} matched  ${done} done  ${refused} refused`, {
-          option: "cursor",
-          cursor,
-        }),
-    }),
+    request: (_, values) => {
+      const { all, "from-start": fromStart, cursor, limit, state, tag } = values;
+      // Jobs of one tag may not have the others.
+      if (new Set(tag).size > 1) throw new Error("only one --tag can be asked for at a time");
+      const { filter, notes } = jobFilter(values);
+      return {
+        ...{ method: "POST", path: `/jobs/${command}`, notes },
+        ...jsonBody({ ...filter, all, fromStart, cursor, limit: optionalNumber("limit", limit) }),
+        show: ({ matched, done, refused, cursor }) =>
+          pageText(`${matched} matched  ${done} done  ${refused} refused`, {
+            option: "cursor",
+            cursor,
+          }),
+        // Without a state, jobs match that the command is not for.
+        failed: ({ refused }) => state !== undefined && refused !== 0,
+      };
+    },
   };
 }
 
@@ -205,18 +225,13 @@ function jobTable({ jobs, cursor }: Answer): string {
 
 /** A list that is looked at: of several tags the last one counts. */
 function listed(values: Values, show: Request["show"]): Request {
-  const { state, name, queue, tag = [], order, limit, cursor } = values;
+  const { tag, order, limit, cursor } = values;
+  const { filter, notes } = jobFilter(values);
   return {
-    path: `/jobs${queryText({ state, name, queue, tag: tag.at(-1), order, limit, cursor })}`,
+    path: `/jobs${queryText({ ...filter, order, limit, cursor })}`,
     show,
-    notes: new Set(tag).size > 1 ? [lastCounts("tag")] : [],
+    notes: new Set(tag).size > 1 ? [...notes, lastCounts("tag")] : notes,
   };
-}
-
-/** The tag of jobs with which something is done. Throws when there are several: those of one may not have the others. */
-function oneTag({ tag = [] }: Values): string | undefined {
-  if (new Set(tag).size > 1) throw new Error("only one --tag can be asked for at a time");
-  return tag[0];
 }
 
 function failureTable({ jobs, cursor }: Answer): string {

@@ -2,15 +2,8 @@
  * JobUpdate: the command that changes a job which waits.
  * @module
  */
-import {
-  type Answer,
-  given,
-  jsonBody,
-  orNull,
-  readJson,
-  readNumber,
-  type RequestCommand,
-} from "../command.ts";
+import { type Answer, jsonBody, orNull, readJson, type RequestCommand } from "../command.ts";
+import { fieldsOf, JOB_OPTIONS } from "./submission.ts";
 
 /** The path of a job. */
 export function job(id = ""): string {
@@ -30,7 +23,8 @@ export const UPDATE_COMMAND: RequestCommand = {
   summary: "change a job that waits; what is not given stays",
   options: [
     ...["run-at", "delay", "payload", "queue", "priority", "attempts", "timeout"] as const,
-    ...["expires", "tag", "concurrency-key"] as const,
+    ...["expires", "tag", "concurrency-key", "backoff"] as const,
+    ...JOB_OPTIONS.filter((option) => option.startsWith("retry-")),
   ],
   meanings: {
     delay: "start that much later than now",
@@ -43,19 +37,15 @@ export const UPDATE_COMMAND: RequestCommand = {
     `update order-7 --payload '{"customer":"c-18"}'`,
   ],
   request: ([id], values, readText) => {
-    const { delay, payload, queue, priority, attempts, timeout, expires, tag } = values;
+    const { payload, timeout, expires } = values;
     return {
       method: "PATCH",
       path: job(id),
       show: jobLine,
-      ...jsonBody(given({
-        ...{ delay, queue, tags: tag, timeout: orNull(timeout), expires: orNull(expires) },
-        runAt: values["run-at"],
+      ...jsonBody({
+        ...{ ...fieldsOf(values), timeout: orNull(timeout), expires: orNull(expires) },
         payload: payload === undefined ? undefined : readJson("--payload", payload, readText),
-        priority: priority === undefined ? undefined : readNumber("priority", priority),
-        retry: attempts === undefined ? undefined : { attempts: readNumber("attempts", attempts) },
-        concurrencyKey: values["concurrency-key"],
-      })),
+      }),
     };
   },
 };

@@ -10,16 +10,17 @@ import {
   EXIT,
   given,
   jsonBody,
+  optionalNumber,
   orNull,
   type RunProgram,
   type Values,
 } from "../command.ts";
 import type { OptionName } from "../options.ts";
-import { table } from "../table.ts";
+import { card, table } from "../table.ts";
 
 const GRANT: readonly OptionName[] = [
   ...["scopes", "namespaces", "expires", "rate", "handlers", "queue", "waiting-max"] as const,
-  "audit-reads",
+  ...["burst", "audit-reads"] as const,
 ];
 const MEANINGS = {
   expires: "when it ends, 90d or a time; none: never",
@@ -43,6 +44,13 @@ export const KEY_COMMANDS: Commands = {
         return `${table(rows, COLUMNS)}\n\nUses are known since ${usesSince}.`;
       },
     }),
+  },
+  "whoami": {
+    operands: [0, 0],
+    summary: "show whose key is used, and what it may do",
+    examples: ["whoami"],
+    options: [],
+    request: () => ({ path: "/me", show: card }),
   },
   "key add": {
     operands: [1, 1],
@@ -98,11 +106,13 @@ function key(name = ""): string {
 function grantOf(values: Values): Record<string, unknown> {
   const { scopes, namespaces, expires, rate, handlers, queue } = values;
   const [requests, per] = rate?.split("/") ?? [];
+  const burst = optionalNumber("burst", values.burst);
+  if (burst !== undefined && !orNull(rate)) throw new Error("--burst needs --rate");
   const waitingMax = orNull(values["waiting-max"]);
   return given({
     ...{ scopes: listed(scopes), namespaces: listed(namespaces), handlers: listed(handlers) },
     ...{ expires: orNull(expires), queue, auditReads: values["audit-reads"] },
-    rate: orNull(rate) && { requests: Number(requests), ...given({ per }) },
+    rate: orNull(rate) && { requests: Number(requests), ...given({ per, burst }) },
     waitingMax: waitingMax && Number(waitingMax),
   });
 }

@@ -2,7 +2,9 @@
  * NodeCommands: what the command line can do about nodes, and what it shows of the handlers of one.
  * @module
  */
-import type { Answer, Commands } from "../command.ts";
+import { problemOf, RefusedError } from "../../client/failures.ts";
+import { type Answer, type Commands, EXIT } from "../command.ts";
+import { exchange, readAnswer } from "../connection.ts";
 import { table } from "../table.ts";
 
 /** The commands by their names. */
@@ -13,6 +15,31 @@ export const NODE_COMMANDS: Commands = {
     options: [],
     examples: ["nodes"],
     request: () => ({ path: "/cluster", show: nodeTable }),
+  },
+  "health": {
+    operands: [0, 0],
+    summary: "tell whether the asked node is ready, and if not, why",
+    options: [],
+    examples: ["health"],
+    run: async (plan, world) => {
+      const { response, text } = await exchange({ ...plan, path: "/readyz" }, world);
+      const { ready, reasons } = readAnswer(text, plan.url);
+      if (!Array.isArray(reasons)) throw new RefusedError(problemOf(response, text));
+      world.print(plan.json ? text : ready ? "ready" : `not ready: ${reasons.join("; ")}`);
+      return ready ? EXIT.done : EXIT.unreachable;
+    },
+  },
+  "metrics": {
+    operands: [0, 0],
+    summary: "print the asked node's metrics, as Prometheus reads them",
+    options: [],
+    examples: ["metrics"],
+    run: async (plan, world) => {
+      const { response, text } = await exchange({ ...plan, path: "/metrics" }, world);
+      if (!response.ok) throw new RefusedError(problemOf(response, text));
+      world.print(plan.json ? JSON.stringify({ text }) : text.trimEnd());
+      return EXIT.done;
+    },
   },
   "drain": {
     operands: [1, 1],
@@ -38,7 +65,12 @@ export const NODE_COMMANDS: Commands = {
     summary: "have the asked node read its handlers folder again",
     options: [],
     examples: ["handlers reload"],
-    request: () => ({ method: "POST", path: "/handlers/reload", show: handlerTable }),
+    request: () => ({
+      method: "POST",
+      path: "/handlers/reload",
+      show: handlerTable,
+      failed: ({ problems }) => (problems as unknown[]).length > 0,
+    }),
   },
 };
 

@@ -2,6 +2,8 @@
  * ScheduleCommands: what the command line can do about recurring schedules.
  * @module
  */
+import { FILTER_MEANINGS } from "../arguments/job_filter.ts";
+import { lenientRange } from "../arguments/time_range.ts";
 import {
   type Answer,
   type Commands,
@@ -35,6 +37,8 @@ const TIMING = [
   ...["overlap", "misfire", "misfire-window", "misfire-max", "dst-gap", "dst-overlap"],
   ...["exclude", "exclude-calendar", "move"],
 ] as const satisfies readonly OptionName[];
+
+const AFTER = "only times after this one, as in 2027-01-01T00:00:00Z";
 
 /** The commands by their names. */
 export const SCHEDULE_COMMANDS: Commands = {
@@ -71,8 +75,14 @@ export const SCHEDULE_COMMANDS: Commands = {
     operands: [0, 0],
     summary: "show when one would fire",
     examples: ["schedule preview --cron '0 2 * * *' --timezone Europe/Berlin"],
-    options: TIMING,
-    request: (_, values) => post("/schedule/preview", nextTable, timing(values)),
+    options: [...TIMING, "limit", "after"],
+    meanings: { after: AFTER },
+    request: (_, values) =>
+      post(
+        `/schedule/preview${queryText({ count: values.limit, after: values.after })}`,
+        nextTable,
+        timing(values),
+      ),
   },
   "schedule get": {
     operands: [1, 1],
@@ -87,9 +97,10 @@ export const SCHEDULE_COMMANDS: Commands = {
     takes: "ID",
     summary: "show when it fires next",
     examples: ["schedule next nightly --count 3"],
-    options: ["count"],
-    request: ([id], { count }) => ({
-      path: `${schedule(id)}/next${queryText({ count })}`,
+    options: ["count", "after"],
+    meanings: { after: AFTER },
+    request: ([id], { count, after }) => ({
+      path: `${schedule(id)}/next${queryText({ count, after })}`,
       show: nextTable,
     }),
   },
@@ -138,13 +149,20 @@ export const SCHEDULE_COMMANDS: Commands = {
     operands: [3, 3],
     takes: "ID FROM TO",
     summary: "make the jobs of past times that have none",
-    examples: ["schedule backfill nightly 2027-01-01T00:00:00Z 2027-01-08T00:00:00Z"],
-    options: [],
-    request: ([id, from, to]) =>
-      post(`${schedule(id)}/backfill`, ({ jobIds, next }) => {
+    examples: [
+      "schedule backfill nightly 2027-01-01T00:00:00Z 2027-01-08T00:00:00Z",
+      "schedule backfill nightly monday now",
+    ],
+    options: ["timezone"],
+    meanings: { timezone: FILTER_MEANINGS.timezone },
+    request: ([id, from, to], { timezone }) => {
+      const { notes, ...range } = lenientRange({ from, to, timezone });
+      const request = post(`${schedule(id)}/backfill`, ({ jobIds, next }) => {
         const more = next === null ? [] : [`not all of it: go on from ${next}`];
         return [...jobIds as string[], ...more].join("\n");
-      }, { from, to }),
+      }, range);
+      return { ...request, notes };
+    },
   },
   "schedule delete": {
     operands: [1, 1],

@@ -36,7 +36,7 @@ export function submission(
 }
 
 /** The fields that options name, within others where they lie there. */
-function fieldsOf(values: Values): Record<string, unknown> {
+export function fieldsOf(values: Values): Record<string, unknown> {
   const job: Record<string, unknown> = {};
   for (const [option, { field, form }] of Object.entries(JOB_FIELD_OPTIONS)) {
     const value = values[option as keyof typeof JOB_FIELD_OPTIONS];

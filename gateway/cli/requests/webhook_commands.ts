@@ -2,7 +2,16 @@
  * WebhookCommands: what the command line can do about webhooks.
  * @module
  */
-import { type Answer, type Command, type Commands, jsonBody } from "../command.ts";
+import { FILTER_MEANINGS } from "../arguments/job_filter.ts";
+import { lenientRange } from "../arguments/time_range.ts";
+import {
+  type Answer,
+  type Command,
+  type Commands,
+  jsonBody,
+  type ReadText,
+  type Values,
+} from "../command.ts";
 import { card, table } from "../table.ts";
 
 const plain = (verb: string, summary: string): Command => ({
@@ -13,6 +22,14 @@ const plain = (verb: string, summary: string): Command => ({
   options: [],
   request: ([id]) => ({ method: "POST", path: `${webhook(id)}/${verb}`, show: line }),
 });
+
+const SETTINGS = {
+  options: [
+    ...["states", "queues", "names", "tag", "progress", "batch", "description"],
+    ...["secret", "secret-env", "secret-file"],
+  ],
+  meanings: { tag: "jobs with this tag", batch: "events in one request" },
+} as const;
 
 /** The commands by their names. */
 export const WEBHOOK_COMMANDS: Commands = {
@@ -31,20 +48,24 @@ export const WEBHOOK_COMMANDS: Commands = {
     takes: "ID URL",
     summary: "have the news of jobs sent there; prints the secret that signs them, once",
     examples: ["webhook create billing https://example.com/in --states completed,failed"],
-    options: ["states", "queues", "names", "tag", "batch", "secret-env", "secret-file"],
-    meanings: { tag: "jobs with this tag", batch: "events in one request" },
-    request: ([id, url], { states, queues, names, tag, batch, ...secret }) => ({
+    ...SETTINGS,
+    request: ([id, url], values, readText) => ({
       method: "POST",
       path: "/webhook",
-      ...jsonBody({
-        ...{ id, url, states: listed(states), queues: listed(queues), names: listed(names) },
-        tags: tag ?? [],
-        ...(batch !== undefined && { batch: Number(batch) }),
-        ...(secret["secret-env"] !== undefined && { secretEnv: secret["secret-env"] }),
-        ...(secret["secret-file"] !== undefined && { secretFile: secret["secret-file"] }),
-      }),
+      ...jsonBody({ id, url, ...settingsOf(values, readText) }),
       show: ({ signingSecret, ...rest }) =>
         signingSecret === null ? line(rest) : `${line(rest)}\n${signingSecret}`,
+    }),
+  },
+  "webhook put": {
+    operands: [2, 2],
+    takes: "ID URL",
+    summary: "replace all its settings; the secret stays unless one is given",
+    examples: ["webhook put billing https://example.com/in --states failed"],
+    ...SETTINGS,
+    request: ([id, url], values, readText) => ({
+      ...{ method: "PUT", path: webhook(id), show: line },
+      ...jsonBody({ url, ...settingsOf(values, readText) }),
     }),
   },
   "webhook get": {
@@ -65,6 +86,7 @@ export const WEBHOOK_COMMANDS: Commands = {
       method: "POST",
       path: `${webhook(id)}/test`,
       show: ({ delivered, error }) => delivered === true ? "delivered" : `not delivered: ${error}`,
+      failed: ({ delivered }) => delivered !== true,
     }),
   },
   "webhook pause": plain("pause", "send nothing for a while; events wait"),
@@ -74,16 +96,18 @@ export const WEBHOOK_COMMANDS: Commands = {
     takes: "ID",
     summary: "go on with an earlier event, or a later one",
     examples: ["webhook replay billing --from 2027-01-01T00:00:00Z"],
-    options: ["from", "sequence"],
-    request: ([id], { from, sequence }) => ({
-      method: "POST",
-      path: `${webhook(id)}/replay`,
-      ...jsonBody({
-        ...(from !== undefined && { from }),
-        ...(sequence !== undefined && { sequence: Number(sequence) }),
-      }),
-      show: line,
-    }),
+    options: ["from", "timezone", "sequence"],
+    meanings: {
+      from: "with the first event since then: 2h, yesterday, a date or a time",
+      timezone: FILTER_MEANINGS.timezone,
+    },
+    request: ([id], values) => {
+      const { from, notes } = lenientRange(values);
+      return {
+        ...{ method: "POST", path: `${webhook(id)}/replay`, show: line, notes },
+        ...jsonBody({ from, sequence: values.sequence && Number(values.sequence) }),
+      };
+    },
   },
   "webhook delete": {
     operands: [1, 1],
@@ -99,6 +123,19 @@ const COLUMNS = ["ID", "STATUS", "URL", "WAITING", "LAST ERROR"];
 
 function webhook(id = ""): string {
   return `/webhook/${encodeURIComponent(id)}`;
+}
+
+function settingsOf(values: Values, readText: ReadText): Record<string, unknown> {
+  const { states, queues, names, tag = [], batch, progress, description, secret } = values;
+  if (secret !== undefined && !/^(@|-$)/.test(secret)) {
+    throw new Error("--secret takes @FILE or -: others on the machine can see arguments");
+  }
+  return {
+    ...{ states: listed(states), queues: listed(queues), names: listed(names), tags: tag },
+    ...{ progress, description, batch: batch && Number(batch) },
+    secret: secret && readText(secret.replace(/^@/, "")).trim(),
+    ...{ secretEnv: values["secret-env"], secretFile: values["secret-file"] },
+  };
 }
 
 function listed(given: string | undefined): readonly string[] {

@@ -21,3 +21,8 @@ export function problemOf(args: readonly string[], readText: ReadText = noFiles)
   const plan = planCommand(args, "http://node:1", readText);
   return plan.kind === "usage" ? plan.problem : assert.fail(`there is a ${plan.kind}`);
 }
+
+/** The words of a shell's line: quotes of one kind hold words together. */
+export function shellWords(line: string): string[] {
+  return [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, bare]) => quoted ?? bare!);
+}

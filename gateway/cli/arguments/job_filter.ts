@@ -1,0 +1,26 @@
+/**
+ * JobFilter: the options that choose jobs, for lists and for commands on many.
+ * @module
+ */
+import type { Values } from "../command.ts";
+import { RANGE_OPTIONS, timeRange } from "./time_range.ts";
+
+/** The options, but `--state`, which some commands imply. */
+export const FILTER = ["name", "queue", "tag", "schedule", "flow", ...RANGE_OPTIONS] as const;
+
+/** What they mean in a filter. */
+export const FILTER_MEANINGS = {
+  queue: "only those of this queue",
+  tag: "only those with this tag",
+  timezone: "whose days and clock are meant; default: this machine's",
+} as const;
+
+/** The API's fields, and how times were understood. Throws when one cannot be read. */
+export function jobFilter(values: Values) {
+  const { state, name, queue, tag, schedule: scheduleId, flow: flowId } = values;
+  const { notes, ...range } = timeRange(values);
+  return {
+    filter: { state, name, queue, tag: tag?.at(-1), scheduleId, flowId, ...range },
+    notes: notes.map((note) => `jobs created ${note}`),
+  };
+}

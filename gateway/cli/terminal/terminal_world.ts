@@ -1,0 +1,28 @@
+/**
+ * TerminalWorld: a world whose output suits a terminal, where it goes to one. Pipes and files get it unchanged.
+ * @module
+ */
+import { fitTo, paragraph } from "../table.ts";
+import type { World } from "../world.ts";
+import { stringWidth } from "./deps.ts";
+import { coloured, printable } from "./styles.ts";
+
+/** Of a terminal that doesn't say. */
+const COLUMNS_DEFAULT = 80;
+
+/** `world`, for the streams of this process. */
+export async function terminalWorld(world: World): Promise<World> {
+  const complain = Deno.stderr.isTerminal()
+    ? (text: string) => world.complain(printable(text).replace(/.+/g, (line) => paragraph(line, 2)))
+    : world.complain;
+  if (!Deno.stdout.isTerminal()) return { ...world, complain };
+  fitTo({
+    columns: Deno.consoleSize().columns || COLUMNS_DEFAULT,
+    widthOf: (await stringWidth()).default,
+    year: new Date(world.wallMs()).getUTCFullYear(),
+  });
+  const hasColour = !world.env("NO_COLOR") && world.env("TERM") !== "dumb";
+  const print = (text: string) =>
+    world.print(hasColour ? coloured(printable(text)) : printable(text));
+  return { ...world, complain, print };
+}
