@@ -16,7 +16,7 @@ export const URL_DEFAULT = "http://127.0.0.1:8080";
  * The address of a node as people give it: with its path, where a proxy serves it below one; without `http://` too; or
  * as a browser shows the dashboard or the pages of the API. Throws when it is none.
  */
-export function nodeUrl(given: string): string {
+function nodeUrl(given: string): string {
   const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
@@ -26,7 +26,7 @@ export function nodeUrl(given: string): string {
 }
 
 /** The header with the key, if there is one. Throws when a key is named that is none. */
-export function keyHeader(
+function keyHeader(
   asking: GlobalArguments,
   world: Pick<World, "env" | "readText">,
 ): Readonly<Record<string, string>> {

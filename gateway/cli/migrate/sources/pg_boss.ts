@@ -43,6 +43,11 @@ export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGene
     yield* entriesOf(db, options);
   } catch (error) {
     const { message, code = "", severity } = error as Error & { code?: string; severity?: string };
+    if (message.startsWith("SASL")) {
+      throw new Error(
+        `PostgreSQL at ${url.host} asks for a password: give it in the URL or as PGPASSWORD`,
+      );
+    }
     // Class 57 is a server that starts or stops.
     const isLost = severity === undefined ? !isConnected : code.startsWith("57");
     throw new (isLost ? SourceUnreachable : Error)(`PostgreSQL at ${url.host}: ${message || code}`);
