@@ -8,6 +8,7 @@
  * `--only telemetry` what measuring itself costs a node, `--only traces` what it costs to be traced,
  * `--only schedules` how late the fires of a hundred thousand schedules are,
  * `--only dashboard` what a million jobs cost whoever looks at them,
+ * `--only inbox` how fast failures and texts are found among them,
  * `--only teams` what they cost a team of a hundred jobs beside them,
  * `--only recovery` how soon a cluster goes on after what the chaos tests do to it.
  * @module
@@ -16,6 +17,7 @@ import { installPeers, PACKAGES } from "./peers/install.ts";
 import { type Contest, contestsOn } from "./contests.ts";
 import { startRedis } from "./harness/redis.ts";
 import { measureDashboard } from "./standalone/dashboard.ts";
+import { measureInbox } from "./standalone/inbox.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
 import { measureRecovery } from "./standalone/recovery.ts";
@@ -36,6 +38,7 @@ const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]
   traces: measureTraces,
   schedules: measureSchedules,
   dashboard: measureDashboard,
+  inbox: measureInbox,
   teams: measureTeams,
   recovery: measureRecovery,
 };

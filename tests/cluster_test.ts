@@ -3,6 +3,7 @@ import { FINAL_STATES, type JobView } from "./support/client.ts";
 import type { RigNode } from "./support/cluster_rig.ts";
 import { runBehindBacklog } from "./cluster_steps/fairness.ts";
 import { DEBOUNCE, UNIQUE } from "./cluster_steps/unique.ts";
+import { FAILURES } from "./cluster_steps/failures.ts";
 import { WEBHOOKS } from "./cluster_steps/webhooks.ts";
 import { eventually } from "./support/eventually.ts";
 import { NODE_NAMES } from "./support/test_length.ts";
@@ -75,6 +76,7 @@ clusterSuite("three nodes form one cluster", {
   "ten jobs of a key need not wait for another key's backlog": (rig) =>
     runBehindBacklog(rig.nodes[0]!.client),
   ...DEBOUNCE,
+  ...FAILURES,
   ...WEBHOOKS,
   "the node that was killed comes back": async (rig) => {
     await rig.restart(rig.nodes[2] as RigNode);

@@ -1,7 +1,7 @@
 /** Users' actions in the dashboard, in a real browser. */
 import assert from "node:assert/strict";
 import type { Browser } from "./browser/deps.ts";
-import { openPage, picture } from "./support/browser.ts";
+import { openPage, picture, violations } from "./support/browser.ts";
 import type { Client } from "./support/client.ts";
 import { browserTest } from "./support/dashboard_look.ts";
 import {
@@ -117,6 +117,36 @@ async function isLive(
   await page.context().close();
 }
 
+/** By keyboard: a group is ticked and dismissed; its job is restored. A search without end is stopped. */
+async function triages(browser: Browser, url: string): Promise<void> {
+  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
+  await page.goto(`${url}/#/failures?queue=orders`);
+  await page.getByText(/order\.ts:\d/).waitFor();
+  for (const key of ["j", "x", "a", "Tab", "Enter"]) await page.keyboard.press(key);
+  await page.getByRole("heading", { name: "Dismiss 1 job?" }).waitFor();
+  await page.keyboard.press("Enter");
+  await page.getByText("No failure waits for you").waitFor();
+  await page.getByRole("link", { name: "Dismissed" }).click();
+  await page.getByRole("link", { name: /^CarrierError/ }).click();
+  await page.getByLabel("Tick broken").check();
+  await page.getByText("Thrown at").waitFor();
+  assert.deepEqual(await violations(page), []);
+  await page.getByRole("button", { name: "Restore 1…" }).click();
+  await page.getByRole("button", { name: "Restore it" }).click();
+  await page.getByText("No job is left with this error").waitFor();
+  const json = { jobs: [], cursor: "more", previous: null };
+  await page.route(/search=endless&limit=50$/, (route) => route.fulfill({ json }));
+  await page.route(/cursor=more/, () => {});
+  await page.goto(`${url}/#/jobs?search=endless`);
+  await page.getByRole("button", { name: "Stop" }).click();
+  await page.getByText("the search was stopped").waitFor();
+  await page.getByLabel("Search").fill("broken");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "Timeline" }).waitFor();
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+}
+
 /** A file that failed to load is requested again. */
 async function loadsAgain(browser: Browser, url: string): Promise<void> {
   const { page } = await openPage(browser, { theme: "light", width: 1400 });
@@ -180,6 +210,7 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
     () => isLive(browser, { url, client }),
   );
   await test.step("a partly loaded page is loaded again", () => loadsAgain(browser, url));
+  await test.step("failures are dismissed and restored", () => triages(browser, url));
   await test.step("texts of users stay texts", () => staysInert(browser, url));
   await test.step(
     "paging forwards and backwards, also by keyboard, shows the same jobs",

@@ -12,15 +12,12 @@ import { decodeSchedule, draftOfSchedule, encodeSchedule } from "../../actors/sc
 import { type JobTemplate, SCHEDULE_DEFAULTS } from "../../actors/schedule/spec.ts";
 import { hashOfKey, newKeyText } from "../../services/keys/key_ring.ts";
 import { actorId, shardOf } from "../../runtime/ids.ts";
-import { BATCH_WRITES_MAX, BATCHES_IN_FLIGHT_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import { openStore } from "../../runtime/store/open_driver.ts";
-import { systemClock } from "../../runtime/system/system_clock.ts";
+import { fillStore, SHARDS } from "../orrery/fill_store.ts";
 import { startRedis } from "../harness/redis.ts";
 import { startNodeProcess } from "../orrery/node_process.ts";
 import { quantile } from "../stats.ts";
 
-const SHARDS = 256;
 const TEAM_JOBS = 100;
 /** For this many jobs a team has one flow and one schedule. */
 const JOBS_PER_PLAN = 20;
@@ -57,7 +54,7 @@ export async function measureTeams({ jobs }: { readonly jobs: number }): Promise
     if (redis !== undefined) stores.push(`redis://127.0.0.1:${redis.port}`);
     const columns: Map<string, string>[] = [];
     for (const store of stores) {
-      await fill(store, jobs);
+      await fillStore(store, drafts(jobs));
       const node = await startNodeProcess(store, { more: ["--config", config] });
       columns.push(await timesOf(node.url, key).finally(() => node.stop("SIGKILL")));
     }
@@ -74,27 +71,6 @@ export async function measureTeams({ jobs }: { readonly jobs: number }): Promise
     await redis?.stop();
     await Deno.remove(dir, { recursive: true });
   }
-}
-
-/** Writes everything to the store at `url`, with as many commits under way as a node has. */
-async function fill(url: string, jobs: number): Promise<void> {
-  const store = await openStore(url, { shards: SHARDS }, { clock: systemClock });
-  const size = store.commitWritesMax ?? BATCH_WRITES_MAX;
-  const underWay = new Set<Promise<unknown>>();
-  let batch: Draft[] = [];
-  const send = async () => {
-    const writes = batch.map((draft) => ({ kind: "insert", draft }) as const);
-    batch = [];
-    const one: Promise<unknown> = store.apply(writes).finally(() => underWay.delete(one));
-    underWay.add(one);
-    if (underWay.size >= BATCHES_IN_FLIGHT_MAX) await Promise.race(underWay);
-  };
-  for (const draft of drafts(jobs)) {
-    if (batch.push({ ...draft, shard: shardOf(draft.id, SHARDS) }) === size) await send();
-  }
-  await send();
-  await Promise.all(underWay);
-  await store.close();
 }
 
 /** The other team's actors, and evenly among them this one's. */

@@ -88,7 +88,8 @@ export async function actOn(command, { filters, which }) {
   go.remove();
   away.textContent = "Stop";
   away.focus();
-  await apply(command, { parts, total, status, dialog });
+  // Jobs that are not over change their states, and could slip from one part to another.
+  await apply(command, { parts: command === "cancel" ? filters : parts, total, status, dialog });
   return true;
 }
 
@@ -113,22 +114,23 @@ async function* pages(filters, ask, dialog) {
 }
 
 async function apply(command, { parts, total, status, dialog }) {
-  let [done, refused, trouble] = [0, 0, ""];
+  let [done, trouble] = [0, ""];
   const tell = () =>
     show(
       status,
-      el("progress", { max: total, value: done + refused, "aria-label": "Done" }),
+      el("progress", { max: total, value: done, "aria-label": "Done" }),
       `${count(done)} of ${count(total)}`,
     );
   tell();
   try {
     for await (const answer of pages(parts, (body) => post(`/jobs/${command}`, body), dialog)) {
       done += answer.done;
-      refused += answer.refused;
       tell();
     }
     if (!dialog.open) trouble = ", then stopped";
-    else if (refused > 0) trouble = `; ${count(refused)} had changed meanwhile or did not answer`;
+    else if (done < total) {
+      trouble = `; ${count(total - done)} had changed meanwhile or did not answer`;
+    }
   } catch (error) {
     trouble = `, then: ${error.message}`;
   }
