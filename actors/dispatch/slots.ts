@@ -13,6 +13,7 @@
  * dispatch.Q5. An attempt whose start is not committed when it ends keeps its slot until its end is.
  * @module
  */
+import { ChurnMap } from "../../runtime/churn_map.ts";
 import { type DueEntry, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
 
@@ -52,11 +53,11 @@ export class Slots {
   /** Slots taken in each queue, and in each lane of a key. */
   readonly #in = new Map<string, number>();
   /** Reservations by actor id: the lane in which each was made. */
-  readonly #reserved = new Map<string, string>();
+  readonly #reserved = new ChurnMap<string, string>();
   /** Running attempts, by token. */
-  readonly #running = new Map<string, string>();
+  readonly #running = new ChurnMap<string, string>();
   /** Attempts that ended and keep their room for a moment, by token (dispatch.Q5). */
-  readonly #ending = new Map<string, string>();
+  readonly #ending = new ChurnMap<string, string>();
 
   readonly #dedicated: ReadonlyMap<string, number>;
   #admission: Admission | null = null;
@@ -198,7 +199,7 @@ export class Slots {
 
   /** Tokens of the running attempts. */
   tokens(): string[] {
-    return [...this.#running.keys()];
+    return this.#running.keys();
   }
 
   #hasRoom(line: string): boolean {

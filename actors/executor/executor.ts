@@ -11,6 +11,7 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
+import { ChurnMap } from "../../runtime/churn_map.ts";
 import type { Timer } from "../../runtime/clock.ts";
 import { Submissions } from "./continuation/submissions.ts";
 import { builtins } from "./builtin/builtins.ts";
@@ -62,7 +63,7 @@ class NodeExecutor implements Executor {
   readonly #pool: Pools;
   readonly #reaper: ProcessReaper;
   readonly #submissions: Submissions;
-  readonly #waiting = new Map<string, WaitingOrder>();
+  readonly #waiting = new ChurnMap<string, WaitingOrder>();
   readonly #loader: Loader;
   /** Retry rules of the handlers of running attempts, if they have any. */
   readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
@@ -191,10 +192,7 @@ class NodeExecutor implements Executor {
     if (retry !== undefined) this.#retries.set(order.key, retry);
     if (inline) {
       const { run, bigint } = inline;
-      this.#inline.start(order, {
-        ...{ run, bigint, graceMs },
-        timeoutMs: order.timeoutMs ?? timeoutMs,
-      });
+      this.#inline.start(order, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
     } else if (handler) this.#pool.run(order, handler);
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }

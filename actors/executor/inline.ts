@@ -9,6 +9,7 @@
  * Not here: untrusted code (pool/).
  * @module
  */
+import { ChurnMap } from "../../runtime/churn_map.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { createContext } from "./attempt/context.ts";
@@ -62,7 +63,7 @@ export class InlineRunner {
   readonly #reports: ReportsWithSubmit;
   readonly #clock: Clock;
   readonly #spans: CodeSpans | undefined;
-  readonly #attempts = new Map<string, InlineAttempt>();
+  readonly #attempts = new ChurnMap<string, InlineAttempt>();
 
   constructor(
     { reports, clock, spans }: {
@@ -114,7 +115,7 @@ export class InlineRunner {
 
   /** Ends every attempt as `interrupted`; their code is asked to stop. */
   close(): void {
-    for (const attempt of [...this.#attempts.values()]) {
+    for (const attempt of this.#attempts.values()) {
       const { controller } = attempt;
       this.#end(attempt, interrupted("the node stops"));
       controller?.abort(new DOMException("the node stops", "AbortError"));
@@ -142,15 +143,16 @@ export class InlineRunner {
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(attempt: InlineAttempt, bigint: BigIntChoice): HandlerContext {
-    const { key, ...order } = attempt.order;
+    const { key, fence, scheduledForMs, checkpoint, steps, parents, run, trace } = attempt.order;
     const { jobId, attempt: number } = key;
     const reports = this.#reports;
     const live = () => this.#attempts.get(key.token) === attempt;
     const durable = <Kept>(keep: () => Promise<Kept>): Promise<Kept> =>
       live() ? keep() : Promise.reject(new Error("the attempt is over"));
-    return createContext({ ...order, jobId, attempt: number }, {
+    const facts = { jobId, attempt: number, fence, scheduledForMs, checkpoint, steps, parents, run };
+    return createContext(facts, {
       signal: () => (attempt.controller ??= new AbortController()).signal,
-      spans: order.trace && this.#spans,
+      spans: trace && this.#spans,
       bigint,
       now: () => this.#clock.wallMs(),
       sink: {

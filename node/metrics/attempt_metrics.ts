@@ -5,6 +5,7 @@
  * passes everything on. Attempts that never began are not measured.
  * @module
  */
+import { ChurnMap } from "../../runtime/churn_map.ts";
 import { isPostponed } from "../../actors/executor/continuation/postpone.ts";
 import type {
   AttemptKey,
@@ -34,7 +35,7 @@ interface Run {
 export class AttemptMetrics {
   readonly #options: AttemptMetricsOptions;
   /** By token. Bounded, because the executor ends every order. */
-  readonly #runs = new Map<string, Run>();
+  readonly #runs = new ChurnMap<string, Run>();
   readonly #lags = new Map<string, Histogram>();
   readonly #lagSeconds = new HistogramMetric({
     name: "orrery_job_start_lag_seconds",

@@ -69,7 +69,8 @@ export class GroupCommit {
   #onIdle: (() => void)[] = [];
   /** Writes ever submitted: each one's number. */
   #submitted = 0;
-  readonly #underWay = new Set<readonly Waiting[]>();
+  /** Not a `Set`, whose discarded tables would keep batches in memory (churn_map.ts). */
+  #underWay: (readonly Waiting[])[] = [];
   #onQuiet: { readonly upTo: number; readonly resolve: () => void }[] = [];
 
   /** `faulted` is called for every batch that the store refused; it must not throw. */
@@ -133,7 +134,7 @@ export class GroupCommit {
   }
 
   #apply(batch: readonly Waiting[]): Promise<void> {
-    this.#underWay.add(batch);
+    this.#underWay.push(batch);
     return this.#store.apply(batch.map(({ write }) => write)).then(
       (outcomes) => this.#settle(batch, (at) => outcomes[at] as WriteOutcome),
       (error: unknown) => this.#failed(batch, error),
@@ -193,7 +194,7 @@ export class GroupCommit {
       return this.#settle(batch, () => fault);
     }
     this.#inFlight++;
-    this.#underWay.delete(batch);
+    this.#underWay = this.#underWay.filter((other) => other !== batch);
     const again = this.#apply(others);
     this.#settle(batch.filter(({ write }) => write.kind === "insert"), () => fault);
     return again;
@@ -207,15 +208,15 @@ export class GroupCommit {
     const middle = Math.ceil(batch.length / 2);
     const rest = batch.slice(middle);
     this.#inFlight++;
-    this.#underWay.delete(batch);
-    this.#underWay.add(rest);
+    this.#underWay = this.#underWay.filter((other) => other !== batch);
+    this.#underWay.push(rest);
     return this.#apply(batch.slice(0, middle)).then(() => this.#apply(rest));
   }
 
   /** Answers a batch (store.G2). The next one is sent first, so that the store works meanwhile. */
   #settle(batch: readonly Waiting[], outcomeAt: (at: number) => WriteOutcome | Fault): void {
     this.#inFlight--;
-    this.#underWay.delete(batch);
+    this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#pending -= batch.length;
     this.#send();
     batch.forEach(({ done }, at) => done(outcomeAt(at)));

@@ -153,10 +153,9 @@ export class Cell<State, Message, Reply, Effect> {
 
   /** Lets the first effect of a provisional step out; the commit, and whoever waits for it, follow (actor.B4). */
   #goAhead(envelope: Envelope<Message, Reply>, step: Step<State, Reply, Effect>): void {
-    const owed = { envelope, step: { ...step, effects: step.effects.slice(1) } };
     this.#state = step.state;
-    this.#owed = owed;
-    this.host.commitLater(() => this.#owed === owed && this.commitOwed());
+    this.#owed = { envelope, step: { ...step, effects: step.effects.slice(1) } };
+    this.host.commitLater(this);
     this.#letOut(step.effects.slice(0, 1), this.#snapshot as Snapshot);
   }
 

@@ -55,8 +55,8 @@ export interface CellHost<Effect> {
   crashed(id: ActorId, crash: { directive: Directive; error: unknown }): void;
   /** The cell has ended. */
   left(cell: HostedCell): void;
-  /** Calls `commit` when a provisional step must be committed (actor.B4). */
-  commitLater(commit: () => void): void;
+  /** Calls `commitOwed` when a provisional step must be committed (actor.B4). */
+  commitLater(cell: HostedCell): void;
   /** Calls `act` after the pause that a store fault asks for. */
   retryLater(act: () => void): void;
 }

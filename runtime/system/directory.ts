@@ -11,6 +11,7 @@
  * actor of a shard that retires is activated or gets a message, until the shard is lost: then it may come back.
  * @module
  */
+import { ChurnMap } from "../churn_map.ts";
 import type { Behaviour, ReducerContext } from "../actor/behaviour.ts";
 import type { Envelope } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
@@ -70,7 +71,7 @@ type AnyCell = HostedCell & {
 /** One per node. */
 export class Directory {
   readonly #options: DirectoryOptions;
-  readonly #cells = new Map<ActorId, AnyCell>();
+  readonly #cells = new ChurnMap<ActorId, AnyCell>();
   readonly #kinds = new Map<string, Kind>();
   readonly #reacquiring = new Map<ShardId, Promise<boolean>>();
   /** Until when (monotonic, ms) stopped actors are not activated, oldest first (system.Y4). */
@@ -139,7 +140,7 @@ export class Directory {
    */
   retire(shards: readonly ShardId[]): Promise<void> {
     for (const shard of shards) this.#retiring.add(shard);
-    const going = [...this.#cells.values()].filter(({ shard }) => this.#retiring.has(shard));
+    const going = this.#cells.values().filter(({ shard }) => this.#retiring.has(shard));
     for (const cell of going) cell.retire();
     const cells = new Set<HostedCell>(going.filter((cell) => this.#cells.get(cell.id) === cell));
     if (cells.size === 0) return Promise.resolve();
@@ -148,7 +149,7 @@ export class Directory {
 
   /** Commits all provisional steps (actor.B4). */
   commitOwed(): void {
-    for (const cell of [...this.#cells.values()]) cell.commitOwed();
+    for (const cell of this.#cells.values()) cell.commitOwed();
   }
 
   /** Drops every actor of these shards, without writing (system.Y2). */
@@ -156,7 +157,7 @@ export class Directory {
     const gone = new Set(shards);
     for (const shard of shards) this.#retiring.delete(shard);
     this.loader.forgetAll();
-    for (const cell of [...this.#cells.values()]) if (gone.has(cell.shard)) cell.drop();
+    for (const cell of this.#cells.values()) if (gone.has(cell.shard)) cell.drop();
   }
 
   #host<Effect>(perform: Perform<Effect>): CellHost<Effect> {
@@ -175,7 +176,8 @@ export class Directory {
       deadLetter: (id, letter) => this.#deadLetter(id, letter),
       crashed: (id, crash) => this.#crashed(id, crash),
       left: (cell) => this.#left(cell),
-      commitLater: (commit) => this.#deferred.add(commit),
+      // By its id: most cells have left by then, and are not to be kept in memory.
+      commitLater: ({ id }) => this.#deferred.add(() => this.#cells.get(id)?.commitOwed()),
       retryLater: (act) => void clock.after(STORE_RETRY_MIN_MS, act),
     };
   }

@@ -12,6 +12,10 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
   after(delayMs, fire) {
+    if (delayMs === 0) { // A timer would wait a millisecond.
+      const immediate = setImmediate(fire);
+      return { cancel: () => clearImmediate(immediate) };
+    }
     const timer = setTimeout(fire, Math.min(Math.max(0, delayMs), TIMER_MS_MAX));
     return { cancel: () => clearTimeout(timer) };
   },

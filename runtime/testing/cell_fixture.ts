@@ -63,7 +63,7 @@ export function setup() {
     deadLetter: (_id, { reason }) => void events.push(`letter ${reason}`),
     crashed: (_id, { directive }) => void events.push(directive.kind),
     left: () => void events.push("left"),
-    commitLater: (commit) => void deferred.push(commit),
+    commitLater: (cell) => void deferred.push(() => cell.commitOwed()),
     retryLater: (act) => void clock.after(50, act),
   };
   const cell = new Cell<CounterState, CounterMessage, number, string>(

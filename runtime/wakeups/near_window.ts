@@ -17,6 +17,7 @@
  * Not here: reading the store and timers (wakeups_driver.ts), capacity (the admission control).
  * @module
  */
+import { ChurnMap } from "../churn_map.ts";
 import { ARM_AHEAD_MS, WINDOW_AHEAD_MS, WINDOW_RECENT_MS } from "../limits.ts";
 import { unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
@@ -61,7 +62,7 @@ export class NearWindow {
   readonly #future = new Heap<Held>((left, right) => left.wakeAtMs < right.wakeAtMs);
   readonly #queues: ReadyQueues<Held>;
   /** Wake-ups under way, each with its actor's latest announced entry since it was taken (wakeups.W3). */
-  readonly #waking = new Map<ActorId, DueEntry | null>();
+  readonly #waking = new ChurnMap<ActorId, DueEntry | null>();
   /** Announced entries from here on are left to the store (wakeups.W1). */
   #horizonMs: number;
   #readingAhead: ReadingAhead | null = null;

@@ -29,8 +29,11 @@ import type { WakeAdmission } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
 
-/** Wake-ups begun in one pump; the rest follow in the next turn of the event loop. */
-const PUMP_WAKES_MAX = 512;
+/**
+ * Wake-ups begun in one pump; the rest follow in the next turn of the event loop. Half of a node's default slots: the
+ * store commits the first half while the node works on the second, instead of each waiting for the other.
+ */
+const PUMP_WAKES_MAX = 50;
 
 export interface WakeupsOptions {
   readonly clock: Clock;
@@ -147,10 +150,18 @@ export class WakeupsDriver {
       { nowMs, count: PUMP_WAKES_MAX },
       (entry) => gate.reserve(entry),
     );
+    if (taken.length === PUMP_WAKES_MAX) this.#pumpInNextTurn();
     for (const entry of taken) wake(entry, (end) => this.#woken(entry, end));
     this.#feed({ kind: "tick" }, { pump: false });
-    if (taken.length === PUMP_WAKES_MAX) this.#options.clock.after(0, () => this.pump());
     this.#setNextTimer();
+  }
+
+  #pumpInNextTurn(): void {
+    this.#pumping = true;
+    this.#options.clock.after(0, () => {
+      this.#pumping = false;
+      this.#pumpNow();
+    });
   }
 
   #woken(entry: DueEntry, end: WakeEnd): void {

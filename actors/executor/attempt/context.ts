@@ -15,7 +15,7 @@ import { encodeJson } from "./json.ts";
 import { boundedLog } from "./log.ts";
 import { createPostpone } from "../continuation/postpone.ts";
 import { type BigIntChoice, parseForeignJson, parseOwnJson } from "./bigint_json.ts";
-import { Date } from "./primordials.ts";
+import { Date, Object } from "./primordials.ts";
 import type { CodeSpans } from "./spans.ts";
 import { createStep } from "./steps.ts";
 import { createSubmit } from "../continuation/submit.ts";
@@ -30,9 +30,9 @@ export interface AttemptFacts {
   readonly checkpoint: string;
   readonly steps: Iterable<KeptStep>;
   /** JSON text; absent: the job had no parents. */
-  readonly parents?: string;
+  readonly parents?: string | undefined;
   /** The number of the job's run from scratch; absent: the first. */
-  readonly run?: number;
+  readonly run?: number | undefined;
 }
 
 /** The receiver of an attempt's reports. Promises resolve when the report is durable. */
@@ -59,17 +59,41 @@ export interface ContextParts {
   readonly bigint?: BigIntChoice;
 }
 
+/** Fields of `ctx` that are computed when they are read. */
+type LazyField = "parents" | "signal" | "lastCheckpoint";
+const READ = Symbol("read");
+interface LazyFields {
+  readonly [READ]: (name: LazyField) => unknown;
+}
+
+/**
+ * A getter that all contexts share. V8 puts a getter of an object literal into the old generation, where it keeps its
+ * whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
+ */
+function getterOf(name: LazyField): PropertyDescriptor {
+  return {
+    enumerable: true,
+    configurable: true,
+    get(this: LazyFields) {
+      return this[READ](name);
+    },
+  };
+}
+const PARENTS = getterOf("parents");
+const SIGNAL = getterOf("signal");
+const LAST_CHECKPOINT = getterOf("lastCheckpoint");
+
 /** The `ctx` of one attempt. */
 export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
   const { sink, signal, spans, bigint, now } = parts;
   let lastCheckpoint: unknown = facts.checkpoint === "null"
     ? null
     : parseOwnJson(facts.checkpoint, bigint);
-  let parents: HandlerContext["parents"] | undefined;
+  let parents: unknown;
   let oddProgress = false;
   const log = boundedLog(sink.log);
   const fail = (error: Error) => sink.postpone(failureOf(error));
-  return {
+  const ctx: Omit<HandlerContext, LazyField> & LazyFields = {
     jobId: facts.jobId,
     attempt: facts.attempt,
     // No job's id contains a `#`, so the key of another run differs from that of the first, and from all other jobs'
@@ -77,16 +101,11 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     idempotencyKey: facts.run === undefined ? facts.jobId : `${facts.jobId}#${facts.run}`,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
-    get parents() {
-      return parents ??= facts.parents === undefined ? {} : parseForeignJson({
-        ...{ text: facts.parents, what: "ctx.parents", bigint, log },
-      }) as HandlerContext["parents"];
-    },
-    get signal() {
-      return signal();
-    },
-    get lastCheckpoint() {
-      return lastCheckpoint;
+    [READ]: (name) => {
+      if (name === "signal") return signal();
+      if (name === "lastCheckpoint") return lastCheckpoint;
+      const text = facts.parents ?? "{}";
+      return parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
     },
     step: createStep(facts.steps, { signal, spans, bigint, log, fail, keep: sink.step }),
     async checkpoint(value) {
@@ -111,6 +130,10 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     postpone: createPostpone((outcome) => sink.postpone(outcome), now),
     log,
   };
+  Object.defineProperty(ctx, "parents", PARENTS);
+  Object.defineProperty(ctx, "signal", SIGNAL);
+  Object.defineProperty(ctx, "lastCheckpoint", LAST_CHECKPOINT);
+  return ctx as HandlerContext & LazyFields;
 }
 
 /** 0 to 100, without rounding errors. Undefined: no number. */

@@ -9,6 +9,7 @@
  * built-in handler does something for a sandboxed handler that the latter may not do itself.
  * @module
  */
+import { ChurnMap } from "../../../runtime/churn_map.ts";
 import { draftCountOf } from "../../deadline/job_drafts.ts";
 import {
   type CallOrigin,
@@ -47,7 +48,7 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
 /** The submissions of one executor's attempts. */
 export class Submissions {
   /** By token; each is removed with its attempt. */
-  readonly #attempts = new Map<string, AttemptSubmissions>();
+  readonly #attempts = new ChurnMap<string, AttemptSubmissions>();
 
   /** Without `read`, no attempt can submit anything. */
   constructor(private readonly read: ReadSubmission | undefined) {}
@@ -56,10 +57,8 @@ export class Submissions {
   begin({ key, submitter, trace }: AttemptOrder, permissions: PermissionSet | null): void {
     this.#attempts.set(key.token, {
       jobId: key.jobId,
-      ...{ submitter, permissions },
+      submitter, permissions, calls: 0, actors: 0, chars: 0, refusal: undefined, submissions: new Map(),
       ...(trace !== undefined && { traceparent: trace.parent }),
-      ...{ calls: 0, actors: 0, chars: 0, refusal: undefined },
-      submissions: new Map(),
     });
   }
 

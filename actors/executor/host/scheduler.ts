@@ -16,6 +16,7 @@
  * Not here: detecting what hangs (watchdog.ts), workers and messages (worker_link.ts).
  * @module
  */
+import { ChurnMap } from "../../../runtime/churn_map.ts";
 import { unreachable } from "../../../runtime/fault.ts";
 import type {
   AttemptReport,
@@ -45,7 +46,7 @@ export class HostScheduler {
   readonly limits: HostLimits;
   readonly groups = new Map<string, WorkerGroup>();
   readonly workers = new Map<number, WorkerRecord>();
-  readonly #attempts = new Map<number, HostedAttempt>();
+  readonly #attempts = new ChurnMap<number, HostedAttempt>();
   readonly #watchdog: Watchdog;
   #effects: SchedulerEffect[] = [];
   #nowMs = 0;
@@ -108,7 +109,7 @@ export class HostScheduler {
   }
 
   /** Every attempt in this host. */
-  attempts(): IterableIterator<HostedAttempt> {
+  attempts(): readonly HostedAttempt[] {
     return this.#attempts.values();
   }
 
@@ -179,7 +180,7 @@ export class HostScheduler {
   ): void {
     const group = this.groups.get(worker.profile.id);
     this.takeBack(worker);
-    const attempts = [...worker.attempts.values()];
+    const attempts = worker.attempts.values();
     this.terminate(worker);
     for (const attempt of attempts) {
       // An attempt that was cancelled or drained meanwhile ends so, whatever the reason for the worker's end.
@@ -330,7 +331,7 @@ export class HostScheduler {
     const group = worker && this.groups.get(worker.profile.id);
     if (!group) return;
     this.takeBack(worker);
-    const attempts = [...worker.attempts.values()];
+    const attempts = worker.attempts.values();
     const alone = attempts.length + worker.abandoned.size === 1;
     this.terminate(worker);
     for (const attempt of attempts) {

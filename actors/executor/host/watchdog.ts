@@ -65,7 +65,7 @@ export class Watchdog {
     this.#starved = nowMs - this.#nowMs > STARVED_MS;
     this.#nowMs = nowMs;
     for (const worker of [...this.#host.workers.values()]) this.#check(worker, rssMiB);
-    for (const attempt of [...this.#host.attempts()]) this.#checkTime(attempt);
+    for (const attempt of this.#host.attempts()) this.#checkTime(attempt);
     for (const worker of [...this.#host.workers.values()]) this.#checkWear(worker);
     this.#checkMemory(rssMiB);
     for (const group of this.#host.groups.values()) {

@@ -10,6 +10,7 @@
  * Not here: the consequences (scheduler.ts, watchdog.ts).
  * @module
  */
+import { ChurnMap } from "../../../runtime/churn_map.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { ClaimTable, SLOTS_PER_WORKER } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
@@ -41,7 +42,7 @@ export class WorkerRecord {
   readonly profile: Profile;
   readonly table = new ClaimTable();
   readonly lastLines = new LastLines();
-  readonly attempts = new Map<number, HostedAttempt>();
+  readonly attempts = new ChurnMap<number, HostedAttempt>();
   /** Attempts that have ended and whose code still runs, by slot. */
   readonly abandoned = new Map<number, HostedAttempt>();
   readonly bornMs: number;
@@ -186,7 +187,7 @@ export class WorkerRecord {
 
   /** Attempts that were offered and not claimed. */
   unclaimed(): HostedAttempt[] {
-    return [...this.attempts.values()].filter((attempt) => !this.#claimed(attempt));
+    return this.attempts.values().filter((attempt) => !this.#claimed(attempt));
   }
 
   /** How long the handler that was called last has held the thread, ms; 0 when it does not any more. */

@@ -2,6 +2,7 @@
  * HostRecord: the pool scheduler's record of one executor-host, and of the attempts in it.
  * @module
  */
+import { ChurnMap } from "../../../runtime/churn_map.ts";
 import type { AttemptOrder } from "../port.ts";
 import type { HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 import type { IsolationPolicy } from "./isolation_policy.ts";
@@ -50,7 +51,7 @@ export class HostRecord {
   readonly reserve: boolean;
   /** A reserve that is needed now. */
   #called = false;
-  readonly attempts = new Map<number, PooledAttempt>();
+  readonly attempts = new ChurnMap<number, PooledAttempt>();
   /** Attempts that have ended and whose code still runs there: they may cause its later problems. */
   readonly abandoned = new Map<number, PooledAttempt>();
   /** Tickets that the host reported before it ran out of memory. */

@@ -14,6 +14,7 @@
  * Not here: processes (host_process.ts), due times (executor.ts), workers (host/).
  * @module
  */
+import { ChurnMap } from "../../../runtime/churn_map.ts";
 import { unreachable } from "../../../runtime/fault.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import { hostDied, interrupted, neverBegan, stoppedBefore } from "../host/attempt_outcomes.ts";
@@ -42,8 +43,8 @@ const FAILED_STARTS_MAX = 3;
 export class PoolScheduler {
   readonly #isolation = new IsolationPolicy();
   readonly #hosts = new Map<number, HostRecord>();
-  readonly #attempts = new Map<number, PooledAttempt>();
-  readonly #tickets = new Map<string, number>();
+  readonly #attempts = new ChurnMap<number, PooledAttempt>();
+  readonly #tickets = new ChurnMap<string, number>();
   #waiting: PooledAttempt[] = [];
   #waitingSolo: PooledAttempt[] = [];
   #current: Generation = { profiles: new Map(), hosts: 1 };
@@ -222,7 +223,7 @@ export class PoolScheduler {
     if (!host.evicted) blame(host, aboard, this.#isolation);
     const named = host.suspects.size > 0;
     const alone = aboard.length === 1;
-    for (const attempt of [...host.attempts.values()]) {
+    for (const attempt of host.attempts.values()) {
       const neighbour = host.evicted || named && !host.suspects.has(attempt.wire.ticket);
       this.#end(attempt, hostDied(exit, { alone, neighbour, heapMiB: this.limits.heapMiB }));
     }
@@ -315,7 +316,7 @@ export class PoolScheduler {
     this.#closed = true;
     this.#waiting = [];
     this.#waitingSolo = [];
-    for (const attempt of [...this.#attempts.values()]) {
+    for (const attempt of this.#attempts.values()) {
       this.#end(attempt, interrupted("the node stops"));
     }
     for (const host of this.#hosts.values()) this.#effects.push({ kind: "stop", host: host.id });
