@@ -16,20 +16,28 @@ import type { Clock, Timer } from "./clock.ts";
 export const IDLE_LOOK_MS = 1_000;
 /** Writes that make a collection worth its pause of 30 to 70 ms. */
 export const WORK_MIN = 20_000;
+/** The same in attempts of an executor-host or a worker, whose heaps are smaller. */
+export const ATTEMPTS_MIN = 2_000;
 
 /** Collects garbage when `worked`, a counter that only grows, stands still; the returned function ends that. */
 export function collectWhenIdle(
   clock: Pick<Clock, "after">,
-  options: { readonly worked: () => number; readonly collect: (() => void) | undefined },
+  options: {
+    readonly worked: () => number;
+    readonly collect: (() => void) | undefined;
+    readonly workMin?: number;
+    /** True while work is under way that must not be paused. */
+    readonly isBusy?: () => boolean;
+  },
 ): () => void {
-  const { worked, collect } = options;
+  const { worked, collect, workMin = WORK_MIN, isBusy } = options;
   if (!collect) return () => {};
   let collectedAt = 0;
   let seen = 0;
   let timer: Timer;
   const look = (): void => {
     const now = worked();
-    if (now === seen && now - collectedAt >= WORK_MIN) {
+    if (now === seen && now - collectedAt >= workMin && !isBusy?.()) {
       collectedAt = now;
       collect();
     }

@@ -38,7 +38,7 @@ export const FIND_VISITS_MAX = 20_000;
 export const JOURNAL_LINES_MAX = 1_000;
 /** Actors deleted by one run of expiry: ~10 ms of the store's time. */
 export const SWEEP_ACTORS_MAX = 500;
-/** How often expired actors are deleted, ms. 500 each 250 ms: 2,000 a second, more than steady state needs. */
+/** How often expired actors are deleted, ms. 2,000 a second when idle; more with more writes. */
 export const SWEEP_EVERY_MS = 250;
 
 /** A call to Redis without an answer is given up after this long, ms: well within a session's life. */

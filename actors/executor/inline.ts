@@ -149,7 +149,16 @@ export class InlineRunner {
     const live = () => this.#attempts.get(key.token) === attempt;
     const durable = <Kept>(keep: () => Promise<Kept>): Promise<Kept> =>
       live() ? keep() : Promise.reject(new Error("the attempt is over"));
-    const facts = { jobId, attempt: number, fence, scheduledForMs, checkpoint, steps, parents, run };
+    const facts = {
+      jobId,
+      attempt: number,
+      fence,
+      scheduledForMs,
+      checkpoint,
+      steps,
+      parents,
+      run,
+    };
     return createContext(facts, {
       signal: () => (attempt.controller ??= new AbortController()).signal,
       spans: trace && this.#spans,

@@ -108,7 +108,7 @@ function receive(
   switch (message.kind) {
     case "start":
       if (isExpired(job, Math.max(context.nowMs, job.runAtMs))) return expire(job, context.nowMs);
-      return start(job, context, { armAheadMs, ...message });
+      return start(job, context, { ...message, armAheadMs });
     case "overdue":
       return overdue(job, context);
     case "ended":

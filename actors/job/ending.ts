@@ -135,8 +135,9 @@ function completed(ending: Ending, { result, submissions = [] }: End<"ok">): Job
   const { id, job, nowMs } = ending;
   const ids = submissions.map((submission) => submission.id);
   const step = transitionTo(job, {
-    ...OVER,
-    ...counted(ending, "ok"),
+    running: null,
+    attempts: recorded(ending, "ok").attempts,
+    counted: job.counted + 1,
     state: "completed",
     finishedAtMs: nowMs,
     result,
@@ -273,7 +274,11 @@ function counted(ending: Ending, outcome: AttemptEnd, error?: ErrorReport): JobP
 }
 
 /** Records the attempt in the history only: it is repeated under the same number. */
-function recorded(ending: Ending, outcome: AttemptEnd, error?: ErrorReport): JobPatch {
+function recorded(
+  ending: Ending,
+  outcome: AttemptEnd,
+  error?: ErrorReport,
+): Pick<JobState, "attempts"> {
   const { job, running, nowMs } = ending;
   const record: AttemptRecord = {
     number: running.number,

@@ -104,10 +104,10 @@ function orderOf(
     fence,
     checkpoint: job.checkpoint,
     exclusive: spec.delivery === "at-most-once",
+    submitter: submitterOf(job),
     ...(spec.parents !== undefined && { parents: spec.parents }),
     ...(job.run !== undefined && { run: job.run }),
     ...(parent !== undefined && { trace: { parent, queue: spec.queue } }),
-    submitter: submitterOf(job),
   };
 }
 
@@ -115,7 +115,8 @@ function orderOf(
 function submitterOf({ spec, createdAtMs, run = 1 }: JobState): SubmissionScope {
   const { queue, namespaces, limits } = spec;
   return {
-    ...{ series: `${createdAtMs}.${run}`, queue },
+    series: `${createdAtMs}.${run}`,
+    queue,
     ...(namespaces !== undefined && { namespaces }),
     ...(limits !== undefined && { limits }),
   };

@@ -26,9 +26,8 @@ export class Mailbox<Item> {
 
   /** Adds `item` to its queue; false when that is full (actor.M3) and nothing was added. */
   offer(lane: MessagePriority, item: Item): boolean {
-    const [items, bound] = lane === "system"
-      ? [this.#system, MAILBOX_SYSTEM_MAX]
-      : [this.#user, MAILBOX_USER_MAX];
+    const items = lane === "system" ? this.#system : this.#user;
+    const bound = lane === "system" ? MAILBOX_SYSTEM_MAX : MAILBOX_USER_MAX;
     if (items.length >= bound) return false;
     items.push(item);
     return true;

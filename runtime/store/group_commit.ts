@@ -133,7 +133,7 @@ export class GroupCommit {
     }
   }
 
-  #apply(batch: readonly Waiting[]): Promise<void> {
+  #apply(batch: Waiting[]): Promise<void> {
     this.#underWay.push(batch);
     return this.#store.apply(batch.map(({ write }) => write)).then(
       (outcomes) => this.#settle(batch, (at) => outcomes[at] as WriteOutcome),
@@ -182,7 +182,7 @@ export class GroupCommit {
    * are sent again (store.S9). A bug, or data that the store can't read, is the fault of one write: see {@link
    * #search}.
    */
-  #failed(batch: readonly Waiting[], error: unknown): Promise<void> | void {
+  #failed(batch: Waiting[], error: unknown): Promise<void> | void {
     const isFault = error instanceof Fault;
     if ((!isFault || error.code === "corrupt") && batch.length > 1) return this.#search(batch);
     const fault = asFault(error);
@@ -204,7 +204,7 @@ export class GroupCommit {
    * Sends a batch again in halves, one after the other, until the write that caused the fault is alone; later writes
    * wait for it.
    */
-  #search(batch: readonly Waiting[]): Promise<void> {
+  #search(batch: Waiting[]): Promise<void> {
     const middle = Math.ceil(batch.length / 2);
     const rest = batch.slice(middle);
     this.#inFlight++;
@@ -214,12 +214,13 @@ export class GroupCommit {
   }
 
   /** Answers a batch (store.G2). The next one is sent first, so that the store works meanwhile. */
-  #settle(batch: readonly Waiting[], outcomeAt: (at: number) => WriteOutcome | Fault): void {
+  #settle(batch: Waiting[], outcomeAt: (at: number) => WriteOutcome | Fault): void {
     this.#inFlight--;
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#pending -= batch.length;
     this.#send();
     batch.forEach(({ done }, at) => done(outcomeAt(at)));
+    batch.length = 0; // The store's client may hold on to its call, and so to every actor in it.
     if (this.#onQuiet.length > 0) this.#tellQuiet();
     if (this.#pending > 0) return;
     const waiting = this.#onIdle;

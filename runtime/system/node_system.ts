@@ -56,7 +56,7 @@ export interface SystemOptions {
   ) => void;
 }
 
-/** The owner of this shard deletes expired actors for all nodes. */
+/** The owner of this shard deletes expired actors even while it is idle. */
 const SWEEPERS_SHARD = 0 as ShardId;
 
 export class NodeSystem implements ActorSystem {
@@ -131,7 +131,11 @@ export class NodeSystem implements ActorSystem {
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
       bounds: options.window,
     });
-    this.#sweeper = new Sweeper({ clock, store, may: () => this.#maySweep() });
+    this.#sweeper = new Sweeper({
+      ...{ clock, store, may: () => this.mayWork },
+      leads: () => this.#owns(SWEEPERS_SHARD),
+      writes: () => this.#commits.counters.writes,
+    });
   }
 
   /** Registers a kind of actor, and the function that performs its effects. Before `start`. */
@@ -337,10 +341,6 @@ export class NodeSystem implements ActorSystem {
 
   #owns(shard: ShardId): boolean {
     return this.#ownership.epochOf(shard) !== undefined;
-  }
-
-  #maySweep(): boolean {
-    return this.mayWork && this.#owns(SWEEPERS_SHARD);
   }
 
   #inserted(snapshot: Snapshot): void {

@@ -1,24 +1,36 @@
 /**
  * Sweeper: deletes expired actors, a few at a time, for as long as the node lives.
  *
- * Invariant: system.W5. One run deletes at most `SWEEP_ACTORS_MAX`; there is a pause of `SWEEP_EVERY_MS` after each, so
- * that retention never competes with work.
+ * Intuition: every actor took a write to make. So a node that deletes one expired actor for each of its writes keeps up
+ * with any rate, in a cluster of any size, and a large backlog of expired actors still doesn't take over the store.
+ *
+ * Invariant: system.W5. One sweep deletes at most `SWEEP_ACTORS_MAX`. Beyond the leader's one sweep after each pause of
+ * `SWEEP_EVERY_MS`, a node deletes no more than it has written, with at most `SWEEPS_AT_ONCE_MAX` sweeps at once.
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
-import { SWEEP_ACTORS_MAX, SWEEP_EVERY_MS } from "../limits.ts";
+import { BATCHES_IN_FLIGHT_MAX, SWEEP_ACTORS_MAX, SWEEP_EVERY_MS } from "../limits.ts";
 import type { Store } from "../store/port.ts";
+
+/** As many as a node has commits under way, with which they take turns in the store. */
+const SWEEPS_AT_ONCE_MAX = BATCHES_IN_FLIGHT_MAX;
 
 /** Deletes while `may` allows it. */
 export class Sweeper {
   #timer: Timer | undefined;
   #swept = 0;
+  /** Writes for which an actor was deleted, or none had expired. */
+  #matched = 0;
 
   constructor(
     private readonly options: {
       readonly clock: Clock;
       readonly store: Pick<Store, "sweep">;
       readonly may: () => boolean;
+      /** True for the one node that also sweeps while it writes nothing. */
+      readonly leads: () => boolean;
+      /** This node's writes so far. */
+      readonly writes: () => number;
     },
   ) {}
 
@@ -29,7 +41,7 @@ export class Sweeper {
 
   /** Starts. */
   start(): void {
-    this.#timer = this.options.clock.after(SWEEP_EVERY_MS, () => void this.#sweep());
+    this.#timer = this.options.clock.after(SWEEP_EVERY_MS, () => void this.#run());
   }
 
   /** Stops. Idempotent. */
@@ -38,15 +50,32 @@ export class Sweeper {
     this.#timer = undefined;
   }
 
-  async #sweep(): Promise<void> {
-    const { clock, store, may } = this.options;
-    try {
-      if (may()) {
-        this.#swept += await store.sweep({ nowMs: clock.wallMs(), limit: SWEEP_ACTORS_MAX });
-      }
-    } catch {
-      // The session reports an unreachable store; expired actors can wait.
+  async #run(): Promise<void> {
+    const { may, leads, writes } = this.options;
+    let sweeps = leads() ? 1 : Math.min(1, this.#owed());
+    while (sweeps > 0 && this.#timer && may()) {
+      const counts = await Promise.all(Array.from({ length: sweeps }, () => this.#sweep()));
+      const isDone = counts.some((count) => count < SWEEP_ACTORS_MAX);
+      const matched = this.#matched + sweeps * SWEEP_ACTORS_MAX;
+      this.#matched = isDone ? writes() : Math.min(writes(), matched);
+      sweeps = Math.min(SWEEPS_AT_ONCE_MAX, this.#owed());
     }
     if (this.#timer) this.start();
+  }
+
+  /** Whole sweeps that this node's writes call for. */
+  #owed(): number {
+    return Math.floor((this.options.writes() - this.#matched) / SWEEP_ACTORS_MAX);
+  }
+
+  async #sweep(): Promise<number> {
+    const { clock, store } = this.options;
+    try {
+      const count = await store.sweep({ nowMs: clock.wallMs(), limit: SWEEP_ACTORS_MAX });
+      this.#swept += count;
+      return count;
+    } catch {
+      return 0; // The session reports an unreachable store; expired actors can wait.
+    }
   }
 }

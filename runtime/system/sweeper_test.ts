@@ -8,6 +8,7 @@ function setup(sweep: () => Promise<number> = () => Promise.resolve(SWEEP_ACTORS
   const clock = new VirtualClock(1_000);
   const calls: string[] = [];
   const may = { now: true };
+  const node = { leads: true, writes: 0 };
   const sweeper = new Sweeper({
     clock,
     store: {
@@ -17,8 +18,10 @@ function setup(sweep: () => Promise<number> = () => Promise.resolve(SWEEP_ACTORS
       },
     },
     may: () => may.now,
+    leads: () => node.leads,
+    writes: () => node.writes,
   });
-  return { clock, calls, may, sweeper };
+  return { clock, calls, may, node, sweeper };
 }
 
 Deno.test("start() deletes a bounded number after each pause, by the wall clock (system.W5)", async () => {
@@ -32,7 +35,7 @@ Deno.test("start() deletes a bounded number after each pause, by the wall clock 
   assert.equal(sweeper.swept, 2 * SWEEP_ACTORS_MAX);
 });
 
-Deno.test("a sweep under way is waited for: never two at once (system.W5)", async () => {
+Deno.test("a sweep under way is waited for (system.W5)", async () => {
   const { clock, calls, sweeper } = setup(() => new Promise(() => {}));
   sweeper.start();
   await clock.pass(10 * SWEEP_EVERY_MS);
@@ -62,4 +65,26 @@ Deno.test("close() ends it, even while a sweep is under way", async () => {
   await clock.pass(5 * SWEEP_EVERY_MS);
   assert.equal(calls.length, 1);
   assert.equal(clock.timers, 0);
+});
+
+Deno.test("any node deletes as many as it writes, and no more (system.W5)", async () => {
+  const { clock, node, sweeper } = setup();
+  node.leads = false;
+  sweeper.start();
+  for (const sweeps of [0, 5, 1, 0]) {
+    node.writes += sweeps * SWEEP_ACTORS_MAX;
+    await clock.pass(2 * SWEEP_EVERY_MS);
+    assert.equal(sweeper.swept, node.writes);
+  }
+});
+
+Deno.test("writes are not saved up while nothing has expired (system.W5)", async () => {
+  let expired = 0;
+  const { clock, node, sweeper } = setup(() => Promise.resolve(expired));
+  node.writes = 1_000_000;
+  sweeper.start();
+  await clock.pass(SWEEP_EVERY_MS);
+  expired = SWEEP_ACTORS_MAX;
+  await clock.pass(SWEEP_EVERY_MS);
+  assert.equal(sweeper.swept, SWEEP_ACTORS_MAX);
 });

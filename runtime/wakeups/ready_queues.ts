@@ -9,12 +9,14 @@
  * (nothing to take until an entry comes).
  * Invariants: wakeups.R1–wakeups.R4 (ready_lane.ts), and
  *   wakeups.L1. Between two entries of one lane, each other lane of its queue that has an entry and capacity gives one;
- *     the same holds between two entries of one queue.
+ *     the same holds between two entries of one long queue.
  *   wakeups.L2. A shut lane is not tried again before it is opened.
  *   wakeups.L3. At most `lanesMax` lanes are held, besides those without a key; a queue's lanes together hold about
  *     `queueReadyMax` entries, whatever their number. Lanes that find no room in memory get their turn, too: while
  *     there are any, a lane is dropped after its turn, and shut ones at each rescan.
  *   wakeups.L4. At most `LANE_READS_MAX` lanes are being read at once.
+ *   wakeups.L5. After each turn of a long queue, the next short one with capacity has a turn: a few jobs don't wait for
+ *     a round of all backlogs, which keep at least half of their turns.
  * @module
  */
 import { LANE_READS_MAX, LANES_PAGE_MAX } from "../limits.ts";
@@ -39,6 +41,9 @@ export interface TakeOptions<Entry> {
   readonly reserve: (entry: Entry) => AdmissionResult;
 }
 
+/** Due entries of a queue that counts as short. */
+const SHORT_QUEUE_MAX = 32;
+
 /** One queue. */
 class ReadyQueue<Entry extends DueEntry> {
   readonly lanes = new Set<ReadyLane<Entry>>();
@@ -47,6 +52,14 @@ class ReadyQueue<Entry extends DueEntry> {
   readonly shut = new Set<ReadyLane<Entry>>();
 
   constructor(private readonly bounds: WindowBounds) {}
+
+  /** True while it has no backlog. */
+  get isShort(): boolean {
+    if (this.lanes.size > SHORT_QUEUE_MAX) return false;
+    let entries = 0;
+    for (const lane of this.lanes) entries += lane.size;
+    return entries <= SHORT_QUEUE_MAX;
+  }
 
   /** Entries that each lane may hold (wakeups.L3). */
   get readyMax(): number {
@@ -62,6 +75,10 @@ export class ReadyQueues<Entry extends DueEntry> {
   readonly #lanes = new Map<string, ReadyLane<Entry>>();
   /** Queues that may have something to take, in the order of their turns. */
   readonly #turns = new Set<ReadyQueue<Entry>>();
+  /** Those of them that were short when last seen, in the order of their extra turns (wakeups.L5). */
+  readonly #short = new Set<ReadyQueue<Entry>>();
+  /** The last turn was a long queue's. */
+  #hasExtraTurn = false;
   /** Changed lanes, which may need a read, or be dropped. */
   readonly #touched = new Set<ReadyLane<Entry>>();
   /** Lanes to be read, first come first served. */
@@ -160,19 +177,25 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** Takes up to `count` entries by turns, as long as there is capacity for them (wakeups.L1, wakeups.L2). */
   take(options: TakeOptions<Entry>): Entry[] {
     const taken: Entry[] = [];
-    const full: ReadyQueue<Entry>[] = [];
+    // Both iterators also reach the queues that go to the back meanwhile; one without capacity keeps its place.
+    const [turns, short] = [this.#turns.values(), this.#short.values()];
     while (taken.length < options.count) {
-      const line = firstOf(this.#turns);
-      if (line === undefined) break;
-      this.#turns.delete(line);
-      const entry = this.#takeFrom(line, options);
-      if (entry === "no-queue") full.push(line);
-      else if (entry !== undefined) {
-        taken.push(entry);
-        this.#turns.add(line);
+      const extra = this.#hasExtraTurn ? short.next().value : undefined;
+      if (extra?.isShort === false) {
+        this.#short.delete(extra);
+        continue;
       }
+      const line = extra ?? turns.next().value;
+      if (line === undefined) break;
+      const entry = this.#takeFrom(line, options);
+      if (entry === "no-queue") continue;
+      this.#turns.delete(line);
+      this.#short.delete(line);
+      if (entry === undefined) continue;
+      taken.push(entry);
+      this.#enqueue(line);
+      this.#hasExtraTurn = !line.isShort; // (wakeups.L5)
     }
-    for (const line of full) this.#turns.add(line);
     return taken;
   }
 
@@ -210,7 +233,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       }
       const room = reserve(entry);
       if (room === "no-queue") return room;
-      line.turns.delete(lane);
+      if (room === "no-lane" || line.turns.size > 1) line.turns.delete(lane);
       if (room === "no-lane") {
         line.shut.add(lane);
         continue;
@@ -229,7 +252,12 @@ export class ReadyQueues<Entry extends DueEntry> {
     if (shut && line.shut.has(lane)) return;
     line.shut.delete(lane);
     line.turns.add(lane);
+    this.#enqueue(line);
+  }
+
+  #enqueue(line: ReadyQueue<Entry>): void {
     this.#turns.add(line);
+    if (line.isShort) this.#short.add(line);
   }
 
   get #hasPlace(): boolean {
@@ -297,6 +325,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     if (line.lanes.size > 0) return;
     this.#lines.delete(name);
     this.#turns.delete(line);
+    this.#short.delete(line);
   }
 }
 

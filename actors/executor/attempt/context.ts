@@ -59,41 +59,34 @@ export interface ContextParts {
   readonly bigint?: BigIntChoice;
 }
 
-/** Fields of `ctx` that are computed when they are read. */
-type LazyField = "parents" | "signal" | "lastCheckpoint";
-const READ = Symbol("read");
-interface LazyFields {
-  readonly [READ]: (name: LazyField) => unknown;
+const SIGNAL = Symbol("signal");
+
+/** A `ctx` before it has its getters. */
+interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
+  lastCheckpoint: unknown;
+  readonly [SIGNAL]: () => AbortSignal;
 }
 
 /**
- * A getter that all contexts share. V8 puts a getter of an object literal into the old generation, where it keeps its
- * whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
+ * Shared by all contexts. V8 puts a getter of an object literal into the old generation, where it keeps its whole
+ * attempt alive; one of a prototype would be missing in `{ ...ctx }`.
  */
-function getterOf(name: LazyField): PropertyDescriptor {
-  return {
-    enumerable: true,
-    configurable: true,
-    get(this: LazyFields) {
-      return this[READ](name);
-    },
-  };
-}
-const PARENTS = getterOf("parents");
-const SIGNAL = getterOf("signal");
-const LAST_CHECKPOINT = getterOf("lastCheckpoint");
+const SIGNAL_GETTER = {
+  __proto__: null,
+  enumerable: true,
+  configurable: true,
+  get(this: PlainContext) {
+    return this[SIGNAL]();
+  },
+};
 
 /** The `ctx` of one attempt. */
 export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
   const { sink, signal, spans, bigint, now } = parts;
-  let lastCheckpoint: unknown = facts.checkpoint === "null"
-    ? null
-    : parseOwnJson(facts.checkpoint, bigint);
-  let parents: unknown;
   let oddProgress = false;
   const log = boundedLog(sink.log);
   const fail = (error: Error) => sink.postpone(failureOf(error));
-  const ctx: Omit<HandlerContext, LazyField> & LazyFields = {
+  const ctx: PlainContext = {
     jobId: facts.jobId,
     attempt: facts.attempt,
     // No job's id contains a `#`, so the key of another run differs from that of the first, and from all other jobs'
@@ -101,12 +94,9 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     idempotencyKey: facts.run === undefined ? facts.jobId : `${facts.jobId}#${facts.run}`,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
-    [READ]: (name) => {
-      if (name === "signal") return signal();
-      if (name === "lastCheckpoint") return lastCheckpoint;
-      const text = facts.parents ?? "{}";
-      return parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
-    },
+    parents: {},
+    lastCheckpoint: facts.checkpoint === "null" ? null : parseOwnJson(facts.checkpoint, bigint),
+    [SIGNAL]: signal,
     step: createStep(facts.steps, { signal, spans, bigint, log, fail, keep: sink.step }),
     async checkpoint(value) {
       const text = encodeJson(value, {
@@ -114,7 +104,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         ...{ digits: bigint === true, lost: log },
       });
       await sink.checkpoint(text);
-      lastCheckpoint = parseOwnJson(text, bigint);
+      ctx.lastCheckpoint = parseOwnJson(text, bigint);
     },
     progress(percent: unknown) {
       const known = percentOf(percent);
@@ -130,10 +120,13 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     postpone: createPostpone((outcome) => sink.postpone(outcome), now),
     log,
   };
-  Object.defineProperty(ctx, "parents", PARENTS);
-  Object.defineProperty(ctx, "signal", SIGNAL);
-  Object.defineProperty(ctx, "lastCheckpoint", LAST_CHECKPOINT);
-  return ctx as HandlerContext & LazyFields;
+  const text = facts.parents;
+  if (text !== undefined) {
+    let parents: unknown;
+    const get = () => parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
+    Object.defineProperty(ctx, "parents", { __proto__: null, get } as PropertyDescriptor);
+  }
+  return Object.defineProperty(ctx, "signal", SIGNAL_GETTER) as PlainContext & HandlerContext;
 }
 
 /** 0 to 100, without rounding errors. Undefined: no number. */

@@ -57,7 +57,13 @@ export class Submissions {
   begin({ key, submitter, trace }: AttemptOrder, permissions: PermissionSet | null): void {
     this.#attempts.set(key.token, {
       jobId: key.jobId,
-      submitter, permissions, calls: 0, actors: 0, chars: 0, refusal: undefined, submissions: new Map(),
+      submitter,
+      permissions,
+      calls: 0,
+      actors: 0,
+      chars: 0,
+      refusal: undefined,
+      submissions: new Map(),
       ...(trace !== undefined && { traceparent: trace.parent }),
     });
   }

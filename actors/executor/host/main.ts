@@ -9,6 +9,8 @@
  * Not here: every decision (scheduler.ts, watchdog.ts). This file turns effects into workers and messages.
  * @module
  */
+import { ATTEMPTS_MIN, collectWhenIdle, exposedCollector } from "../../../runtime/idle_heap.ts";
+import { systemClock } from "../../../runtime/system/system_clock.ts";
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { invariant, unreachable } from "../../../runtime/fault.ts";
 import { Channel } from "../pool/channel.ts";
@@ -40,12 +42,18 @@ class Host {
   readonly #dirty = new Set<WorkerLink>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #timerMs = 0;
+  #ordered = 0;
 
   constructor(settings: HostSettings, channel: Channel<HostEvent, HostCommand>) {
     this.#settings = settings;
     this.#scheduler = new HostScheduler(settings.limits);
     this.#channel = channel;
     this.#watch();
+    collectWhenIdle(systemClock, {
+      worked: () => this.#ordered,
+      workMin: ATTEMPTS_MIN,
+      collect: exposedCollector(),
+    });
   }
 
   /** Serves the node until the connection ends. */
@@ -64,6 +72,7 @@ class Host {
       case "describe":
         return void describeAll(command, (event) => this.#channel.send(event));
       default:
+        if (command.kind === "run") this.#ordered++;
         this.#step(command);
     }
   }

@@ -1,8 +1,8 @@
 /**
  * WorkerLink: one Deno Worker and the message port between it and its host.
  *
- * Intuition: commands of one turn are sent in one message. The worker sends its reports as one batch, and the next only
- * on request, so that one with many reports fills its own memory and not its host's.
+ * Intuition: commands of one turn are sent in one message. The worker sends its reports in batches, each for a credit,
+ * so that one with many reports fills its own memory and not its host's. Credits go with commands where they can.
  *
  * Invariants: executor.N1. After `terminate` or `down` no report of the worker is passed on. executor.N2. `down` is
  * called at most once.
@@ -20,6 +20,9 @@ import type { WorkerRecord } from "./worker_record.ts";
 import { MODULES } from "./host_environment.ts";
 import { variablesOf, workerPermissions } from "./worker_permissions.ts";
 
+/** Batches that a worker may send ahead: with two, it is seldom woken only to be given a credit. */
+const CREDITS = 2;
+
 /** The callbacks of a link. */
 export interface LinkListener {
   up(): void;
@@ -32,8 +35,8 @@ export class WorkerLink {
   readonly #port: MessagePort;
   readonly #listener: LinkListener;
   #commands: WorkerCommand[] = [];
-  /** The worker has to be asked for its next batch. */
-  #asking = true;
+  /** Credits that the worker has used, and not got back yet. */
+  #used = CREDITS;
   #over = false;
 
   /** `telemetry`: as in {@link HostSettings}. */
@@ -81,10 +84,10 @@ export class WorkerLink {
 
   /** Sends what is queued as one message. */
   flush(): void {
-    if (this.#over || this.#commands.length === 0 && !this.#asking) return;
-    const message: ToWorker = { commands: this.#commands, collect: this.#asking };
+    if (this.#over || this.#commands.length === 0 && this.#used < CREDITS) return;
+    const message: ToWorker = { commands: this.#commands, credit: this.#used };
     this.#commands = [];
-    this.#asking = false;
+    this.#used = 0;
     this.#port.postMessage(message);
   }
 
@@ -96,11 +99,11 @@ export class WorkerLink {
     this.#port.close();
   }
 
-  /** Handles one batch. The resulting commands and the request for the next batch are sent together. */
+  /** Handles one batch. */
   #hear(events: unknown): void {
     if (this.#over) return; // (executor.N1)
     if (!isEvents(events)) return this.#fail("its worker said what no attempt says");
-    this.#asking = true;
+    this.#used++;
     this.#listener.reported(events);
     this.flush();
   }

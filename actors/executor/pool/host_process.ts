@@ -183,7 +183,7 @@ function spawn(settings: HostSettings, { dir, options }: Project): Deno.ChildPro
       "--quiet",
       "--no-prompt",
       "--unstable-worker-options",
-      `--v8-flags=--max-old-space-size=${settings.limits.heapMiB}`,
+      `--v8-flags=--expose-gc,--max-old-space-size=${settings.limits.heapMiB}`,
       ...options,
       "-",
       // For readers of the machine's process list.

@@ -176,8 +176,8 @@ export type WorkerEvent = readonly [slot: number, sequence: number, report: Atte
 /** A host's message to a worker. */
 export interface ToWorker {
   readonly commands: readonly WorkerCommand[];
-  /** The worker may send its next batch of events as soon as there are any. */
-  readonly collect: boolean;
+  /** The worker may send so many more batches of events. */
+  readonly credit: number;
 }
 
 /** Longest text in a report that is not a result: names, messages. */

@@ -11,7 +11,7 @@ import type { Runner } from "./runner.ts";
 
 /**
  * Secures `port`; the returned function starts serving the host: its commands go to `runner`, and the batches of
- * `outbox` are sent on request.
+ * `outbox` are sent while there is credit.
  */
 export function hostPort(
   port: MessagePort,
@@ -21,11 +21,16 @@ export function hostPort(
     const { constructor: _, ...methods } = Object.getOwnPropertyDescriptors(prototype);
     Object.defineProperties(port, methods);
   }
-  const send = (events: readonly WorkerEvent[]) => port.postMessage(events);
+  let credit = 0;
+  const send = (events: readonly WorkerEvent[]) => {
+    port.postMessage(events);
+    if (--credit > 0) reports.collect(send);
+  };
   return () => {
     port.onmessage = ({ data }: MessageEvent<ToWorker>) => {
       runner.push(data.commands);
-      if (data.collect) reports.collect(send);
+      credit += data.credit;
+      if (credit > 0) reports.collect(send);
     };
   };
 }

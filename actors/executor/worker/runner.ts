@@ -65,7 +65,7 @@ interface LiveAttempt {
   over: boolean;
   requests: number;
   /** Callbacks of durable reports that wait for their answer. */
-  readonly answers: Map<number, (answer: Answer) => void>;
+  answers: Map<number, (answer: Answer) => void> | null;
   /** The outcome since its handler called `ctx.postpone`; null: it has not. */
   postponed: AttemptOutcome | null;
 }
@@ -88,7 +88,10 @@ export class Runner {
   readonly #handlers: ReadonlyMap<string, LoadedHandler>;
   readonly #reports: ReportBuffer;
   readonly #spans: CodeSpans | undefined;
-  readonly #live = new Map<number, LiveAttempt>();
+  /** By slot. Entries are overwritten: deleting would keep ended attempts in memory (churn_map.ts). */
+  readonly #live = new Map<number, LiveAttempt | undefined>();
+  #load = 0;
+  #begun = 0;
   readonly #context = new AsyncStorage<LiveAttempt>();
 
   constructor({ table, handlers, reports: outbox, spans }: RunnerParts) {
@@ -100,7 +103,12 @@ export class Runner {
 
   /** Number of running attempts. */
   get load(): number {
-    return this.#live.size;
+    return this.#load;
+  }
+
+  /** Number of attempts so far. */
+  get begun(): number {
+    return this.#begun;
   }
 
   /** Carries out `commands` in order. */
@@ -119,8 +127,8 @@ export class Runner {
         return this.#abandon(command);
       case "answer": {
         const attempt = this.#find(command);
-        attempt?.answers.get(command.request)?.(command);
-        attempt?.answers.delete(command.request);
+        attempt?.answers?.get(command.request)?.(command);
+        attempt?.answers?.delete(command.request);
       }
     }
   }
@@ -160,10 +168,12 @@ export class Runner {
       stopped: null,
       over: false,
       requests: 0,
-      answers: new Map(),
+      answers: null,
       postponed: null,
     };
     this.#live.set(slot, attempt);
+    this.#load++;
+    this.#begun++;
     this.#table.enter(slot);
     const call = () => this.#context.run(attempt, () => void this.#call(attempt));
     if (this.#spans === undefined) call();
@@ -233,7 +243,7 @@ export class Runner {
   #ask(attempt: LiveAttempt, report: AnsweredReport): Promise<Answer> {
     if (attempt.over) return Promise.reject(new Error(OVER));
     return new Promise((resolve) => {
-      attempt.answers.set(report.request, resolve);
+      (attempt.answers ??= new Map()).set(report.request, resolve);
       this.#reports.report(attempt, report);
     });
   }
@@ -252,8 +262,8 @@ export class Runner {
     const attempt = this.#find(command);
     if (!attempt) return;
     attempt.over = true;
-    for (const answer of attempt.answers.values()) answer({ problem: OVER });
-    attempt.answers.clear();
+    attempt.answers?.forEach((answer) => answer({ problem: OVER }));
+    attempt.answers = null;
   }
 
   /** Reports the one outcome (executor.R2). */
@@ -261,7 +271,8 @@ export class Runner {
     if (this.#live.get(attempt.slot) !== attempt) return; // (executor.R2)
     attempt.printed?.end();
     attempt.over = true;
-    this.#live.delete(attempt.slot);
+    this.#live.set(attempt.slot, undefined);
+    this.#load--;
     this.#reports.report(attempt, { kind: "ended", outcome: attempt.postponed ?? outcome });
   }
 
@@ -272,7 +283,7 @@ export class Runner {
 
   /** The only attempt in this worker, to which every error belongs. */
   #only(): LiveAttempt | undefined {
-    return this.#live.size === 1 ? this.#attempts()[0] : undefined;
+    return this.#load === 1 ? this.#attempts()[0] : undefined;
   }
 
   /** The one attempt whose handler's file the error's stack names. */
@@ -284,7 +295,7 @@ export class Runner {
 
   #attempts(): LiveAttempt[] {
     const attempts = new List<LiveAttempt>();
-    this.#live.forEach((attempt) => attempts.push(attempt));
+    this.#live.forEach((attempt) => attempt && attempts.push(attempt));
     return attempts;
   }
 }

@@ -17,6 +17,8 @@ export function corrupt(what: string, why: string): Fault {
 export class Fields {
   readonly #what: string;
   readonly #record: Readonly<Record<string, unknown>>;
+  /** A Bloom filter of its keys: most fields are absent, and V8 is slow to find that out. */
+  #present = 0;
 
   /** `known`: every field that the object may have; absent: any. */
   constructor(value: unknown, { what, known }: { what: string; known?: ReadonlySet<string> }) {
@@ -28,17 +30,18 @@ export class Fields {
     if (known === undefined) return;
     for (const key in this.#record) {
       if (!known.has(key)) throw corrupt(what, `unknown field ${JSON.stringify(key)}`);
+      this.#present |= bitOf(key);
     }
   }
 
   /** The field's value, unread. */
   raw(key: string): unknown {
-    return this.#record[key];
+    return (this.#present & bitOf(key)) === 0 ? undefined : this.#record[key];
   }
 
   /** A finite number, or `absent` when it is missing. */
   number<Absent>(key: string, absent: Absent): number | Absent {
-    const value = this.#record[key];
+    const value = this.raw(key);
     if (value === undefined) return absent;
     if (typeof value !== "number") throw this.wrong(key, "number");
     return value;
@@ -46,7 +49,7 @@ export class Fields {
 
   /** A text, or `absent` when it is missing. */
   text<Absent>(key: string, absent: Absent): string | Absent {
-    const value = this.#record[key];
+    const value = this.raw(key);
     if (value === undefined) return absent;
     if (typeof value !== "string") throw this.wrong(key, "text");
     return value;
@@ -54,7 +57,7 @@ export class Fields {
 
   /** A list, empty when it is missing; the caller checks its items. */
   list(key: string): readonly unknown[] {
-    const value = this.#record[key];
+    const value = this.raw(key);
     if (value === undefined) return [];
     if (!Array.isArray(value)) throw this.wrong(key, "list");
     return value;
@@ -71,6 +74,10 @@ export class Fields {
   wrong(key: string, expected: string): Fault {
     return corrupt(this.#what, `field ${JSON.stringify(key)} is not a ${expected}`);
   }
+}
+
+function bitOf(key: string): number {
+  return 1 << key.charCodeAt(0) % 30;
 }
 
 /** Parses JSON text; a text that is none is a `corrupt` fault of `what`. */

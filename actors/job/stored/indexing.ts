@@ -34,9 +34,9 @@ export function laneOf(queue: string, key: string | null = null): string {
 
 /** The queue of `lane`, whatever the key; null: it is not a lane of jobs. */
 export function queueNameOfLane(lane: string): string | null {
-  const [kind, queue] = laneWithoutKey(lane).split("/");
-  if (kind !== JOB_LANES || queue === undefined) return null;
-  return queue.replaceAll("%2F", "/").replaceAll("%25", "%");
+  if (!lane.startsWith(`${JOB_LANES}/`)) return null;
+  const queue = laneWithoutKey(lane).slice(JOB_LANES.length + 1);
+  return queue.includes("%") ? queue.replaceAll("%2F", "/").replaceAll("%25", "%") : queue;
 }
 
 /** The expiry time of purged jobs, ms: before all others, whatever the clock. */
