@@ -38,7 +38,7 @@ import type { NodeTraces } from "./node/traces/node_traces.ts";
 import type { NodeWebhooks } from "./node/webhooks.ts";
 import type { Clock } from "./runtime/clock.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
-import { collectWhenIdle, exposedCollector } from "./runtime/idle_heap.ts";
+import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import type { InstanceId, NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";

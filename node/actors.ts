@@ -85,10 +85,7 @@ export interface ActorsOptions {
   readonly history: HistoryDriver;
   /** Absent: tracing is off. */
   readonly traces?: NodeTraces | undefined;
-  /**
-   * Where clients follow single jobs, whose starts are committed first; absent: every start is, as in a cluster, where
-   * followers may be connected to other nodes.
-   */
+  /** Where clients follow jobs, whose starts are committed first; absent: every start is. */
   readonly feed?: Pick<WritableJobFeed, "isFollowed">;
 }
 
@@ -154,13 +151,13 @@ export function hostActors(options: ActorsOptions): {
 
 /** The behaviour of this node's jobs. */
 function jobsOf(
-  { cluster, feed }: ActorsOptions,
+  { feed }: ActorsOptions,
   { dispatcher, events }: { readonly dispatcher: Dispatcher; readonly events: JobEvents },
 ): ReturnType<typeof jobBehaviour> {
   return jobBehaviour({
     executorOf: (id) => dispatcher.executorOf(id),
     mayStartProvisionally: (id, lane) =>
-      cluster === undefined && feed?.isFollowed(id) === false &&
+      feed?.isFollowed(id) === false &&
       dispatcher.mayStartProvisionally(lane),
     events,
   });

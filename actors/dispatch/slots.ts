@@ -13,7 +13,7 @@
  * dispatch.Q5. An attempt whose start is not committed when it ends keeps its slot until its end is.
  * @module
  */
-import { ChurnMap } from "../../runtime/churn_map.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { type DueEntry, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
 

@@ -11,7 +11,7 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
-import { ChurnMap } from "../../runtime/churn_map.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Timer } from "../../runtime/clock.ts";
 import { Submissions } from "./continuation/submissions.ts";
 import { builtins } from "./builtin/builtins.ts";

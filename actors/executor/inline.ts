@@ -9,7 +9,7 @@
  * Not here: untrusted code (pool/).
  * @module
  */
-import { ChurnMap } from "../../runtime/churn_map.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { createContext } from "./attempt/context.ts";

@@ -5,7 +5,7 @@
  * passes everything on. Attempts that never began are not measured.
  * @module
  */
-import { ChurnMap } from "../../runtime/churn_map.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { isPostponed } from "../../actors/executor/continuation/postpone.ts";
 import type {
   AttemptKey,

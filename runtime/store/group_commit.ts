@@ -39,13 +39,19 @@ export interface GroupCommitCounters {
   readonly writes: number;
 }
 
-interface Waiting {
-  readonly number: number;
-  readonly write: Write;
+/**
+ * A class, because after a bulk insert V8 would allocate such a literal in the old generation, where each would keep its
+ * actor alive.
+ */
+class Waiting {
   readonly chars: number;
   /** How many writes it counts as. */
   readonly weight: number;
-  readonly done: WriteDone;
+
+  constructor(readonly number: number, readonly write: Write, readonly done: WriteDone) {
+    this.chars = charsOf(write);
+    this.weight = writesOf(write);
+  }
 }
 
 /** How many consumed entries the front of the queue may hold before it is cut: copying is rare, memory is bounded. */
@@ -96,8 +102,7 @@ export class GroupCommit {
       return done(new Fault("store.apply", "overloaded", { message }));
     }
     this.#pending++;
-    const number = ++this.#submitted;
-    this.#queue.push({ number, write, chars: charsOf(write), weight: writesOf(write), done });
+    this.#queue.push(new Waiting(++this.#submitted, write, done));
     this.#schedule();
   }
 

@@ -11,7 +11,7 @@
  * actor of a shard that retires is activated or gets a message, until the shard is lost: then it may come back.
  * @module
  */
-import { ChurnMap } from "../churn_map.ts";
+import { ChurnMap } from "../memory/churn_map.ts";
 import type { Behaviour, ReducerContext } from "../actor/behaviour.ts";
 import type { Envelope } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
@@ -32,7 +32,7 @@ import type { Directive } from "../supervision/policy.ts";
 import { Cell } from "./cell.ts";
 import type { CellHost, HostedCell } from "./cell_host.ts";
 import { DeferredActions } from "../deferred_actions.ts";
-import { SnapshotLoader } from "./snapshot_loader.ts";
+import { SnapshotLoader } from "./activation/snapshot_loader.ts";
 
 /** What the directory needs of its node. */
 export interface DirectoryOptions {

@@ -11,21 +11,22 @@
 import type { ActorRef, Behaviour } from "../actor/behaviour.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
-import { Fault } from "../fault.ts";
+import type { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
-import { WINDOW_RESCAN_MS } from "../limits.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
+import type { Draft, Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
+import type { Directive } from "../supervision/policy.ts";
 import type { WakeAdmission } from "../wakeups/wake_admission.ts";
 import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
 import { Directory, type Perform } from "./directory.ts";
-import type { JournalAppend, RemoteNodes } from "./remote_nodes.ts";
+import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
+import { Inserter } from "./activation/inserter.ts";
 import { MessageRouter } from "./message_router.ts";
 import type { ActorSystem, CreateOutcome, Readiness, ShardView } from "./actor_system.ts";
 import { StoreHealth } from "./store_health.ts";
@@ -67,6 +68,7 @@ export class NodeSystem implements ActorSystem {
   readonly #ownership: ShardOwnership;
   readonly #directory: Directory;
   readonly #wakeups: WakeupsDriver;
+  readonly #inserter: Inserter;
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
   readonly #adopter: Adopter;
@@ -94,10 +96,7 @@ export class NodeSystem implements ActorSystem {
       mayBeProvisional: () => this.mayWork && this.#health.fault === null,
       moved: (before, after) => this.#moved(before, after),
       inserted: (drafts) => drafts.forEach((draft) => this.#insertedWithTransition(draft)),
-      crashed: (id, { directive: { kind: directive }, error }) => {
-        log("error", "actor crashed", { event: "actor.crashed", actor: id, directive, error });
-        if (directive === "stop" || directive === "escalate") options.actorQuarantined?.(id, error);
-      },
+      crashed: (id, { directive, error }) => this.#crashed(id, directive.kind, error),
     });
     this.router = new MessageRouter({
       clock,
@@ -131,11 +130,8 @@ export class NodeSystem implements ActorSystem {
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
       bounds: options.window,
     });
-    this.#sweeper = new Sweeper({
-      ...{ clock, store, may: () => this.mayWork },
-      leads: () => this.#owns(SWEEPERS_SHARD),
-      writes: () => this.#commits.counters.writes,
-    });
+    this.#sweeper = this.#makeSweeper();
+    this.#inserter = this.#makeInserter();
   }
 
   /** Registers a kind of actor, and the function that performs its effects. Before `start`. */
@@ -188,20 +184,7 @@ export class NodeSystem implements ActorSystem {
   }
 
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {
-    const { id, kind, createdAtMs, head, body, index } = draft;
-    const shard = this.shardOf(id);
-    const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
-    const { loader } = this.#directory;
-    loader.expect(draft.id);
-    return new Promise((resolve, reject) => {
-      this.#commits.submit({ kind: "insert", draft: snapshot }, (outcome) => {
-        if (outcome instanceof Fault || outcome.kind !== "applied") loader.unexpect(draft.id);
-        if (outcome instanceof Fault) return reject(outcome);
-        if (outcome.kind !== "applied") return resolve({ kind: "exists" });
-        this.#inserted(snapshot);
-        resolve({ kind: "created", snapshot });
-      });
-    });
+    return this.#inserter.insert(draft, this.shardOf(draft.id));
   }
 
   ref<Message, Reply>(kind: string, id: ActorId): ActorRef<Message, Reply> {
@@ -313,8 +296,8 @@ export class NodeSystem implements ActorSystem {
   }
 
   /** Another node inserted an actor in a shard of this one. */
-  scheduled(entry: DueEntry): void {
-    if (this.ownsShardOf(entry.id)) this.#wakeups.scheduled(entry);
+  scheduled(entry: InsertNotice): void {
+    this.#inserter.insertedElsewhere(entry, this.shardOf(entry.id));
   }
 
   #makeOwnership(): ShardOwnership {
@@ -339,24 +322,28 @@ export class NodeSystem implements ActorSystem {
     });
   }
 
-  #owns(shard: ShardId): boolean {
-    return this.#ownership.epochOf(shard) !== undefined;
+  #makeInserter(): Inserter {
+    return new Inserter({
+      clock: this.#options.clock,
+      remoteNodes: this.#options.remoteNodes,
+      commits: this.#commits,
+      loader: this.#directory.loader,
+      ownership: this.#ownership,
+      wakeups: this.#wakeups,
+    });
   }
 
-  #inserted(snapshot: Snapshot): void {
-    const { wakeAtMs, lane, rank } = snapshot.index;
-    const soonMs = this.#options.clock.wallMs() + WINDOW_RESCAN_MS;
-    const { loader } = this.#directory;
-    const { remoteNodes: elsewhere } = this.#options;
-    if (elsewhere !== undefined && !this.#owns(snapshot.shard)) {
-      loader.unexpect(snapshot.id);
-      if (wakeAtMs === null) return;
-      return elsewhere.scheduled({ id: snapshot.id, wakeAtMs, lane, rank }, snapshot.shard);
-    }
-    if (wakeAtMs !== null && wakeAtMs < soonMs) loader.remember(snapshot);
-    else loader.unexpect(snapshot.id);
-    if (wakeAtMs === null) return;
-    this.#wakeups.scheduled({ id: snapshot.id, wakeAtMs, lane, rank });
+  #makeSweeper(): Sweeper {
+    const { clock, store } = this.#options;
+    return new Sweeper({
+      ...{ clock, store, may: () => this.mayWork },
+      leads: () => this.#owns(SWEEPERS_SHARD),
+      writes: () => this.#commits.counters.writes,
+    });
+  }
+
+  #owns(shard: ShardId): boolean {
+    return this.#ownership.epochOf(shard) !== undefined;
   }
 
   #moved(before: Snapshot, after: Snapshot): void {
@@ -382,6 +369,12 @@ export class NodeSystem implements ActorSystem {
     this.#directory.drop(shards);
     const gone = new Set(shards);
     this.#wakeups.lost((id) => gone.has(this.shardOf(id)));
+  }
+
+  #crashed(id: ActorId, directive: Directive["kind"], error: unknown): void {
+    const { log, actorQuarantined } = this.#options;
+    log("error", "actor crashed", { event: "actor.crashed", actor: id, directive, error });
+    if (directive === "stop" || directive === "escalate") actorQuarantined?.(id, error);
   }
 
   #logHealth(fault: Fault | null): void {

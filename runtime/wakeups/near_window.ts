@@ -17,7 +17,7 @@
  * Not here: reading the store and timers (wakeups_driver.ts), capacity (the admission control).
  * @module
  */
-import { ChurnMap } from "../churn_map.ts";
+import { ChurnMap } from "../memory/churn_map.ts";
 import { ARM_AHEAD_MS, WINDOW_AHEAD_MS, WINDOW_RECENT_MS } from "../limits.ts";
 import { unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";

@@ -194,3 +194,18 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
     assert.equal(take(999).length, left);
   }));
 });
+
+Deno.test("a short queue doesn't wait for a round of long ones, which all go on (wakeups.L5)", () => {
+  const { announce, take } = setup({ ...BOUNDS, laneReadyMax: 100, queueReadyMax: 100 });
+  for (let at = 0; at < 200; at++) announce(`job/${at}`, 50);
+  assert.deepEqual(take(1), ["job/0"]);
+  announce("job/paused");
+  announce("job/small", 3);
+  assert.deepEqual(take(9, () => "no-queue"), []);
+  const room = (lane: string) => lane === "job/paused" ? "no-queue" : "held";
+  assert.deepEqual(
+    [1, 1, 5].flatMap((count) => take(count, room)),
+    ["job/small", "job/1", "job/small", "job/2", "job/small", "job/3", "job/4"],
+  );
+  assert.equal(new Set(take(200, room)).size, 200);
+});

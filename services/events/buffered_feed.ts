@@ -32,7 +32,7 @@ export type JobChange = Omit<StreamedEvent, "sequence">;
 export interface WritableJobFeed extends JobFeed {
   /** A job of this node changed. */
   publish(change: JobChange): void;
-  /** Tells whether somebody here listens to this job in particular. */
+  /** Tells whether somebody listens who needs a version for each event of this job. */
   isFollowed(jobId: string): boolean;
 }
 

@@ -57,6 +57,7 @@ export class ClusterFeed implements WritableJobFeed {
   readonly #options: ClusterFeedOptions;
   readonly #own: BufferedFeed;
   readonly #all: BufferedFeed;
+  readonly #subscribers: SubscribersDriver;
   readonly #subscriptions = new Subscriptions();
   /** Clients that listen to all events. */
   #allSubscribers = 0;
@@ -78,7 +79,7 @@ export class ClusterFeed implements WritableJobFeed {
     this.boot = boot;
     this.#own = new BufferedFeed({ boot, ...held });
     this.#all = new BufferedFeed({ boot, ...held });
-    new SubscribersDriver({ clock, feed: this.#own, peers });
+    this.#subscribers = new SubscribersDriver({ clock, feed: this.#own, peers });
   }
 
   publish(change: JobChange): void {
@@ -86,8 +87,10 @@ export class ClusterFeed implements WritableJobFeed {
     this.#receive([change]);
   }
 
+  /** Listeners to all jobs count, too: events of several nodes are put in order by their versions. */
   isFollowed(jobId: string): boolean {
-    return this.#all.isFollowed(jobId);
+    return this.#all.isFollowed(jobId) || this.#subscriptions.hasAll ||
+      this.#subscribers.anyWants(jobId);
   }
 
   subscribe(

@@ -52,7 +52,7 @@ export interface Mutation {
   readonly limiter?: (behaviour: typeof limiterBehaviour) => typeof limiterBehaviour;
   readonly schedule?: (behaviour: ScheduleBehaviour) => ScheduleBehaviour;
   /** Changes the actors in memory themselves. */
-  readonly directory?: (directory: Pick<Directory, "retire">) => void;
+  readonly directory?: (directory: Pick<Directory, "retire" | "loader">) => void;
   readonly perform?: (perform: Perform<JobEffect>) => Perform<JobEffect>;
   readonly admission?: (gate: WakeAdmission) => WakeAdmission;
   readonly limits?: (limits: QueueSlotLimits) => QueueSlotLimits;

@@ -77,6 +77,18 @@ export const START_MUTATIONS: readonly Mutation[] = [
     },
   },
   {
+    name: "fresh-for-every-owner",
+    breaks: "a shard's next owner starts a job provisionally that the last one may have begun",
+    cluster: true,
+    directory: ({ loader }) => {
+      const load = loader.load.bind(loader);
+      loader.load = (cell) => {
+        loader.rememberId(cell.id);
+        load(cell);
+      };
+    },
+  },
+  {
     name: "steps-before-the-start",
     breaks:
       "a step is kept for later attempts though nobody will know that there was an earlier one",

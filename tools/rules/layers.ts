@@ -17,6 +17,7 @@ export interface Layer {
 /** What the rest of the program may see of the runtime: its vocabulary and its ports. */
 const SURFACE: readonly string[] = [
   "runtime/*.ts",
+  "runtime/memory/**",
   "runtime/actor/*.ts",
   "runtime/files/*.ts",
   "runtime/json/*.ts",

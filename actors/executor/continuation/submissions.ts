@@ -9,7 +9,7 @@
  * built-in handler does something for a sandboxed handler that the latter may not do itself.
  * @module
  */
-import { ChurnMap } from "../../../runtime/churn_map.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { draftCountOf } from "../../deadline/job_drafts.ts";
 import {
   type CallOrigin,

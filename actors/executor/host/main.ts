@@ -9,8 +9,7 @@
  * Not here: every decision (scheduler.ts, watchdog.ts). This file turns effects into workers and messages.
  * @module
  */
-import { ATTEMPTS_MIN, collectWhenIdle, exposedCollector } from "../../../runtime/idle_heap.ts";
-import { systemClock } from "../../../runtime/system/system_clock.ts";
+import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { invariant, unreachable } from "../../../runtime/fault.ts";
 import { Channel } from "../pool/channel.ts";
@@ -49,11 +48,7 @@ class Host {
     this.#scheduler = new HostScheduler(settings.limits);
     this.#channel = channel;
     this.#watch();
-    collectWhenIdle(systemClock, {
-      worked: () => this.#ordered,
-      workMin: ATTEMPTS_MIN,
-      collect: exposedCollector(),
-    });
+    returnMemoryWhenIdle({ worked: () => this.#ordered });
   }
 
   /** Serves the node until the connection ends. */

@@ -16,7 +16,7 @@
  * Not here: detecting what hangs (watchdog.ts), workers and messages (worker_link.ts).
  * @module
  */
-import { ChurnMap } from "../../../runtime/churn_map.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { unreachable } from "../../../runtime/fault.ts";
 import type {
   AttemptReport,
@@ -178,7 +178,6 @@ export class HostScheduler {
       why?: string;
     },
   ): void {
-    const group = this.groups.get(worker.profile.id);
     this.takeBack(worker);
     const attempts = worker.attempts.values();
     this.terminate(worker);
@@ -188,7 +187,7 @@ export class HostScheduler {
       const own = stopping !== null && (attempt === to || stopping.reason !== "timeout");
       this.end(attempt, own ? stopped(stopping.reason, timeoutMs) : interrupted(why));
     }
-    if (group) this.fill(group);
+    this.refill(worker);
   }
 
   /** Terminates `worker` after passing on its pending lines; the caller ends its attempts. */

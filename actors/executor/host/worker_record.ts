@@ -10,7 +10,7 @@
  * Not here: the consequences (scheduler.ts, watchdog.ts).
  * @module
  */
-import { ChurnMap } from "../../../runtime/churn_map.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { ClaimTable, SLOTS_PER_WORKER } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";

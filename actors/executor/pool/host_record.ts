@@ -2,7 +2,7 @@
  * HostRecord: the pool scheduler's record of one executor-host, and of the attempts in it.
  * @module
  */
-import { ChurnMap } from "../../../runtime/churn_map.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { AttemptOrder } from "../port.ts";
 import type { HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 import type { IsolationPolicy } from "./isolation_policy.ts";

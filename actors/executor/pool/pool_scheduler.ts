@@ -14,7 +14,7 @@
  * Not here: processes (host_process.ts), due times (executor.ts), workers (host/).
  * @module
  */
-import { ChurnMap } from "../../../runtime/churn_map.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { unreachable } from "../../../runtime/fault.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import { hostDied, interrupted, neverBegan, stoppedBefore } from "../host/attempt_outcomes.ts";
@@ -316,9 +316,7 @@ export class PoolScheduler {
     this.#closed = true;
     this.#waiting = [];
     this.#waitingSolo = [];
-    for (const attempt of this.#attempts.values()) {
-      this.#end(attempt, interrupted("the node stops"));
-    }
+    for (const one of this.#attempts.values()) this.#end(one, interrupted("the node stops"));
     for (const host of this.#hosts.values()) this.#effects.push({ kind: "stop", host: host.id });
   }
 

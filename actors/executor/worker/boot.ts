@@ -6,7 +6,7 @@
  * (host_port.ts).
  * @module
  */
-import { ATTEMPTS_MIN, collectWhenIdle, exposedCollector } from "../../../runtime/idle_heap.ts";
+import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
@@ -76,7 +76,7 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
     line: (parts) => runner.consoleLine(parts),
     text: (text) => runner.printed(text),
   });
-  returnMemoryWhenIdle(runner);
+  returnMemoryWhenIdle({ worked: () => runner.begun, isBusy: () => runner.load > 0 });
   lockDown();
   softenEnvironment(variables);
   addEventListener("unhandledrejection", (event) => {
@@ -98,22 +98,6 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
   const loading = files.map(async ([name, load]) => handlers.set(name, await loaded(load)));
   await Promise.all(loading);
   serve();
-}
-
-/** With the timers as they are before any handler is loaded. */
-function returnMemoryWhenIdle(runner: Runner): void {
-  const { setTimeout, clearTimeout } = globalThis;
-  const after = (delayMs: number, fire: () => void) => {
-    const timer = setTimeout(fire, delayMs);
-    return { cancel: () => clearTimeout(timer) };
-  };
-  collectWhenIdle({ after }, {
-    worked: () => runner.begun,
-    workMin: ATTEMPTS_MIN,
-    isBusy: () => runner.load > 0,
-    collect: exposedCollector(),
-  });
-  Reflect.set(globalThis, "gc", undefined); // Some packages call it wherever they find it.
 }
 
 async function loaded(load: HandlerFile[1]): Promise<LoadedHandler> {

@@ -3,7 +3,7 @@
  * start of every node.
  * @module
  */
-import { collectWhenIdle, exposedCollector } from "../../idle_heap.ts";
+import { collectWhenIdle, exposedCollector } from "../../memory/idle_heap.ts";
 import { systemClock } from "../../system/system_clock.ts";
 import type { Request } from "./protocol.ts";
 import { ThreadService } from "./thread_service.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { Fault } from "../fault.ts";
-import { type ActorId, actorId, type ShardId } from "../ids.ts";
-import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../limits.ts";
-import type { Snapshot } from "../snapshot.ts";
-import { counterSnapshot } from "../testing/counter.ts";
-import { settle } from "../testing/virtual_clock.ts";
+import { Fault } from "../../fault.ts";
+import { type ActorId, actorId, type ShardId } from "../../ids.ts";
+import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
+import type { Snapshot } from "../../snapshot.ts";
+import { counterSnapshot } from "../../testing/counter.ts";
+import { settle } from "../../testing/virtual_clock.ts";
 import { SnapshotLoader } from "./snapshot_loader.ts";
 
 function setup(answer = (ids: readonly ActorId[]) => Promise.resolve(ids.map(snapshotOf))) {

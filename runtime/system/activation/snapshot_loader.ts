@@ -4,13 +4,17 @@
  * Invariants: system.L1. Each cell is answered once, with `loaded` or `loadFailed`; loads asked for in one turn of the
  * event loop go out together, `LOAD_IDS_MAX` per call.
  * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent.
+ * system.L3. An actor of which only the id is remembered is fresh for one read, if that finds it as it was inserted.
  * @module
  */
-import type { ActorId } from "../ids.ts";
-import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../limits.ts";
-import type { Snapshot } from "../snapshot.ts";
-import type { Store } from "../store/port.ts";
-import type { HostedCell } from "./cell_host.ts";
+import type { ActorId } from "../../ids.ts";
+import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
+import type { Snapshot } from "../../snapshot.ts";
+import type { Store } from "../../store/port.ts";
+import type { HostedCell } from "../cell_host.ts";
+
+/** Ids of fresh actors that are remembered: ~8 MB. */
+const FRESH_IDS_MAX = 131_072;
 
 /** Batches loads, and caches the snapshots of recent inserts. */
 export class SnapshotLoader {
@@ -19,6 +23,9 @@ export class SnapshotLoader {
   #young = new Map<ActorId, Snapshot>();
   #old = new Map<ActorId, Snapshot>();
   #youngChars = 0;
+  /** Ids of fresh actors that other nodes inserted, in two generations as well (system.L3). */
+  #youngIds = new Set<ActorId>();
+  #oldIds = new Set<ActorId>();
   /** Inserts under way whose actors were not read yet. */
   readonly #expected = new Set<ActorId>();
 
@@ -58,11 +65,21 @@ export class SnapshotLoader {
     this.#youngChars = 0;
   }
 
+  /** Notes that no other node can have had the actor `id` since its insert (system.L3). */
+  rememberId(id: ActorId): void {
+    this.#oldIds.delete(id);
+    if (this.#youngIds.add(id).size < FRESH_IDS_MAX / 2) return;
+    this.#oldIds = this.#youngIds;
+    this.#youngIds = new Set();
+  }
+
   /** Drops the cache, because other nodes may change these actors from now on, or have done so. */
   forgetAll(): void {
     this.#expected.clear();
     this.#young.clear();
     this.#old.clear();
+    this.#youngIds.clear();
+    this.#oldIds.clear();
     this.#youngChars = 0;
   }
 
@@ -101,7 +118,8 @@ export class SnapshotLoader {
       const snapshot = snapshots[at];
       // Its insert may have been sent after this read, and be answered before or after it (system.L2).
       if (snapshot !== undefined) this.#forget(cell.id);
-      cell.loaded(snapshot);
+      const isRemembered = this.#youngIds.delete(cell.id) || this.#oldIds.delete(cell.id);
+      cell.loaded(snapshot, isRemembered && snapshot?.version === 1);
     }
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { collectWhenIdle, IDLE_LOOK_MS, WORK_MIN } from "./idle_heap.ts";
-import { VirtualClock } from "./testing/virtual_clock.ts";
+import { VirtualClock } from "../testing/virtual_clock.ts";
 
 function setup() {
   const clock = new VirtualClock();

@@ -10,14 +10,12 @@
  * runtime.I2. Without `--expose-gc` nothing happens.
  * @module
  */
-import type { Clock, Timer } from "./clock.ts";
+import type { Clock, Timer } from "../clock.ts";
 
 /** How often a thread checks whether it is idle, ms. */
 export const IDLE_LOOK_MS = 1_000;
 /** Writes that make a collection worth its pause of 30 to 70 ms. */
 export const WORK_MIN = 20_000;
-/** The same in attempts of an executor-host or a worker, whose heaps are smaller. */
-export const ATTEMPTS_MIN = 2_000;
 
 /** Collects garbage when `worked`, a counter that only grows, stands still; the returned function ends that. */
 export function collectWhenIdle(
