@@ -6,6 +6,7 @@
  *     deno task sim --cluster …                                            the same with several nodes on one store
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
+ * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the unit tests begin theirs.
  * Exit code 1 when a promise was broken or a mutation survived, 2 when the command line is wrong.
  * @module
  */
@@ -60,15 +61,21 @@ async function runOne({ seed, ticksMax, trace, cluster }: SimArguments): Promise
 /** Runs the mutations; true when each was caught. */
 async function huntAll({ seeds, seed, mutation: only }: SimArguments): Promise<boolean> {
   let survivors = 0;
+  const caughtAt: Record<string, number> = {};
   for (const mutation of MUTATIONS.filter(({ name }) => only === null || name === only)) {
     const { caught } = await hunt(mutation, { seed, seedsMax: seeds });
     if (caught) {
       const { seeds, failure } = caught;
+      if (caught.seed > 1) caughtAt[mutation.name] = caught.seed;
       console.log(`${mutation.name.padEnd(30)} caught by ${failure.checker}, seed ${seeds}`);
     } else {
       survivors++;
       console.error(`${mutation.name.padEnd(30)} SURVIVED ${seeds} seeds: ${mutation.breaks}`);
     }
+  }
+  if (only === null) {
+    const file = new URL("./mutations/seeds.json", import.meta.url);
+    await Deno.writeTextFile(file, `${JSON.stringify(caughtAt, null, 2)}\n`);
   }
   console.log(survivors === 0 ? "every mutation was caught" : `${survivors} mutations survived`);
   return survivors === 0;

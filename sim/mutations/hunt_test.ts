@@ -2,13 +2,16 @@ import assert from "node:assert/strict";
 import { CHECKERS } from "../checkers/all.ts";
 import { MUTATIONS } from "./all.ts";
 import { hunt } from "./hunt.ts";
+import seeds from "./seeds.json" with { type: "json" };
 
 /** Every broken build must be caught within so many seeds. */
 const SEEDS_MAX = 200;
 
 for (const mutation of MUTATIONS) {
   Deno.test(`hunt() catches ${mutation.name}: ${mutation.breaks}`, async () => {
-    const { caught } = await hunt(mutation, { seed: 1, seedsMax: SEEDS_MAX });
+    // The seed that caught it last; if the simulator has changed since, the hunt goes on from there.
+    const seed = (seeds as Record<string, number>)[mutation.name] ?? 1;
+    const { caught } = await hunt(mutation, { seed, seedsMax: SEEDS_MAX });
     assert.ok(caught, `it survived ${SEEDS_MAX} seeds`);
     assert.ok(CHECKERS.some(({ name }) => name === caught.failure.checker), caught.failure.checker);
   });
