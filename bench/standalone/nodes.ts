@@ -1,89 +1,92 @@
 /**
- * Nodes: how fast one, two and three nodes on one Redis process a backlog, on the cores of one machine.
+ * Nodes: what jobs cost with `--processes` 1, 2 and 3 on one Redis.
  *
- * They share the cores, so more nodes do not run more jobs: this measures the overhead of several nodes.
+ * With few cores, more processes run no more jobs: the rates show their overhead, and the processor times what more
+ * cores would carry.
  * @module
  */
-import { freePort, startRedis } from "../harness/redis.ts";
+import { startRedis } from "../harness/redis.ts";
 import {
   type NodeProcess,
   pause,
+  processorMs,
   send,
   startNodeProcess,
   untilCompleted,
 } from "../orrery/node_process.ts";
 import { median } from "../stats.ts";
 
-const NODES = [1, 2, 3] as const;
+const PROCESSES = [1, 2, 3] as const;
 const BATCH = 1_000;
-const QUEUE = "backlog";
+const SHARDS = 256;
+
+/** Jobs drained a second, and the processor time of a job from its submission to its end. */
+interface Run {
+  readonly rate: number;
+  readonly nodesUs: number;
+  readonly redisUs: number;
+}
 
 /** Returns the lines of a Markdown table. */
 export async function measureNodes(
   options: { readonly jobs: number; readonly pairs: number },
 ): Promise<string[]> {
-  const jobs = Math.min(options.jobs, 20_000);
-  const rates = NODES.map((): number[] => []);
+  const jobs = Math.min(options.jobs, 40_000);
+  const runs = PROCESSES.map((): Run[] => []);
   for (let round = 1; round <= options.pairs; round++) {
-    for (const [at, count] of NODES.entries()) {
-      rates[at]?.push(await drainRate(count, jobs));
-      console.error(
-        `nodes ${round}/${options.pairs}: ${count} at ${rates[at]?.at(-1)?.toFixed(0)}`,
-      );
-    }
+    console.error(`nodes ${round}/${options.pairs}`);
+    for (const [at, count] of PROCESSES.entries()) runs[at]?.push(await measure(count, jobs));
   }
-  const ofOne = (list: readonly number[]) =>
-    median(list.map((rate, round) => rate / (rates[0]?.[round] ?? NaN)));
   return [
-    `| drain of ${jobs} no-ops, inline, nodes on one Redis | jobs/s | of one node | target |`,
-    "| --- | --- | --- | --- |",
-    ...rates.map((list, at) =>
-      `| ${NODES[at]} | ${median(list).toFixed(0)} | ${ofOne(list).toFixed(2)} | ${
-        at === 2 ? "≥ 0.9" : ""
-      } |`
-    ),
+    `| \`--processes\` | drain of ${jobs} no-ops, jobs/s | of one | nodes, µs a job | Redis, µs a job |`,
+    "| --- | --- | --- | --- | --- |",
+    ...runs.map((list, at) => {
+      const mid = (field: keyof Run) => median(list.map((run) => run[field])).toFixed(0);
+      const ofOne = median(list.map(({ rate }, round) => rate / (runs[0]?.[round]?.rate ?? NaN)));
+      const cells = [PROCESSES[at], mid("rate"), ofOne.toFixed(2), mid("nodesUs"), mid("redisUs")];
+      return `| ${cells.join(" | ")} |`;
+    }),
   ];
 }
 
-/** Jobs a second that `count` nodes run of a backlog. */
-async function drainRate(count: number, jobs: number): Promise<number> {
+async function measure(count: number, jobs: number): Promise<Run> {
+  await using stack = new AsyncDisposableStack();
   const redis = await startRedis();
   if (redis === undefined) throw new Error("redis-server is not installed");
-  const nodes = await startNodes(count, `redis://127.0.0.1:${redis.port}`);
-  try {
-    const [first] = nodes as [NodeProcess];
-    await send(first, "PUT", `/queue/${QUEUE}`, { paused: true });
-    await submit(first, { name: "bench-inline", queue: QUEUE }, jobs);
-    await Promise.all(nodes.map((node) => owning(node, count)));
-    const beganMs = performance.now();
-    await send(first, "PUT", `/queue/${QUEUE}`, { paused: false });
-    await untilCompleted(first, QUEUE, jobs);
-    return jobs / (performance.now() - beganMs) * 1_000;
-  } finally {
-    await Promise.all(nodes.map((node) => node.stop("SIGTERM")));
-    await redis.stop();
-  }
+  stack.defer(() => redis.stop());
+  const more = ["--processes", `${count}`];
+  const node = await startNodeProcess(`redis://127.0.0.1:${redis.port}`, { more });
+  stack.defer(() => node.stop("SIGTERM"));
+  await owning(node, count);
+  await drainRate(node, "warm-up", jobs);
+  const [nodesMs, redisMs] = [processorMs(node.pid), processorMs(redis.pid)];
+  const rate = await drainRate(node, "backlog", jobs);
+  return {
+    rate,
+    nodesUs: (processorMs(node.pid) - nodesMs) / jobs * 1_000,
+    redisUs: (processorMs(redis.pid) - redisMs) / jobs * 1_000,
+  };
 }
 
-async function startNodes(count: number, store: string): Promise<NodeProcess[]> {
-  if (count === 1) return [await startNodeProcess(store)];
-  const peers = Array.from({ length: count }, () => `127.0.0.1:${freePort()}`);
-  return await Promise.all(
-    peers.map((peer, at) =>
-      startNodeProcess(store, {
-        more: ["--id", `n${at}`, "--peer", peer, "--seeds", peers.join(",")],
-      })
-    ),
-  );
+/** Fills a paused queue, and returns how many of its jobs run a second. */
+async function drainRate(node: NodeProcess, queue: string, jobs: number): Promise<number> {
+  await send(node, "PUT", `/queue/${queue}`, { paused: true });
+  await submit(node, { name: "bench-inline", queue }, jobs);
+  const beganMs = performance.now();
+  await send(node, "PUT", `/queue/${queue}`, { paused: false });
+  await untilCompleted(node, queue, jobs);
+  return jobs / (performance.now() - beganMs) * 1_000;
 }
 
-/** Resolves when `node` owns its part of the shards. */
+/** Resolves when each of `count` nodes owns its part of the shards. */
 async function owning(node: NodeProcess, count: number): Promise<void> {
   for (;;) {
     const { nodes } = await send(node, "GET", "/cluster") as {
       readonly nodes: readonly { readonly shards: number }[];
     };
-    if (nodes.length === count && nodes.every(({ shards }) => shards > 0)) return;
+    if (nodes.length === count && nodes.every(({ shards }) => shards > 0.8 * SHARDS / count)) {
+      return;
+    }
     await pause();
   }
 }
