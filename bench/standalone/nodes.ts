@@ -5,11 +5,11 @@
  * cores would carry.
  * @module
  */
+import { processorMs } from "../harness/processor_time.ts";
 import { startRedis } from "../harness/redis.ts";
 import {
   type NodeProcess,
   pause,
-  processorMs,
   send,
   startNodeProcess,
   untilCompleted,
