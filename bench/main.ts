@@ -10,6 +10,7 @@
  * `--only dashboard` what a million jobs cost whoever looks at them,
  * `--only inbox` how fast failures and texts are found among them,
  * `--only teams` what they cost a team of a hundred jobs beside them,
+ * `--only upgrade` and `--only backup` how late jobs start during those,
  * `--only recovery` how soon a cluster goes on after what the chaos tests do to it.
  * @module
  */
@@ -20,6 +21,7 @@ import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureInbox } from "./standalone/inbox.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
+import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
 import { measureRecovery } from "./standalone/recovery.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { type ContestRuns, rowsOf, TABLE_HEAD } from "./report.ts";
@@ -40,6 +42,8 @@ const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]
   dashboard: measureDashboard,
   inbox: measureInbox,
   teams: measureTeams,
+  upgrade: measureUpgrade,
+  backup: measureBackup,
   recovery: measureRecovery,
 };
 

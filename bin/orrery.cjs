@@ -25,8 +25,8 @@ function findDeno() {
   }
 }
 
-/** Verbs that start a node, with its programs; every other one is the command line's. */
-const NODES = { node: "main.js", dev: "dev.js" };
+/** Verbs that start or check a node, with its programs; every other one is the command line's. */
+const NODES = { node: "main.js", dev: "dev.js", doctor: "doctor.js" };
 
 function argumentsOf(words) {
   const run = ["run", "--quiet", "--no-prompt", "--no-config", "--node-modules-dir=manual"];

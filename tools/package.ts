@@ -14,6 +14,7 @@ const DIST = "dist";
 const FOLDERS = ["actors", "config", "gateway", "node", "runtime", "services"];
 const MODULES = [
   ...["deps.ts", "dev.ts", "main.ts", "mod.ts", "node.ts", "testing.ts", "version.ts"],
+  "doctor.ts",
   "sim/world/virtual_time.ts",
 ];
 /** Modules that users import, whose types are written, too. */

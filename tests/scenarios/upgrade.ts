@@ -6,6 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { examine } from "../../node/doctor/examine.ts";
 import { Client } from "../support/client.ts";
 import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
@@ -71,6 +72,10 @@ export async function upgrade(
   const seconds = (performance.now() - beganMs) / 1_000;
   await endLastingWork(rig, receiver);
   const report = await assertDelivered(rig, load);
+  const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
+  const sources = { args, env: {}, readFile: () => undefined };
+  const findings = await Array.fromAsync(examine(sources, { rollback: true }));
+  assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
   assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);

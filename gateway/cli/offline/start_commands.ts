@@ -1,5 +1,5 @@
 /**
- * StartCommands: `node` and `dev`, as far as the command line knows them: by name.
+ * StartCommands: `node`, `dev` and `doctor`, as far as the command line knows them: by name.
  *
  * The program `orrery` starts nodes itself, with all that they may do (bin/orrery.cjs). Only where there is the command line
  * alone, in a checkout or as a binary, does anybody come here.
@@ -8,12 +8,13 @@
 import { EXIT, type ProgramCommand } from "../command.ts";
 
 function start(summary: string, takes: string, example: string): ProgramCommand {
+  const task = example === "dev" ? "node" : example;
   return {
     operands: [0, Infinity],
     ...{ takes, summary, options: [], examples: [example] },
     run: (_plan, world) => {
       world.complain(
-        "this is the command line alone: `npx orrery node` starts a node, and in a checkout `deno task node`",
+        `this is the command line alone: use \`npx orrery ${example}\`, or in a checkout \`deno task ${task}\``,
       );
       return Promise.resolve(EXIT.usage);
     },
@@ -27,5 +28,6 @@ export const START_COMMANDS = {
     "[DIR] [FLAG…]",
     "dev",
   ),
+  doctor: start("check a node's configuration and surroundings", "[FLAG…]", "doctor"),
   node: start("start a node; node --help lists its flags", "[FLAG…]", "node"),
 } as const;

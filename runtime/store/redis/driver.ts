@@ -21,7 +21,6 @@ import {
   REDIS_COMMIT_WRITES_MAX,
   REDIS_DUE_MAX,
   REDIS_GROUPS_MAX,
-  REDIS_OPEN_MS,
   REDIS_SWEEP_MAX,
   SWEEP_ACTORS_MAX,
 } from "../../limits.ts";
@@ -52,7 +51,7 @@ import type {
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
-import { clientFor } from "./link/connection.ts";
+import { clientFor, connectAll } from "./link/connection.ts";
 import { type CredentialFiles, credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
@@ -123,7 +122,7 @@ export class RedisStore implements Store {
     const clients = committing === null ? [redis] : [redis, committing];
     const calls = new RedisCalls(redis, committing);
     try {
-      await answering(Promise.all(clients.map((client) => client.connect())));
+      await connectAll(clients);
       await checkStore(redis, { shards, groups, warn });
       const store = new RedisStore(calls, options);
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
@@ -369,19 +368,5 @@ export class RedisStore implements Store {
   ): Promise<Answer[]> {
     const asked = parts.map(({ group, items }) => ask(this.#group(group), items));
     return inPlace(parts, await allOf(op, asked, { writes: op !== "load" }));
-  }
-}
-
-/** `connected`, or a rejection after `REDIS_OPEN_MS`: the client of a cluster would otherwise try for ever. */
-async function answering(connected: Promise<unknown>): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const error = new Error(`no answer within ${REDIS_OPEN_MS} ms`);
-    timer = setTimeout(() => reject(error), REDIS_OPEN_MS);
-  });
-  try {
-    await Promise.race([connected, late]);
-  } finally {
-    clearTimeout(timer);
   }
 }

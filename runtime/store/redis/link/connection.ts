@@ -12,6 +12,7 @@ import { Cluster, Redis } from "../../../deps.ts";
 import { unreachable } from "../../../fault.ts";
 import {
   REDIS_CALL_MS,
+  REDIS_OPEN_MS,
   REDIS_RECONNECT_MAX_MS,
   REDIS_SENTINEL_MS,
   STORE_RETRY_MIN_MS,
@@ -134,4 +135,18 @@ function hearRefusals(cluster: Cluster): Cluster {
     };
   });
   return cluster;
+}
+
+/** Connects, or rejects after `REDIS_OPEN_MS`: the client of a cluster would otherwise try for ever. */
+export async function connectAll(clients: readonly RedisClient[]): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const late = new Promise<never>((_, reject) => {
+    const error = new Error(`no answer within ${REDIS_OPEN_MS} ms`);
+    timer = setTimeout(() => reject(error), REDIS_OPEN_MS);
+  });
+  try {
+    await Promise.race([Promise.all(clients.map((client) => client.connect())), late]);
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -31,8 +31,7 @@ export async function checkStore(
     readonly warn: (message: string) => void;
   },
 ): Promise<void> {
-  const servers = redis instanceof Cluster ? redis.nodes("master") : [redis];
-  for (const server of servers) await checkServer(server, warn);
+  for (const server of primariesOf(redis)) await checkServer(server, warn);
   await checkParameters(redis, { shards, groups });
 }
 
@@ -50,7 +49,23 @@ export async function checkParameters(
   return born;
 }
 
-async function checkServer(redis: Redis, warn: (message: string) => void): Promise<void> {
+/** Tells whether there is a store, without creating one; rejects with a `Fault` if it is not this cluster's. */
+export async function hasStore(
+  redis: RedisClient,
+  numbers: { readonly shards: number; readonly groups: number },
+): Promise<boolean> {
+  const there = await redis.get(PARAMETERS_KEY);
+  if (there !== null) compareParameters(there, { layout: LAYOUT, ...numbers });
+  return there !== null;
+}
+
+/** The servers that take writes. */
+export function primariesOf(redis: RedisClient): Redis[] {
+  return redis instanceof Cluster ? redis.nodes("master") : [redis];
+}
+
+/** Rejects with a `Fault` if the server is unfit for jobs. */
+export async function checkServer(redis: Redis, warn: (message: string) => void): Promise<void> {
   const server = await redis.info("server");
   const version = /redis_version:(\d+)\.(\d+)/.exec(server);
   const [major, minor] = [Number(version?.[1]), Number(version?.[2])];
@@ -64,15 +79,15 @@ async function checkServer(redis: Redis, warn: (message: string) => void): Promi
       message: "READONLY: this Redis is a replica; name its primary, or Sentinels that know it",
     });
   }
+  if (/aof_enabled:0/.test(await redis.info("persistence"))) {
+    warn("Redis keeps no append-only file: jobs are lost with its process; set appendonly yes");
+  }
   const policy = /maxmemory_policy:(\S+)/.exec(await redis.info("memory"))?.[1];
   // `volatile-…` only evicts keys with an expiry, which this store never sets.
   if (policy?.startsWith("allkeys-")) {
     throw refusal(
       `Redis may evict jobs (maxmemory-policy ${policy}): set maxmemory-policy noeviction`,
     );
-  }
-  if (/aof_enabled:0/.test(await redis.info("persistence"))) {
-    warn("Redis keeps no append-only file: jobs are lost with its process; set appendonly yes");
   }
 }
 

@@ -1,0 +1,48 @@
+/**
+ * Examine: all checks of `orrery doctor`, for one configuration.
+ * @module
+ */
+import { type ConfigSources, loadConfig } from "../../config/load.ts";
+import { checkCredentials } from "./credentials.ts";
+import { checkDisk } from "./disk.ts";
+import { about, error, type Finding, NO_STORE, ok, warning } from "./finding.ts";
+import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
+import { checkApi, checkPeer, checkProxy } from "./network.ts";
+import { checkRedis } from "./redis.ts";
+import { checkRollback } from "./rollback.ts";
+
+/** What to check besides, and the machine; absent: this one. */
+export interface ExamineOptions {
+  readonly rollback?: boolean;
+  readonly limits?: () => Promise<MachineLimits>;
+  readonly wallMs?: () => number;
+}
+
+/** Everything about the node that `sources` would start. Never throws. */
+export async function* examine(
+  sources: ConfigSources,
+  { rollback = false, limits = machineLimits, wallMs = Date.now }: ExamineOptions = {},
+): AsyncGenerator<Finding> {
+  const loaded = loadConfig(sources);
+  if (loaded.kind === "problems") yield* loaded.problems.map((one) => error(one.path, one.message));
+  if (loaded.kind !== "config") return;
+  const [{ config, warnings }, { env }] = [loaded, sources];
+  yield ok("configuration", "valid");
+  yield* warnings.map((message) => warning("configuration", message));
+  const file = /^sqlite:(.*)/s.exec(config.store.url)?.[1];
+  const store = await Array.fromAsync(
+    about("store", file ? checkDisk(file, config.shards) : checkRedis(config, wallMs)),
+  );
+  yield* store;
+  yield* about("security", checkCredentials(config, env));
+  yield* about("node.http", checkApi(config));
+  yield* about("security.curve", checkPeer(config));
+  const { publicUrl } = config.node.hosts;
+  if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, env["ORRERY_KEY"]?.trim()));
+  yield* about("machine", checkLimits(config, limits));
+  yield* about("machine", checkEnvironment(config, env));
+  if (!rollback) return;
+  // Opening a store that doesn't exist would create it.
+  if (store.includes(NO_STORE)) yield error("rollback", "there is no store: is store.url right?");
+  else yield* about("rollback", checkRollback(config));
+}

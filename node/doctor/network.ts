@@ -1,0 +1,99 @@
+/**
+ * Network: checks the node's addresses, and the proxy at its public one.
+ * @module
+ */
+import { type Endpoint, formatEndpoint, isLoopback } from "../../config/endpoint.ts";
+import { requiresAuthentication } from "../../config/relations.ts";
+import type { Config } from "../../config/schema.ts";
+import { GATEWAY_LIMITS } from "../../gateway/limits.ts";
+import { readKeys } from "../../runtime/transport/zmq/keys.ts";
+import { error, type Finding, type Findings, ok, reasonOf, warning } from "./finding.ts";
+
+/** How long the public address may take to answer, and a stream to begin, ms. */
+const ANSWER_MS = 5_000;
+
+/** Who can reach the API, and how. */
+export function* checkApi({ node, security }: Config): Findings {
+  yield checkPort("node.http", node.http);
+  if (isLoopback(node.http.host)) return;
+  if (!requiresAuthentication(security)) {
+    yield warning("security.insecure", "whoever reaches the port can run jobs: set security.keys");
+  } else if (node.tls === null && !node.hosts.publicUrl?.startsWith("https:")) {
+    yield warning(
+      "node.tls",
+      "API keys cross the network in plain text: set it, or name a proxy's https:// URL in node.hosts",
+    );
+  }
+}
+
+/** How other nodes reach this one. */
+export async function* checkPeer({ node, store, security: { curve } }: Config): Findings {
+  if (node.peer === null) {
+    if (store.url.startsWith("redis") && node.processes === 1) {
+      yield warning("node.peer", "no other node can share this Redis: set --peer and --seeds");
+    }
+    return;
+  }
+  yield checkPort("node.peer", node.peer);
+  const { host } = node.advertise ?? node.peer;
+  const hasRemoteSeeds = node.seeds.some((seed) => !isLoopback(seed.host));
+  if (host === "0.0.0.0" || host === "::" || isLoopback(host) && hasRemoteSeeds) {
+    yield error("node.advertise", `other machines can't reach ${host}: name this one's address`);
+  }
+  if (node.seeds.length === 0) {
+    yield warning("node.seeds", "after a restart the node knows no other: list some on every node");
+  }
+  if (curve === null) return;
+  const { publicKey } = await readKeys(curve.secretKeyFile, curve.allowed);
+  yield ok("security.curve", `the public key, which all nodes must share, is ${publicKey}`);
+}
+
+function checkPort(field: string, endpoint: Endpoint): Finding {
+  const address = formatEndpoint(endpoint);
+  try {
+    Deno.listen({ hostname: endpoint.host, port: endpoint.port }).close();
+    return ok(field, `${address} is free`);
+  } catch (thrown) {
+    return thrown instanceof Deno.errors.AddrInUse
+      ? warning(field, `${address} is in use: unless that is this node, choose another port`)
+      : error(field, `can't listen on ${address}: ${reasonOf(thrown)}`);
+  }
+}
+
+/** Asks a running node through its public address. `key` is needed for streams, if the node has keys. */
+export async function* checkProxy(url: string, key: string | undefined): Findings {
+  const ask = (path: string, init: RequestInit = {}) =>
+    fetch(url + path, { ...init, redirect: "manual", signal: AbortSignal.timeout(ANSWER_MS) });
+  const health = await ask("/healthz").then(
+    async (answer) => (await answer.text()).includes('"alive"') ? null : `status ${answer.status}`,
+    (thrown) => reasonOf(thrown.cause ?? thrown),
+  );
+  if (health !== null) {
+    return yield warning(
+      "proxy",
+      `no node answers at ${url}/healthz (${health}); see docs/proxies.md`,
+    );
+  }
+  yield ok("proxy", `a node answers at ${url}`);
+  // The node refuses this method without reading the body, and may close the connection meanwhile.
+  const body = new Uint8Array(GATEWAY_LIMITS.bulkBytesMax);
+  const upload = await ask("/healthz", { method: "POST", body }).catch(() => null);
+  await upload?.body?.cancel();
+  if (upload?.status === 413) {
+    yield warning(
+      "proxy",
+      "it refuses large bulk submissions: raise client_max_body_size or its like",
+    );
+  }
+  try {
+    const stream = await ask("/events", { headers: key ? { authorization: `Bearer ${key}` } : {} });
+    for await (const _ of stream.body ?? []) break;
+    if (stream.ok) yield ok("proxy", "event streams pass");
+    else {yield warning(
+        "proxy",
+        `streams were not checked (status ${stream.status}): set ORRERY_KEY`,
+      );}
+  } catch {
+    yield warning("proxy", "it holds back event streams: turn off its buffering and compression");
+  }
+}
