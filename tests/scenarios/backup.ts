@@ -7,6 +7,8 @@ import assert from "node:assert/strict";
 import { type CliOutcome, runCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
+import { readLedger } from "../support/reconciliation.ts";
+import { firstStarts } from "../support/start_lag_probe.ts";
 import { Workspace } from "../support/workspace.ts";
 
 export interface BackupOptions {
@@ -28,14 +30,16 @@ export interface BackupSeen {
 export async function backup(
   { thousands, jobsPerSecond, cli = runCli }: BackupOptions,
 ): Promise<BackupSeen> {
-  await using here = await Workspace.create();
-  await using there = await Workspace.create();
+  await using here = await Workspace.create({ handlers: ["ledger"] });
+  await using there = await Workspace.create({ handlers: ["ledger"] });
   const { node, client } = await here.serve();
+  // Starts the worker.
+  await client.finish((await client.submit({ name: "ledger" })).id);
   const waiting = { name: "noop", queue: "later", delay: "1d", payload: "x".repeat(2_000) };
   for (let at = 0; at < thousands; at++) await client.bulk(Array(1_000).fill(waiting));
-  const job = (payload: number) => {
-    const runAt = new Date(Date.now() + 200 + payload % 100).toISOString();
-    return { name: "echo", payload, runAt };
+  const job = (index: number) => {
+    const runAt = new Date(Date.now() + 200 + index % 100).toISOString();
+    return { name: "ledger", payload: { index }, ...(index % 2 === 0 && { runAt }) };
   };
   const load = new PersistentLoad({ client, job, jobsPerSecond });
   const submitting = load.run();
@@ -63,12 +67,13 @@ export async function backup(
   );
   assert.deepEqual([(await other.counts()).total, copies.length + 1_000 * thousands], [jobs, jobs]);
   const payloads = new Map(originals.map(({ id, payload }) => [id, payload]));
-  const results = new Map(copies.map(({ id, result }) => [id, result]));
-  for (const id of before) assert.equal(results.get(id) ?? "missing", payloads.get(id), id);
+  const copied = new Map(copies.map(({ id, payload }) => [id, payload]));
+  for (const id of before) assert.deepEqual(copied.get(id) ?? "missing", payloads.get(id), id);
   assert.deepEqual(copies.filter(({ createdAt }) => createdAt > time), []);
-  const lagsMs = originals.flatMap(({ runAt, startedAt }) => {
+  const starts = firstStarts(readLedger(await here.ledger()));
+  const lagsMs = originals.flatMap(({ id, runAt }) => {
     const dueMs = Date.parse(runAt);
-    return dueMs >= fromMs && dueMs <= toMs ? Date.parse(startedAt ?? "") - dueMs : [];
+    return dueMs >= fromMs && dueMs <= toMs ? (starts.get(id) ?? Infinity) - dueMs : [];
   });
   return { bytes, tookMs: toMs - fromMs, lagsMs };
 }
