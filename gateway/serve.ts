@@ -67,7 +67,7 @@ export function serveGateway(
   gateway: Pick<Gateway, "fetch" | "stop">,
   options: ServeOptions,
 ): ServedGateway {
-  const abort = new AbortController();
+  let abort = new AbortController();
   let { tls } = options;
   let server = listen(gateway, options, abort.signal);
   const { port } = server.addr;
@@ -76,14 +76,17 @@ export function serveGateway(
   let earlier: Promise<unknown> = Promise.resolve();
   let stopped: Promise<void> | null = null;
   const stop = async (): Promise<void> => {
-    const cut = setTimeout(() => abort.abort(), options.stopGraceMs ?? STOP_GRACE_MS);
-    await Promise.race([gateway.stop(), server.finished]);
-    await Promise.all([server.shutdown(), earlier]);
+    const late = Promise.withResolvers<"late">();
+    const cut = setTimeout(() => late.resolve("late"), options.stopGraceMs ?? STOP_GRACE_MS);
+    if (await Promise.race([gateway.stop(), late.promise]) === "late") abort.abort();
+    // Aborting a server that shuts down throws, so a client that doesn't read is left behind.
+    await Promise.race([Promise.all([server.shutdown(), earlier]), late.promise]);
     clearTimeout(cut);
   };
   // The platform can't change the certificate of a server, so another one takes over its port.
   const renew = async (next: KeyPair): Promise<string | null> => {
     earlier = Promise.all([earlier, server.shutdown()]);
+    abort = new AbortController();
     let refusal: string | null = null;
     for (let tries = 0; stopped === null; tries++) {
       try {

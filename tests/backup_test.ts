@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { serveGateway } from "../gateway/serve.ts";
 import { openStore } from "../runtime/store/open_driver.ts";
 import type { Store } from "../runtime/store/port.ts";
 import { BACKUP_IDLE_MS } from "../runtime/store/sqlite/backup_source.ts";
@@ -12,6 +13,7 @@ import { backup } from "./scenarios/backup.ts";
 import { runCli } from "./support/cli.ts";
 import { eventually } from "./support/eventually.ts";
 import { RedisProcess } from "./support/redis_process.ts";
+import { Tmpfs } from "./support/tmpfs.ts";
 import { Workspace } from "./support/workspace.ts";
 
 /** A store of twenty jobs, 2 MB, that have expired. */
@@ -59,6 +61,25 @@ Deno.test("a backup ends when it is cancelled, forgotten, or a commit fails (sql
   await assert.rejects(add(store, "later", 50), /no space/);
   await assert.rejects(Array.fromAsync(failed), /a commit failed/);
   await store.close();
+});
+
+Deno.test("a backup ends before its log fills the disk (sqlite.K2)", async () => {
+  await using disk = await Tmpfs.mount(50e6);
+  if (disk === undefined) return console.log("skipped: this user may not mount");
+  const store = await filled(`${disk.dir}/a.db`);
+  const content = await begin(store);
+  for (let round = 0; round < 12; round++) await add(store, `later${round}`, 20);
+  await assert.rejects(Array.fromAsync(content), /too little space/);
+  await store.close();
+});
+
+Deno.test("a download that nobody reads doesn't keep the server from stopping", async () => {
+  const endless = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1e6)) });
+  const gateway = { fetch: () => new Response(endless), stop: () => Promise.resolve() };
+  const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs: 1 });
+  const { body } = await fetch(served.url);
+  await served.stop();
+  await body?.cancel();
 });
 
 Deno.test("restore refuses damaged files and replaces nothing (sqlite.K4); vacuum shrinks", async () => {

@@ -38,7 +38,16 @@ export function backupRoute(node: NodeService): Route {
         "cache-control": "no-store, no-transform",
         "x-content-type-options": "nosniff",
       };
-      return new Response(backup.content, { headers });
+      return new Response(ReadableStream.from(untilFailure(backup.content)), { headers });
     },
   });
+}
+
+/** The server would print a failure outside the log. The client finds the body shorter than its length. */
+async function* untilFailure(content: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* content;
+  } catch {
+    // The store has logged why.
+  }
 }

@@ -26,7 +26,7 @@ export const BACKUP_COMMANDS: Commands = {
         const summary = await (await storeFiles()).saveStoreFile(file, async () => {
           const backup = await client.backup();
           time = backup.time;
-          return backup.content;
+          return download(backup.content);
         });
         return plan.json
           ? JSON.stringify({ file, time, ...figuresOf(summary) })
@@ -67,6 +67,14 @@ export const BACKUP_COMMANDS: Commands = {
     },
   },
 };
+
+async function* download(content: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* content;
+  } catch (cause) {
+    throw new Error("the download broke off; see the node's log, and try again", { cause });
+  }
+}
 
 /** A store may be named as for `--store`. */
 function pathOf(operand = ""): string {

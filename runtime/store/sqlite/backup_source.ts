@@ -9,6 +9,7 @@
  * sqlite.K3. The file is closed only after the database: closing it drops all of this process's locks on it.
  * @module
  */
+import { builtinModule } from "../../builtin_module_driver.ts";
 import { Fault } from "../../fault.ts";
 import type { Database } from "./engine/database.ts";
 
@@ -31,6 +32,7 @@ export class BackupSource {
   #file: Deno.FsFile | undefined;
   #current: string | undefined;
   #readAtMs = 0;
+  #logBytesAtStart = 0;
   #endedBecause = "the store was opened again";
 
   constructor(private readonly database: Database, private readonly path: string) {}
@@ -40,6 +42,7 @@ export class BackupSource {
     if (this.#current !== undefined) return null;
     const file = this.#file ??= Deno.openSync(this.path);
     file.seekSync(0, Deno.SeekMode.Start);
+    this.#logBytesAtStart = this.#logBytes();
     this.database.suspendCheckpoints();
     this.#current = crypto.randomUUID();
     this.#readAtMs = Date.now();
@@ -62,13 +65,30 @@ export class BackupSource {
     if (id === this.#current) this.giveUp("it has ended");
   }
 
-  /** To be called now and then (sqlite.K2). */
+  /** To be called before commits, and now and then (sqlite.K2). */
   enforceLimits(nowMs: number): void {
-    if (this.#current === undefined) return;
-    if (nowMs - this.#readAtMs > BACKUP_IDLE_MS) this.giveUp("it was not read for a minute");
-    else if (Deno.statSync(`${Deno.realPathSync(this.path)}-wal`).size > LOG_BYTES_MAX) {
-      this.giveUp("4 GiB were written meanwhile; read it over a faster link");
+    try {
+      if (this.#current !== undefined) this.#enforceLimits(nowMs);
+    } catch (error) {
+      this.giveUp(String(error));
     }
+  }
+
+  #enforceLimits(nowMs: number): void {
+    const bytes = this.#logBytes();
+    const { bavail, bsize } = builtinModule("node:fs").statfsSync(this.path);
+    if (nowMs - this.#readAtMs > BACKUP_IDLE_MS) this.giveUp("it was not read for a minute");
+    else if (bytes > LOG_BYTES_MAX) {
+      this.giveUp("4 GiB were written meanwhile; read it over a faster link");
+    } else if (bytes > this.#logBytesAtStart && bavail * bsize < 2 * bytes) {
+      // The next checkpoint may need as much space as the log, which can't shrink before.
+      this.giveUp("the disk has too little space for what is written meanwhile");
+    }
+  }
+
+  #logBytes(): number {
+    const { statSync, realpathSync } = builtinModule("node:fs");
+    return statSync(`${realpathSync(this.path)}-wal`, { throwIfNoEntry: false })?.size ?? 0;
   }
 
   /** Ends the backup that is under way, if any. */

@@ -58,7 +58,7 @@ export function checkStoreFile(path: string): StoreSummary {
 /** Writes a new file of what `source` opens (sqlite.K4). */
 export async function saveStoreFile(
   path: string,
-  source: () => Promise<ReadableStream<Uint8Array>>,
+  source: () => Promise<AsyncIterable<Uint8Array>>,
 ): Promise<StoreSummary> {
   refuseTaken(path);
   makeFolder(path);
@@ -84,7 +84,7 @@ export async function saveStoreFile(
   }
 }
 
-async function writeDurably(file: Deno.FsFile, content: ReadableStream<Uint8Array>): Promise<void> {
+async function writeDurably(file: Deno.FsFile, content: AsyncIterable<Uint8Array>): Promise<void> {
   let unsynced = 0;
   for await (const piece of content) {
     for (let at = 0; at < piece.length;) at += await file.write(piece.subarray(at));

@@ -113,6 +113,7 @@ export class Engine {
   apply(batch: readonly Write[]): readonly WriteOutcome[] {
     checkBatch(batch, this.#shards);
     if (batch.length === 0) return [];
+    this.#backups.enforceLimits(Date.now());
     return this.#database.transaction("apply", () => this.#writer.apply(batch));
   }
 
