@@ -27,9 +27,8 @@ export class Fields {
       throw corrupt(what, "is not an object");
     }
     this.#record = value as Readonly<Record<string, unknown>>;
-    if (known === undefined) return;
     for (const key in this.#record) {
-      if (!known.has(key)) throw corrupt(what, `unknown field ${JSON.stringify(key)}`);
+      if (known?.has(key) === false) throw corrupt(what, `unknown field ${JSON.stringify(key)}`);
       this.#present |= bitOf(key);
     }
   }
