@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { draftOfState, newJob } from "../actors/job/codec.ts";
 import { SPEC_DEFAULTS } from "../actors/job/spec.ts";
+import { execute } from "../gateway/cli/execute.ts";
+import { fakeWorld } from "../gateway/cli/testing/fake_world.ts";
 import { createClient } from "../gateway/client.ts";
 import { FakeSystem } from "../gateway/testing/fake_system.ts";
 import { makeWorld } from "../node/test_node/test_node.ts";
@@ -178,4 +180,34 @@ Deno.test("a channel of the API reaches no private address unless the node allow
     /webhooks\.allowPrivate/,
   );
   assert.equal(slack.requests.length, 0);
+});
+
+Deno.test("the command line triages failures, searches, and sets alerts", async () => {
+  const { run, time } = start();
+  await run({ a: { error: "c-1 declined" }, b: { error: "c-2 declined" }, c: { who: "c-1" } });
+  const cli = async (line: string, code = 0) => {
+    const { world, printed, complaints } = fakeWorld({
+      fetch: (input, init) => time.fetch(new Request(input, init)),
+    });
+    assert.equal(
+      await execute(line.split(" "), world, { version: "1" }),
+      code,
+      `${line}: ${complaints}`,
+    );
+    return [...printed, ...complaints].join("\n");
+  };
+  const [, id] = /^(default~\w+) +2 .*c-2 declined/m.exec(await cli("failures")) ?? [];
+  assert.match(await cli("search c-1"), /^c +completed.*\na +failed.*$/);
+  assert.match(await cli(`failure dismiss ${id} --dry-run`), /^2 matched {2}0 done/);
+  assert.match(await cli("dismiss a c", 1), /1 done {2}1 refused/);
+  assert.equal(await cli(`matches --failure ${id}`), "1");
+  await cli(`failure restore ${id}~dismissed`);
+  assert.match(await cli(`failure silence ${id}`), /^silent until/);
+  assert.equal(await cli(`failure silence ${id} --for 0s`), "not silent");
+  assert.match(await cli(`failure retry ${id}`), /2 done/);
+  assert.doesNotMatch(await cli('channel put chat {"url":hidden}', 2), /hidden/);
+  await cli('channel put chat {"type":"slack","url":"https://chat.example/hidden"}');
+  await cli('rule put lost {"on":["node.lost"],"channels":["chat"]}');
+  assert.match(await cli("channels"), /chat +api +slack +chat\.example$/);
+  assert.match(await cli("channel delete chat", 1), /the rule lost/);
 });

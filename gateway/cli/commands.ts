@@ -23,6 +23,8 @@ import {
 import { BACKUP_COMMANDS } from "./backup/backup_commands.ts";
 import { helpOf, overview, type Section } from "./help.ts";
 import { HISTORY_COMMAND } from "./history/history_command.ts";
+import { ALERT_SETTINGS_COMMANDS } from "./inbox/alert_settings_commands.ts";
+import { FAILURE_COMMANDS } from "./inbox/failure_commands.ts";
 import { IMPORT_COMMAND } from "./migrate/import_command.ts";
 import { completionScript, SHELLS } from "./offline/completion.ts";
 import { INIT_COMMAND } from "./offline/init_command.ts";
@@ -74,10 +76,11 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
     title: "Jobs",
     commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: IMPORT_COMMAND },
   },
+  { title: "Failures and search", commands: FAILURE_COMMANDS },
   { title: "Queues", commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND } },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },
-  { title: "Alerts", commands: ALERT_COMMANDS },
+  { title: "Alerts", commands: { ...ALERT_COMMANDS, ...ALERT_SETTINGS_COMMANDS } },
   { title: "Webhooks", commands: WEBHOOK_COMMANDS },
   { title: "Nodes", commands: { ...NODE_COMMANDS, bench } },
   { title: "Backups", commands: BACKUP_COMMANDS },

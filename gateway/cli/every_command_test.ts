@@ -34,6 +34,9 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "apply": () => [FILE],
   "calendar put": (id) => [id, "2027-12-25"],
   "flow create": (id, queue) => [JSON.stringify({ jobs: [{ job: jobOf(queue) }] }), "--id", id],
+  "search": () => ["secret"],
+  "rule put": (id) => [id, "{}"],
+  "channel put": (id) => [id, "{}"],
   "alert silence": (id) => [id, "--for", "2h"],
   "webhook create": (id) => [id, "https://receiver.example/in", "--states", "failed"],
   "webhook put": (id) => [id, "https://receiver.example/in"],
@@ -106,7 +109,7 @@ Deno.test("every command that is open to teams works for a team's own things", a
     await both.furnish("blue");
     const { code, said } = await run(both, name, ["blue-one", "blue"]);
     if (said.includes("a key without namespaces")) forAll.push(name);
-    else if (!said.startsWith("409") && !name.startsWith("calendar")) {
+    else if (!said.startsWith("409") && !/^(calendar|failure |dismiss)/.test(name)) {
       assert.equal(code, EXIT.done, `${name}: ${said} (does it need arguments in ARGUMENTS?)`);
     }
   }

@@ -6,7 +6,16 @@ import type { Values } from "../command.ts";
 import { RANGE_OPTIONS, timeRange } from "./time_range.ts";
 
 /** The options, but `--state`, which some commands imply. */
-export const FILTER = ["name", "queue", "tag", "schedule", "flow", ...RANGE_OPTIONS] as const;
+export const FILTER = [
+  "name",
+  "queue",
+  "tag",
+  "schedule",
+  "flow",
+  "failure",
+  "search",
+  ...RANGE_OPTIONS,
+] as const;
 
 /** What they mean in a filter. */
 export const FILTER_MEANINGS = {
@@ -17,10 +26,10 @@ export const FILTER_MEANINGS = {
 
 /** The API's fields, and how times were understood. Throws when one cannot be read. */
 export function jobFilter(values: Values) {
-  const { state, name, queue, tag, schedule: scheduleId, flow: flowId } = values;
+  const { state, name, queue, tag, schedule: scheduleId, flow: flowId, failure, search } = values;
   const { notes, ...range } = timeRange(values);
   return {
-    filter: { state, name, queue, tag: tag?.at(-1), scheduleId, flowId, ...range },
+    filter: { state, name, queue, tag: tag?.at(-1), scheduleId, flowId, failure, search, ...range },
     notes: notes.map((note) => `jobs created ${note}`),
   };
 }

@@ -8,6 +8,7 @@ import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { act, ask, button, editorLink, toast } from "./dom.js";
+import { COMMANDS } from "./job_actions.js";
 
 const WAITING = ["scheduled", "pending", "retrying"];
 /** What can be changed, and what an empty field means. */
@@ -26,6 +27,9 @@ export function jobCommands(job, load) {
   const path = `/job/${part(job.id)}`;
   const on = (states, label, work, kind = "primary") =>
     states.includes(job.state) ? button(label, work, { kind, needs: "write" }) : null;
+  const command = job.failure?.endsWith("~dismissed") ? "restore" : "dismiss";
+  const { verb, done } = COMMANDS[command];
+  const said = (answer) => answer.done === 1 ? done : "It has changed meanwhile";
   return [
     on(
       ["scheduled", "retrying"],
@@ -38,6 +42,12 @@ export function jobCommands(job, load) {
       () => act(() => post(`${path}/retry`), "It runs again", load),
     ),
     on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
+    on(
+      ["failed"],
+      verb,
+      () => act(() => post(`/jobs/${command}`, { ids: [job.id] }), said, load),
+      "",
+    ),
     on(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
     on(WAITING, "Change…", () => change(job, load), ""),
     editorLink(`/new/job?from=${part(job.id)}`, "Duplicate"),
