@@ -211,3 +211,20 @@ Deno.test("the command line triages failures, searches, and sets alerts", async 
   assert.match(await cli("channels"), /chat +api +slack +chat\.example$/);
   assert.match(await cli("channel delete chat", 1), /the rule lost/);
 });
+
+Deno.test("a routing key is not sent to the next address of its channel", async () => {
+  await using pager = Receiver.start();
+  const { client: { alerts }, run, time } = start({ webhooks: { allowPrivate: true } });
+  const put = (secret: string) =>
+    alerts.channels.put("pager", { type: "pagerduty", url: `${pager.url}/${secret}`, secret });
+  await put("first");
+  await alerts.rules.put("failed", { on: ["job.failed"], channels: ["pager"] });
+  await run({ a: { error: "down" } });
+  await put("second");
+  await alerts.rules.delete("failed");
+  await time.pass("2s");
+  assert.deepEqual(pager.requests.map(({ path, body }) => [path, body["routing_key"]]), [[
+    "/first",
+    "first",
+  ]]);
+});

@@ -11,6 +11,7 @@ import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
+import { forbidden } from "../auth/access_requirements.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
 import { type Route, route } from "../http/route.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_DEFAULT } from "../limits.ts";
@@ -173,7 +174,13 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
       "answer until that is null. Without a filter, all: true is required.",
     body: { schema },
     responses: { 200: { description: "What became of them", schema: actionResponseSchema } },
-    handle: async ({ body, raw }, { jobs }) => {
+    handle: async ({ body, raw }, { jobs, principal }) => {
+      // The number of matches would tell what payloads hold.
+      if (body.search !== undefined && !principal.scopes.has("read")) {
+        return forbidden("search needs the scope read, which the key does not have", {
+          scope: "read",
+        });
+      }
       const { cursor: sealed, limit = ACTION_LIMIT_MAX, fromStart = false } = body;
       const filter: JobFilter = jobFilter(body);
       const terms = JSON.stringify([filter, command, ...(fromStart ? ["from start"] : [])]);

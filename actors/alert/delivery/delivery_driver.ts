@@ -77,7 +77,7 @@ export function deliveryHandler(
     }
     const errand: DeliveryAttempt = {
       ...{ notice: notification, openedBy, ctx, clock, publicUrl, secrets: new Secrets(secrets) },
-      keysFor: (keys) => routingKeys.seen(name, keys),
+      keysFor: (keys) => routingKeys.seen(receiverOf(name, channel), keys),
     };
     try {
       return await deliver(channel, errand);
@@ -85,6 +85,12 @@ export function deliveryHandler(
       throw redacted(error, errand.secrets);
     }
   };
+}
+
+/** Earlier keys of a channel that was set through the API don't follow it to another address (alert.AS5). */
+function receiverOf(name: string, channel: AlertChannel): string {
+  const isStored = channel.type === "pagerduty" && channel.routingKey.kind === "given";
+  return isStored ? JSON.stringify([name, channel.url]) : name;
 }
 
 async function deliver(channel: AlertChannel, errand: DeliveryAttempt): Promise<unknown> {

@@ -154,11 +154,12 @@ export class JobList {
  */
 export function isInUse(node) {
   return document.querySelector("tr.at, dialog[open], .tick :checked") !== null ||
-    String(getSelection()) !== "" || node.contains(document.activeElement);
+    String(getSelection()) !== "" || node.querySelector(":focus-visible") !== null;
 }
 
 /** The page so far, after each request. */
-async function* search(filter, { query: { order, cursor, before }, signal }) {
+async function* search(filter, { query, signal }) {
+  const { order, cursor, before } = query;
   const ask = (place, limit) => get("/jobs", { ...filter, order, limit, ...place }, signal);
   for (let found = await ask({ cursor, before }, LIMIT);;) {
     const room = LIMIT - found.jobs.length;
