@@ -21,6 +21,8 @@ export interface KeyPair {
   readonly key: string;
 }
 
+/** The platform's TLS takes no shorter keys. */
+const RSA_BITS_MIN = 2_048;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)?/g;
 
 /** A file's text without white space around it; throws an error that names the file. */
@@ -59,6 +61,9 @@ export function readKeyPair({ certFile, keyFile }: KeyPairFiles): KeyPair {
     throw new Error(`${keyFile} must hold a private key as PEM, without a passphrase`);
   }
   if (!fits) throw new Error(`${keyFile} is not the key of the first certificate in ${certFile}`);
+  if ((chain[0].publicKey.asymmetricKeyDetails?.modulusLength ?? Infinity) < RSA_BITS_MIN) {
+    throw new Error(`${keyFile} is too short: RSA keys need ${RSA_BITS_MIN} bits or more`);
+  }
   return { cert: chain.join("\n"), key };
 }
 

@@ -6,11 +6,12 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { createClient } from "../../gateway/client.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import { Client } from "../support/client.ts";
 import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
-import { eventually } from "../support/eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
 import { previousRelease } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
@@ -59,7 +60,7 @@ export async function upgrade(
     const pair = [true, false].flatMap((isNew) =>
       rig.nodes.find((node) => upgraded.has(node.name) === isNew) ?? []
     );
-    if (pair.length === 2) await cross(pair, { receiver, turn });
+    if (pair.length === 2) await cross(pair, { rig, receiver, turn });
     const node = rig.nodes.find((one) => one.name === name) as RigNode;
     assert.equal((await node.process.end()).code, 0);
     ended.push({ ...node });
@@ -108,11 +109,20 @@ function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
 /** Mixed traffic between two nodes, in both directions. */
 async function cross(
   pair: readonly RigNode[],
-  { receiver, turn }: { readonly receiver: Receiver; readonly turn: number },
+  { rig, receiver, turn }: {
+    readonly rig: ClusterRig;
+    readonly receiver: Receiver;
+    readonly turn: number;
+  },
 ): Promise<void> {
-  await Promise.all(pair.map(({ client: from, process, name }, at) => {
+  await Promise.all(pair.map(async ({ client: from, process, name }, at) => {
     const [to, team] = [pair[1 - at]!.client, new Client(() => process.url, TEAM_KEY)];
-    return mixedTraffic({ from, to, team, receiver, id: `${name}${turn}` });
+    await mixedTraffic({ from, to, team, receiver, id: `${name}${turn}` });
+    // The events of a job that the other node owns.
+    const [id = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `seen-${name}${turn}`, count: 1 });
+    const api = createClient({ url: process.url, key: ADMIN_KEY });
+    const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
+    assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
   }));
 }
 
