@@ -2,6 +2,7 @@
  * Rollback: finds what version 0.1.0 would refuse, misread or ignore in a store.
  * @module
  */
+import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
 import { API_KEY_KIND, decodeApiKey } from "../../actors/api_key/behaviour.ts";
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
@@ -33,6 +34,11 @@ const OBSTACLES: readonly (readonly [string, (snapshot: Snapshot) => boolean, st
     QUEUE_KIND,
     ({ head }) => "keys" in JSON.parse(head),
     "ignores the limits of single keys in these queues",
+  ],
+  [
+    SETTINGS_KIND,
+    (snapshot) => decodeSettings(snapshot).rules.length > 0,
+    "ignores alert rules that were set through the API; move them to cluster.json",
   ],
   [
     API_KEY_KIND,

@@ -106,7 +106,7 @@ function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Mixed traffic between two nodes, in both directions. */
+/** Mixed traffic between a new node and an old one, in both directions; then what only the new one lists. */
 async function cross(
   pair: readonly RigNode[],
   { rig, receiver, turn }: {
@@ -124,6 +124,9 @@ async function cross(
     const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
     assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
   }));
+  for (const list of ["failures", "history", "queues", "keys"]) {
+    await ask(pair[0]!.client, `GET /${list}`);
+  }
 }
 
 async function beginLastingWork(client: Client, receiver: Receiver): Promise<void> {
