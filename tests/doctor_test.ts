@@ -12,6 +12,7 @@ import { isInstalled } from "../tools/programs.ts";
 import { Authority } from "./support/authority.ts";
 import { Nginx } from "./support/nginx.ts";
 import { RedisProcess } from "./support/redis_process.ts";
+import { LONG } from "./support/test_length.ts";
 import { Workspace } from "./support/workspace.ts";
 
 type Sections = Readonly<Record<string, unknown>> & { readonly node?: object };
@@ -109,7 +110,7 @@ Deno.test("doctor names what is wrong with Redis, and writes nothing", {
 });
 
 Deno.test("doctor names a proxy that limits uploads, buffers, or leads nowhere", {
-  ignore: !isInstalled("nginx"),
+  ignore: !LONG || !isInstalled("nginx"),
 }, async () => {
   await using workspace = await Workspace.create();
   const [node, port] = [await workspace.start(), freePort()];
