@@ -203,6 +203,8 @@ nodeSuite("the command line", {
     assert.equal(await done(context, "health"), "ready");
     assert.match(await done(context, "history"), /^since|^no job/);
     assert.match(await done(context, "queues"), /^default /m);
+    const { code, out } = await cli(context, "dismiss-all", "--ids", "j1");
+    assert.match(`${code} ${out}`, /^1 .* 0 done/, "it has not failed");
     assert.match(await done(context, "metrics"), /^# TYPE orrery_/m);
     assert.match(await done(context, "whoami"), /^scopes +\[/m);
     assert.equal(await done(context, "steps", "j1", "--json"), '{"steps":[]}');

@@ -24,6 +24,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "update": (id) => [id, "--priority", "9"],
   "cancel-all": inQueue,
   "retry-all": inQueue,
+  "dismiss-all": inQueue,
   "purge-all": inQueue,
   "history": inQueue,
   "import": () => [FILE],

@@ -79,6 +79,7 @@ export const OPTIONS = {
   "search": text("TEXT", "only those with this text in their payload, error, name or tags"),
   "dismissed": flag("those that were dismissed, instead of the others"),
   "undo": flag("put them back"),
+  "ids": text("ID,…", "only these jobs"),
   "all": flag("all there are, without a filter"),
   "order": text("newest|oldest", "which come first"),
   "limit": text("N", "at most so many"),

@@ -151,6 +151,7 @@ export const JOB_COMMANDS: Commands = {
   },
   "cancel-all": onMany("cancel", "cancel all jobs of a filter"),
   "retry-all": onMany("retry", "run all failed or cancelled jobs of a filter again"),
+  "dismiss-all": onMany("dismiss", "take all failed jobs of a filter out of the inbox"),
   "purge-all": onMany("purge", "delete all finished jobs of a filter for good"),
 };
 
@@ -168,11 +169,15 @@ function onOne(
   };
 }
 
-function onMany(command: "cancel" | "retry" | "purge", summary: string): RequestCommand {
+function onMany(
+  command: "cancel" | "retry" | "purge" | "dismiss",
+  summary: string,
+): RequestCommand {
   return {
     operands: [0, 0],
     options: [
-      ...["state", ...FILTER, "all"] as const,
+      ...["state", ...FILTER, "ids", "all"] as const,
+      ...(command === "dismiss" ? ["undo"] as const : []),
       ...(command === "retry" ? ["from-start"] as const : []),
       ...["limit", "cursor"] as const,
     ],
@@ -181,19 +186,28 @@ function onMany(command: "cancel" | "retry" | "purge", summary: string): Request
     examples: [`${command}-all --queue mail --tag batch-7`],
     request: (_, values) => {
       const { all, "from-start": fromStart, cursor, limit, state, tag } = values;
+      const ids = values.ids?.split(",");
       // Jobs of one tag may not have the others.
       if (new Set(tag).size > 1) throw new Error("only one --tag can be asked for at a time");
       const { filter, notes } = jobFilter(values);
       return {
-        ...{ method: "POST", path: `/jobs/${command}`, notes },
-        ...jsonBody({ ...filter, all, fromStart, cursor, limit: optionalNumber("limit", limit) }),
+        ...{ method: "POST", path: `/jobs/${values.undo ? "restore" : command}`, notes },
+        ...jsonBody({
+          ...filter,
+          ids,
+          all,
+          fromStart,
+          cursor,
+          limit: optionalNumber("limit", limit),
+        }),
         show: ({ matched, done, refused, cursor }) =>
           pageText(`${matched} matched  ${done} done  ${refused} refused`, {
             option: "cursor",
             cursor,
           }),
         // Without a state, jobs match that the command is not for.
-        failed: ({ refused }) => state !== undefined && refused !== 0,
+        failed: ({ done, refused }) =>
+          ids ? done !== new Set(ids).size : state !== undefined && refused !== 0,
       };
     },
   };

@@ -30,6 +30,7 @@ export const QUEUE_COMMAND: RequestCommand = {
   summary: "show a queue, or set what the options name",
   examples: [
     "queue mail --concurrency 10 --rate 600/minute",
+    "queue mail",
     "queue mail --rate none",
     "queue mail --for-key acme --concurrency 2",
   ],

@@ -46,9 +46,13 @@ export const SCHEDULE_COMMANDS: Commands = {
     operands: [0, 0],
     summary: "list recurring schedules",
     examples: ["schedules --state active"],
-    options: ["state", "name", "limit", "cursor"],
-    request: (_, { state, name, limit, cursor }) => ({
-      path: `/schedules${queryText({ state, name, limit, cursor })}`,
+    options: ["state", "name", "search", "limit", "cursor"],
+    meanings: {
+      state: "here: active, paused or ended",
+      search: "a part of its id, or of its job's name",
+    },
+    request: (_, { state, name, search, limit, cursor }) => ({
+      path: `/schedules${queryText({ state, name, search, limit, cursor })}`,
       show: ({ schedules, cursor }) =>
         pageText(table((schedules as Answer[]).map(scheduleRow), SCHEDULE_COLUMNS), {
           option: "cursor",
