@@ -22,6 +22,8 @@ export class ApiError extends Error {
   }
 }
 
+/** @type {Set<() => void>} ends the wait of each stream that is to connect again */
+const pauses = new Set();
 let declined = false;
 /** @typedef {(options: {refused: boolean, signIn?: string}) => Promise<string | null>} KeyPrompt */
 /** @type {KeyPrompt} */
@@ -48,6 +50,7 @@ export function signedIn() {
  */
 export function signIn(key) {
   sessionStorage.setItem(KEY, key);
+  for (const end of pauses) end();
 }
 
 /** Forgets the key. */
@@ -247,5 +250,6 @@ function pause(ms, signal) {
   const { promise, resolve } = Promise.withResolvers();
   const timer = setTimeout(resolve, ms);
   signal.addEventListener("abort", () => (clearTimeout(timer), resolve()), { once: true });
-  return promise;
+  pauses.add(resolve);
+  return promise.finally(() => pauses.delete(resolve));
 }

@@ -64,8 +64,11 @@ function cronOf({ mode, time, day, weekdays }) {
 export function ruleText(schedule) {
   const { mode, time, day, weekdays } = choiceOf(schedule);
   if (mode === "every") return `Every ${span(schedule.every)}`;
-  const days =
-    { daily: "Every day", weekly: weekdays.join(", "), monthly: `Day ${day} of the month` }[mode];
+  const days = {
+    daily: "Every day",
+    weekly: weekdays.join(", ").replace(USUAL.weekdays.join(", "), "Mon to Fri"),
+    monthly: `Day ${day} of the month`,
+  }[mode];
   const written = schedule.cron ?? schedule.rrule;
   return days ? el("span", { title: written }, `${days} at ${time}`) : el("code", {}, written);
 }

@@ -26,7 +26,7 @@ export async function editAndRunAgain(id) {
       error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
       jsonField("Payload", "payload", { rows: 8 }),
       !completed &&
-      checkField("From the start", "fromStart", { hint: "Steps that are done run again, too." }),
+      checkField("From the start:", "fromStart", { hint: "steps that are done run again, too." }),
     ],
     value: { payload: job.payload, fromStart: completed },
     confirm: "Run it again",

@@ -89,7 +89,7 @@ export function clock(iso) {
  */
 export function zonedClock(iso, timeZone) {
   try {
-    return new Date(iso).toLocaleString("sv", { timeZone, timeZoneName: "short" });
+    return new Date(iso).toLocaleString("sv", { timeZone, dateStyle: "short", timeStyle: "long" });
   } catch {
     return iso; // The node knows a zone that this browser doesn't.
   }
