@@ -236,9 +236,11 @@ const TASKS = {
   "a customer's failed job is mended and runs": mendsJob,
   "one tenant is held to two at once": limitsTenant,
   "Slack is told of a failure": tellsSlack,
-  "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
-  "a job is made and opened by keyboard": worksByKeyboard,
-  "a flow is started, and a webhook hears of it": startsFlowWithWebhook,
+  ...(LONG && {
+    "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
+    "a job is made and opened by keyboard": worksByKeyboard,
+    "a flow is started, and a webhook hears of it": startsFlowWithWebhook,
+  }),
 };
 
 browserTest("ordinary tasks are done on the page alone", async (test, browser) => {

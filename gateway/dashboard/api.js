@@ -89,7 +89,10 @@ async function send(path, init) {
     });
   } catch (error) {
     if (error.name === "AbortError") throw error;
-    throw new ApiError(0, { title: "The node does not answer", detail: "It may be restarting." });
+    throw new ApiError(0, {
+      title: "The node does not answer",
+      detail: "The node can't be reached. It may be restarting.",
+    });
   }
 }
 

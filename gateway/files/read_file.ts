@@ -21,6 +21,8 @@ import {
 
 /** Characters of all jobs: each row repeats the titles, so they may be many more than the file's. */
 const JOBS_CHARS_MAX = 32 * 1024 * 1024;
+/** Its parser takes up to 800 bytes for each. */
+const YAML_CHARS_MAX = 256 * 1024;
 const WARNINGS_MAX = 20;
 const WHY_CHARS_MAX = 300;
 
@@ -35,7 +37,7 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
     return read.ok ? { json: JSON.stringify({ dates: read.dates }) } : { problem: read.problem };
   } catch (error) {
     if (error instanceof FileError || error instanceof TextError) return { problem: error.message };
-    throw error;
+    return { problem: `can't be read: ${error instanceof Error ? error.message : error}` };
   }
 }
 
@@ -52,7 +54,9 @@ async function readJobs(text: string, options: TableOptions): Promise<JobFileRea
   const input = { bytes: null, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) };
   const seen = new Map<string, number>();
   let chars = 0;
-  for await (const { line, job } of jobsOf(input, { ...options, table })) {
+  for await (
+    const { line, job } of jobsOf(input, { ...options, table, yamlCharsMax: YAML_CHARS_MAX })
+  ) {
     if (read.jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
     const json = writeJson(job);
     chars += json.length;

@@ -32,6 +32,7 @@ Deno.test("readFile() gives equal rows different digests, which other rows don't
 
 Deno.test("readFile() says why a file can't be read", async () => {
   const cases: [string, RegExp, Record<string, string>?][] = [
+    [btoa("- name: echo\n".repeat(21_000)), /is YAML of over/],
     ["%%%", /not base64/],
     [btoa("PK\x03\x04 a workbook"), /save the sheet as CSV/],
     [btoa("name\n".repeat(50_002)), /more than 50000 lines/],

@@ -27,6 +27,8 @@ export interface FileJob {
 
 /** How a file is read. */
 export interface FileOptions extends TableOptions {
+  /** Absent: YAML may be as long as any other text. */
+  readonly yamlCharsMax?: number;
   /** Told how a table was taken before its first job. */
   readonly table: (table: Pick<JobTable, "columns" | "warnings">) => void;
 }
@@ -103,6 +105,9 @@ async function itemsOf(whole: string, options: FileOptions): Promise<readonly It
       return objectItems(text);
   }
   if (YAML.test(text)) {
+    if (text.length > (options.yamlCharsMax ?? Infinity)) {
+      throw new FileError(`is YAML of over ${options.yamlCharsMax} characters: use orrery import`);
+    }
     const found = (await readYaml(text)).flat().flatMap((value) => itemsOfPage(value, "jobs"));
     return found.map((value, at) => itemOf(value, at + 1));
   }

@@ -79,7 +79,7 @@ export function editorPage(page, place, load) {
     const follow = () => {
       try {
         const body = views.read();
-        if (address !== "") drafts.set(address, body);
+        if (address !== "" && timer !== undefined) drafts.set(address, body);
         editor.preview.update(body);
         editor.preview.node.classList.remove("stale");
       } catch {
@@ -91,8 +91,8 @@ export function editorPage(page, place, load) {
       clearTimeout(timer);
       timer = setTimeout(follow, PREVIEW_MS);
     });
-    views.write(drafts.get(address) ?? editor.value);
-    editor.preview.update(views.read());
+    views.open(drafts.get(address) ?? editor.value);
+    follow();
     head.lastElementChild?.append(views.toggle);
     return el("div", { class: "editor" }, node, editor.preview.node);
   });
@@ -128,7 +128,14 @@ function twoViews({ fields, arrange = (_) => {} }, refuse) {
     })
   );
   const toggle = el("div", { class: "segments", role: "group", "aria-label": "Edit as" }, buttons);
-  return { nodes: [asForm, asJson], toggle, read, write };
+  const open = (body) => {
+    try {
+      write(body);
+    } catch {
+      write(body, true);
+    }
+  };
+  return { nodes: [asForm, asJson], toggle, read, open };
 }
 
 /**

@@ -33,7 +33,7 @@ const PLACED = [
   ...["id", "name", "state", "payload", "result", "checkpoint", "error", "progress", "waiting"],
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
-  ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings"],
+  ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -71,12 +71,13 @@ function draw(page, { job, body, journals, load }) {
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
   refresh(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
+  const group = job.failure && link(`/failures/${part(job.failure)}`, "All jobs with this error");
   show(
     body,
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`),
+    error === null ? null : card("Error", { aside: group }, errorOf(error)),
     card("Details", {}, details(job)),
     card("Timeline", {}, timeline(job)),
-    error === null ? null : card("Error", {}, errorOf(error)),
     el(
       "div",
       { class: "columns" },
