@@ -53,15 +53,35 @@ const PURGED: Indexing = {
 /** The index entry of `job`. */
 export function indexingOf(job: JobState): Indexing {
   if (job.purged) return PURGED;
-  const { spec, state } = job;
+  const { spec } = job;
+  const { lane, labels, tally } = commonTextsOf(job);
+  const more = furtherLabelsOf(job);
   return {
     wakeAtMs: wakeAtMs(job),
-    lane: laneOf(spec.queue, spec.concurrencyKey),
+    lane: spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey),
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
-    labels: labelsOf(job),
-    tally: tallyOf(spec.queue, state) + sizeMark(job),
+    labels: more.length === 0 ? labels : [...labels, ...more],
+    tally: tally + sizeMark(job),
   };
+}
+
+/** What follows from a job's state, name and queue alone. */
+interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
+  readonly name: string;
+  readonly queue: string;
+}
+
+/** Of the last job of each state: jobs that share them take less memory, and a commit compares them at once. */
+const lastTexts = new Map<JobStateName, CommonTexts>();
+
+function commonTextsOf({ spec: { name, queue }, state }: JobState): CommonTexts {
+  const last = lastTexts.get(state);
+  if (last?.name === name && last.queue === queue) return last;
+  const labels = [label.state(state), label.name(name), label.queue(queue)];
+  const texts = { name, queue, lane: laneOf(queue), labels, tally: tallyOf(queue, state) };
+  lastTexts.set(state, texts);
+  return texts;
 }
 
 /** The tally of a queue's jobs in one state, large ones separately by size; or of its schedules or flows. */
@@ -129,10 +149,9 @@ export function failureIn({ labels }: Indexing): string | undefined {
   return labels.find((one) => one.startsWith(prefix))?.slice(prefix.length);
 }
 
-function labelsOf(job: JobState): readonly string[] {
-  const { spec, state, waiting } = job;
-  const labels = [label.state(state), label.name(spec.name), label.queue(spec.queue)];
-  for (const tag of spec.tags) labels.push(label.tag(tag));
+function furtherLabelsOf(job: JobState): readonly string[] {
+  const { spec, waiting } = job;
+  const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (waiting === "handler") labels.push(LABEL_PARKED);
