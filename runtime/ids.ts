@@ -32,7 +32,8 @@ export const ID_CHARS_MAX = 200;
 export const ACTOR_ID_CHARS_MAX = ID_CHARS_MAX + 40;
 const ID_PATTERN = /^[A-Za-z0-9._:@/~+=-]+$/;
 const CROCKFORD = "0123456789abcdefghjkmnpqrstvwxyz";
-const UNITS = Uint8Array.from(CROCKFORD, (char) => char.charCodeAt(0));
+const UNITS = Array.from(CROCKFORD, (char) => char.charCodeAt(0));
+const HASH_START = 0x811c9dc5 | 0;
 const TIME_CHARS = 9;
 const COUNTER_CHARS = 4;
 const RANDOM_CHARS = 7;
@@ -56,17 +57,13 @@ export function actorId(text: string): ActorId {
 
 /** The shard of `id` among `shards` (ids.I1). FNV-1a over the UTF-16 units up to `@` or `/`. */
 export function shardOf(id: ActorId, shards: number): ShardId {
-  return shardOfHash(hashOf(id), shards);
-}
-
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < text.length; at++) {
-    const unit = text.charCodeAt(at);
+  let hash = HASH_START;
+  for (let at = 0; at < id.length; at++) {
+    const unit = id.charCodeAt(at);
     if (unit === 0x40 || unit === 0x2f) break;
     hash = hashWith(hash, unit);
   }
-  return hash;
+  return shardOfHash(hash, shards);
 }
 
 function hashWith(hash: number, unit: number): number {
@@ -83,24 +80,33 @@ function shardOfHash(hash: number, shards: number): ShardId {
     : (bits >>> 0) % shards | 0) as ShardId;
 }
 
+/** One of so many shards. */
+export interface ShardChoice {
+  readonly shard: number;
+  readonly shards: number;
+}
+
 /**
- * A generated id with its last three characters counted up until it is one of `shard`; unchanged if it never is.
+ * Counts the last three characters of an id up until it is one of `shard`; leaves them if it never is.
  * Cost: some 2 ns for each of `shards`.
  */
-export function movedToShard(id: ActorId, shard: number, shards: number): ActorId {
-  const stem = id.slice(0, -3);
-  const hash = hashOf(stem);
-  const from = 32 * CROCKFORD.indexOf(id.at(-3)!) + CROCKFORD.indexOf(id.at(-2)!);
+function moveToShard(units: number[], { shard, shards }: ShardChoice): void {
+  const stem = units.length - 3;
+  let hash = HASH_START;
+  for (let at = 0; at < stem; at++) hash = hashWith(hash, units[at]!);
+  const from = 32 * UNITS.indexOf(units[stem]!) + UNITS.indexOf(units[stem + 1]!);
   for (let pair = from; pair < from + 32 * 32; pair++) {
     const first = UNITS[(pair >> 5) & 31]!;
     const second = UNITS[pair & 31]!;
     const before = hashWith(hashWith(hash, first), second);
     for (let at = 0; at < 32; at++) {
       if (shardOfHash(hashWith(before, UNITS[at]!), shards) !== shard) continue;
-      return stem + String.fromCharCode(first, second, UNITS[at]!) as ActorId;
+      units[stem] = first;
+      units[stem + 1] = second;
+      units[stem + 2] = UNITS[at]!;
+      return;
     }
   }
-  return id;
 }
 
 /** Generates ids that sort by time (ids.I2): 9 characters of ms, 4 of a counter, 7 random ones. */
@@ -115,8 +121,8 @@ export class IdMaker {
   /** `randomBytes(n)` gives `n` unpredictable bytes; it is called once for some hundred ids. */
   constructor(private readonly randomBytes: (count: number) => Uint8Array) {}
 
-  /** The next id at wall-clock `nowMs`; when the clock goes back, ids still sort (ids.I2). */
-  next(nowMs: number): ActorId {
+  /** The next id at wall-clock `nowMs`, of any shard or the `wanted` one; they sort if the clock goes back (ids.I2). */
+  next(nowMs: number, wanted?: ShardChoice): ActorId {
     if (nowMs > this.#lastMs) this.#tick(nowMs);
     else if (++this.#counter === COUNTER_MAX) this.#tick(this.#lastMs + 1);
     this.#write(this.#counter, TIME_CHARS, COUNTER_CHARS);
@@ -127,6 +133,7 @@ export class IdMaker {
     for (let at = TIME_CHARS + COUNTER_CHARS; at < this.#units.length; at++) {
       this.#units[at] = UNITS[(this.#pool[this.#used++] ?? 0) & 31]!;
     }
+    if (wanted !== undefined) moveToShard(this.#units, wanted);
     return String.fromCharCode(...this.#units) as ActorId;
   }
 

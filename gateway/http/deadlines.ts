@@ -8,25 +8,28 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 
 interface Wait {
+  readonly number: number;
   readonly dueMs: number;
   readonly late: () => void;
 }
 
 /** Watches waits of `limitMs` each. */
 export class Deadlines {
-  readonly #waits = new Set<Wait>();
+  readonly #waits = new ChurnMap<number, Wait>();
+  #watched = 0;
   #timer: Timer | null = null;
 
   constructor(private readonly clock: Clock, private readonly limitMs: number) {}
 
   /** Calls `late` unless the returned `done` is called within the limit (http.L1). Cost: O(1). */
   watch(late: () => void): () => void {
-    const wait: Wait = { dueMs: this.clock.monotonicMs() + this.limitMs, late };
-    this.#waits.add(wait);
+    const number = ++this.#watched;
+    this.#waits.set(number, { number, dueMs: this.clock.monotonicMs() + this.limitMs, late });
     this.#timer ??= this.clock.after(this.limitMs, () => this.#fire());
-    return () => void this.#waits.delete(wait);
+    return () => void this.#waits.delete(number);
   }
 
   /** Lets go of the timer; waits that are left never end. */
@@ -39,13 +42,12 @@ export class Deadlines {
   #fire(): void {
     this.#timer = null;
     const nowMs = this.clock.monotonicMs();
-    for (const wait of this.#waits) {
+    for (const wait of this.#waits.values()) {
       if (wait.dueMs > nowMs) {
         this.#timer = this.clock.after(wait.dueMs - nowMs, () => this.#fire());
         return;
       }
-      this.#waits.delete(wait);
-      wait.late();
+      if (this.#waits.delete(wait.number)) wait.late();
     }
   }
 }

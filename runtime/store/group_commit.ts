@@ -103,6 +103,8 @@ export class GroupCommit {
     }
     this.#pending++;
     this.#queue.push(new Waiting(++this.#submitted, write, done));
+    // The store can begin with a full batch while this turn makes the rest.
+    if (this.#queue.length - this.#first === this.#writesMax) this.#send();
     this.#schedule();
   }
 
@@ -158,7 +160,7 @@ export class GroupCommit {
    */
   #share(): number {
     const waiting = this.#queue.length - this.#first;
-    const splits = this.#store.commitWritesMax !== undefined && this.#inFlight === 0;
+    const splits = this.#inFlight === 0 && waiting < (this.#store.commitWritesMax ?? 0);
     return splits && waiting >= 2 * BATCH_BEHIND_WRITES_MIN ? Math.ceil(waiting / 2) : waiting;
   }
 

@@ -7,7 +7,7 @@
  * Invariant: ids.R1. A run has one id, or at most half of a shard's share of the recent ids, and `ID_RUN_MAX`.
  * @module
  */
-import { type ActorId, type IdMaker, movedToShard, shardOf } from "../../ids.ts";
+import { type ActorId, type IdMaker, shardOf } from "../../ids.ts";
 
 /** Longest run: by then a shard's cost is a tenth of that of its inserts. */
 export const ID_RUN_MAX = 32;
@@ -28,20 +28,19 @@ export class IdRuns {
 
   next(nowMs: number): ActorId {
     const { shards } = this;
-    const id = this.ids.next(nowMs);
     if (nowMs !== this.#recentAtMs) {
       this.#recent *= Math.exp(-Math.abs(nowMs - this.#recentAtMs) / RECENT_MS);
       this.#recentAtMs = nowMs;
     }
     const length = Math.min(ID_RUN_MAX, Math.floor(++this.#recent / shards / 2)); // (ids.R1)
-    if (length < 2 || shards > SHARDS_MAX) return id;
+    if (length < 2 || shards > SHARDS_MAX) return this.ids.next(nowMs);
     // Nodes begin at different shards.
-    this.#shard ??= shardOf(id, shards);
+    this.#shard ??= shardOf(this.ids.next(nowMs), shards);
     if (this.#left === 0 || this.#left >= length) {
       this.#shard = (this.#shard + 1) % shards;
       this.#left = length;
     }
     this.#left--;
-    return movedToShard(id, this.#shard, shards);
+    return this.ids.next(nowMs, { shard: this.#shard, shards });
   }
 }

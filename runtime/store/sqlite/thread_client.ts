@@ -6,6 +6,7 @@
  * @module
  */
 import { Fault } from "../../fault.ts";
+import { ChurnMap } from "../../memory/churn_map.ts";
 import { type Op, type Request, type Response, unpackError } from "./protocol.ts";
 
 /** The part of a Worker that is used here. */
@@ -28,7 +29,7 @@ const WRITES: ReadonlySet<Op> = new Set<Op>(["apply", "sweep", "acquire", "relea
 
 /** One per thread. */
 export class ThreadClient {
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new ChurnMap<number, Waiting>();
   #calls = 0;
   #refusal: string | null = null;
   #ended = false;
