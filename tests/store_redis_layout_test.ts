@@ -202,3 +202,33 @@ Deno.test(
     }
   },
 );
+
+Deno.test(
+  "redis: a batch may carry more inserts than one call takes, and change them again (store.S5, store.S8)",
+  { ignore },
+  async () => {
+    await using redis = await RedisProcess.start();
+    const store = await open(redis.url);
+    const twin = new MemoryStore(systemClock, { shards: SHARDS });
+    const next = numbers();
+    const timed = () => ({ ...COMMON, wakeAtMs: next(1_000) });
+    const batch = Array.from({ length: 45 }, (_, flow): Write[] => {
+      const inserts = Array.from(
+        { length: 100 },
+        (_, at) => insert(`f${flow}/${at % 99}`, timed()).draft,
+      );
+      return [insert(`f${flow}`), { ...move(`f${flow}`, 1), carries: { inserts } }];
+    });
+    try {
+      for (const one of [store, twin]) await own(one);
+      const again = [move("f0/0", 1, timed()), move("f0/0", 1), insert("f1/1")];
+      for (const writes of [batch.map(([first]) => first!), [...batch.flat(), ...again]]) {
+        assert.deepEqual(await store.apply(writes), await twin.apply(writes));
+      }
+      assert.deepEqual(await store.tallies("job"), await twin.tallies("job"));
+      assert.deepEqual(await dueOf(store), await dueOf(twin));
+    } finally {
+      await store.close();
+    }
+  },
+);

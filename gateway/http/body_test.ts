@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { BodyReader, mediaType, parseJson } from "./body.ts";
+import { BodyReader, decodeUtf8, mediaType, parseJson } from "./body.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 
@@ -121,4 +121,9 @@ Deno.test("parseJson() tells depth from syntax", () => {
   assert.deepEqual([parsed.value, parsed.depth], [[[1]], 2]);
   assert.equal(kindOf(parseJson("[[[1]]]", 2)), "invalid");
   assert.equal(kindOf(parseJson("[[1", 2)), "not-json");
+});
+
+Deno.test("decodeUtf8() tells a replacement character that was sent from broken bytes", () => {
+  assert.equal(decodeUtf8(new Uint8Array([0xef, 0xbf, 0xbd])), "\uFFFD");
+  assert.ok(decodeUtf8(new Uint8Array([0xf0, 0x9f, 0x98])) instanceof Problem);
 });

@@ -16,12 +16,13 @@ import type {
   Executor,
 } from "../../actors/executor/port.ts";
 import { withEnds } from "../../actors/executor/reports.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Attributes, Span, SpanError } from "../../runtime/telemetry/tracer.ts";
 import type { NodeTraces } from "./node_traces.ts";
 
 /** `reports` wraps the receiver of reports, `executor` the executor. */
 export class AttemptTraces {
-  readonly #spans = new Map<string, Span>();
+  readonly #spans = new ChurnMap<string, Span>();
 
   constructor(private readonly traces: NodeTraces) {}
 
@@ -55,13 +56,14 @@ export class AttemptTraces {
       type: "process",
       operation: "process",
       queue: trace.queue,
-      more: {
-        ...attemptAttributes(order),
+      more: Object.assign(attemptAttributes(order), {
         "orrery.job.lag_ms": Math.max(0, this.traces.clock.wallMs() - order.notBeforeMs),
-      },
+      }),
     });
     const span = this.traces.tracer.begin(name, {
-      ...{ kind: "consumer", attributes, parent: trace.parent },
+      kind: "consumer",
+      attributes,
+      parent: trace.parent,
     });
     this.#spans.set(order.key.token, span);
     return { ...order, trace: { ...trace, parent: span.traceparent } };

@@ -73,17 +73,15 @@ export class NodeTraces {
     readonly name: string;
     readonly attributes: Attributes;
   } {
-    return {
-      name: queue === null ? operation : `${operation} ${queue}`,
-      attributes: {
-        "messaging.system": "orrery",
-        "messaging.operation.type": type,
-        "messaging.operation.name": operation,
-        ...(queue !== null && { "messaging.destination.name": queue }),
-        "orrery.node": this.#node,
-        ...more,
-      },
+    const attributes: Record<string, string | number> = {
+      "messaging.system": "orrery",
+      "messaging.operation.type": type,
+      "messaging.operation.name": operation,
+      "orrery.node": this.#node,
     };
+    if (queue !== null) attributes["messaging.destination.name"] = queue;
+    const name = queue === null ? operation : `${operation} ${queue}`;
+    return { name, attributes: Object.assign(attributes, more) };
   }
 
   /** Wraps `services`, so that jobs and flows are traced from their submission on. */

@@ -85,6 +85,12 @@ Deno.test("submit() gives an idle store that likes small commits two halves, if 
   }
 });
 
+Deno.test("submit() sends a full batch within the turn", () => {
+  const { store, submitMany } = setup();
+  submitMany(BATCH_WRITES_MAX + 1);
+  assert.deepEqual(store.sizes(), [BATCH_WRITES_MAX]);
+});
+
 Deno.test("submit() gathers while all batches are under way (store.G3)", async () => {
   const { store, submit, submitMany, seen } = setup();
   submit("first");

@@ -82,21 +82,32 @@ export function otelIsOn(setting: string | undefined): boolean {
 export function nativeTracer(setting: string | undefined): Tracer | undefined {
   if (!otelIsOn(setting)) return undefined;
   const tracer = trace.getTracer("orrery");
+  // The jobs of a batch have one parent, and a request asks for its span several times.
+  const parentOf = rememberingLast(contextOf);
+  const activeOf = rememberingLast((span: PlatformSpan) => new NativeSpan(span));
   return {
     begin(name, { kind, attributes, parent, link, beganMs }) {
-      const span = tracer.startSpan(name, {
-        kind: KINDS[kind],
-        attributes,
-        ...(link !== undefined && { links: [{ context: spanContextOf(link) }] }),
-        ...(beganMs !== undefined && { startTime: beganMs }),
-      }, parent === undefined ? context.active() : contextOf(parent ?? undefined));
-      return new NativeSpan(span);
+      const options: Parameters<typeof tracer.startSpan>[1] = { kind: KINDS[kind], attributes };
+      if (link !== undefined) options.links = [{ context: spanContextOf(link) }];
+      if (beganMs !== undefined) options.startTime = beganMs;
+      const within = parent === undefined ? context.active() : parentOf(parent ?? undefined);
+      return new NativeSpan(tracer.startSpan(name, options, within));
     },
     active() {
       const span = trace.getActiveSpan();
-      return span && new NativeSpan(span);
+      return span && activeOf(span);
     },
     runInSpan: (traceparent, run) => context.with(contextOf(traceparent), run),
+  };
+}
+
+type PlatformSpan = ReturnType<typeof trace.wrapSpanContext>;
+
+function rememberingLast<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
+  let last: { readonly key: Key; readonly value: Value } | undefined;
+  return (key) => {
+    if (last === undefined || last.key !== key) last = { key, value: make(key) };
+    return last.value;
   };
 }
 
@@ -115,7 +126,7 @@ class NativeSpan implements Span, ActiveSpan {
   readonly spanId: string;
   readonly sampled: boolean;
 
-  constructor(private readonly span: ReturnType<typeof trace.wrapSpanContext>) {
+  constructor(private readonly span: PlatformSpan) {
     const { traceId, spanId, traceFlags } = span.spanContext();
     this.traceId = traceId;
     this.spanId = spanId;

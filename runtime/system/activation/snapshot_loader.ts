@@ -9,6 +9,7 @@
  */
 import type { ActorId } from "../../ids.ts";
 import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
+import { ChurnMap } from "../../memory/churn_map.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Store } from "../../store/port.ts";
 import type { HostedCell } from "../cell_host.ts";
@@ -27,7 +28,7 @@ export class SnapshotLoader {
   #youngIds = new Set<ActorId>();
   #oldIds = new Set<ActorId>();
   /** Inserts under way whose actors were not read yet. */
-  readonly #expected = new Set<ActorId>();
+  readonly #expected = new ChurnMap<ActorId, true>();
 
   constructor(private readonly store: Pick<Store, "load">) {}
 
@@ -41,7 +42,7 @@ export class SnapshotLoader {
 
   /** An insert of `id` is under way: its snapshot may be cached soon. */
   expect(id: ActorId): void {
-    this.#expected.add(id);
+    this.#expected.set(id, true);
   }
 
   /** The insert failed. */

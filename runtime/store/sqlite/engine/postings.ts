@@ -31,9 +31,9 @@ export class Postings {
   constructor(database: Database) {
     this.#write = database.prepare(
       `INSERT INTO posting VALUES(?1, ?2, ?3)
-       ON CONFLICT DO UPDATE SET bits = (bits | ?3) & ~?4 RETURNING bits`,
+       ON CONFLICT DO UPDATE SET bits = (bits | ?3) & ~?4`,
     );
-    this.#drop = database.prepare("DELETE FROM posting WHERE label = ? AND chunk = ?");
+    this.#drop = database.prepare("DELETE FROM posting WHERE label = ? AND chunk = ? AND bits = 0");
   }
 
   /** Actor `seq` gets `label`. */
@@ -52,12 +52,12 @@ export class Postings {
     change.set &= ~bit;
   }
 
-  /** Writes the gathered changes (sqlite.P1, sqlite.P2). Cost: one statement per touched chunk. */
+  /** Writes the gathered changes (sqlite.P1, sqlite.P2). Cost: one or two statements per touched chunk. */
   flush(): void {
     for (const [label, chunks] of this.#changes) {
       for (const [chunk, { set, clear }] of chunks) {
-        const bits = this.#write.get(label, chunk, set >>> 0, clear >>> 0)?.[0];
-        if (bits === 0) this.#drop.run(label, chunk);
+        this.#write.run(label, chunk, set >>> 0, clear >>> 0);
+        if (set === 0) this.#drop.run(label, chunk);
       }
     }
     this.#changes.clear();
