@@ -7,7 +7,9 @@ import { fill, startDashboardNode } from "./support/dashboard_node.ts";
 
 /** Each page, and a text that is visible when it is complete. */
 const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
-  overview: ["/", ".tile, .plot"],
+  overview: ["/", ".plot"],
+  handlers: ["/handlers?range=week", ".spark"],
+  handler: ["/handlers/process-order", ".plot"],
   jobs: ["/jobs", "tbody tr"],
   "jobs-none": ["/jobs?name=nobody", ".empty"],
   "jobs-search": ["/jobs?search=carrier", "mark"],

@@ -100,13 +100,20 @@ async function isLive(
   { url, client }: { url: string; client: Client },
 ): Promise<void> {
   const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
-  await page.goto(`${url}/#/`);
+  await page.goto(`${url}/#/?range=live`);
   await page.waitForSelector(".live-on");
   for (let n = 0; n < 30; n++) await send(client, "POST /job", { name: "echo", queue: "live" });
   for (const name of ["Throughput: submitted [1-9]", "Start lag: median \\d"]) {
     await page.getByRole("img", { name: new RegExp(name) }).waitFor();
   }
   await picture(page, "overview-live");
+  await page.getByRole("button", { name: "Day" }).press("Enter");
+  await page.getByLabel("Queue", { exact: true }).selectOption("orders");
+  await page.waitForSelector('a[href="#/handlers/process-order?queue=orders"]');
+  await page.getByRole("img", { name: "Failures: jobs failed 1," }).press("End");
+  await page.getByRole("status").getByText("– now").waitFor();
+  await page.goto(`${url}/#/handlers/sleep`);
+  await page.getByRole("link", { name: /^[12] pending$/ }).waitFor();
   await page.goto(`${url}/#/queues`);
   await page.getByRole("link", { name: "live", exact: true }).waitFor();
   // The page's clock is stopped: it updates because of an event, not because of a timer.

@@ -76,7 +76,7 @@ export async function measureDashboard({ jobs }: { readonly jobs: number }): Pro
       "| --- | --- | --- |",
       ...await firstPaints(browser, node.url),
       ...await lists(browser, node.url),
-      ...await live(browser, { url: node.url, path: "/", name: "live charts" }),
+      ...await live(browser, { url: node.url, path: "/?range=live", name: "live charts" }),
       ...await live(browser, { url: node.url, path: "/jobs", name: "the live list" }),
     ];
   } finally {

@@ -19,6 +19,8 @@ import { alertsPage } from "./pages/alerts.js";
 import { clusterPage } from "./pages/cluster.js";
 import { failurePage, failuresPage } from "./pages/failures.js";
 import { flowPage, flowsPage } from "./pages/flows.js";
+import { handlerPage } from "./pages/handler.js";
+import { handlersPage } from "./pages/handlers.js";
 import { jobPage } from "./pages/job.js";
 import { jobsPage } from "./pages/jobs.js";
 import { keysPage } from "./pages/keys.js";
@@ -51,6 +53,7 @@ const NAV = [
   ["/failures", "Failures", "M2 9l2-6h8l2 6v4H2zM2 9h3.500l1 2h3l1-2H14"],
   ["/schedules", "Schedules", "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2"],
   ["/calendars", "Calendars", "M2.500 3.500h11v10h-11zM2.500 7h11M5.500 2v3M10.500 2v3"],
+  ["/handlers", "Handlers", "M5 4.500 1.500 8 5 11.500M11 4.500 14.500 8 11 11.500M9 3 7 13"],
   ["/queues", "Queues", "M2 3h12v3H2zM2 10h12v3H2z"],
   ["/flows", "Flows", "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6"],
   [
@@ -86,6 +89,8 @@ const ROUTES = [
   [/^\/calendars$/, calendarsPage, "/calendars"],
   [/^\/calendars\/([^/]+)$/, calendarPage, "/calendars"],
   [/^\/webhooks$/, webhooksPage, "/webhooks"],
+  [/^\/handlers$/, handlersPage, "/handlers"],
+  [/^\/handlers\/([^/]+)$/, handlerPage, "/handlers"],
   [/^\/queues$/, queuesPage, "/queues"],
   [/^\/flows$/, flowsPage, "/flows"],
   [/^\/flows\/([^/]+)$/, flowPage, "/flows"],

@@ -16,7 +16,7 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { count, span } from "../parts/format.js";
+import { count } from "../parts/format.js";
 import { colourOf, ring } from "../parts/ring.js";
 
 const EVERY_MS = 3_000;
@@ -29,18 +29,6 @@ const NODE_COLUMNS = [
   { label: "API", kind: "mono" },
   { label: "Change", kind: "bare" },
 ];
-const HANDLER_COLUMNS = [
-  { label: "Handler", kind: "lead" },
-  { label: "Kind" },
-  { label: "Isolation" },
-  { label: "Time-out" },
-  { label: "File", kind: "mono" },
-];
-const PROBLEM_COLUMNS = [
-  { label: "File", kind: "lead" },
-  { label: "What is wrong", kind: "wrap" },
-  { label: "Still in use" },
-];
 
 /** @param {import("../app.js").Page} page */
 export function clusterPage(page) {
@@ -48,11 +36,8 @@ export function clusterPage(page) {
   show(page.view, page.head("Cluster"), body);
   const load = async () => {
     try {
-      const [{ nodes, shards }, loaded] = await Promise.all([
-        get("/cluster", {}, page.signal),
-        get("/handlers", {}, page.signal),
-      ]);
-      draw(body, { nodes, shards, loaded, load });
+      const { nodes, shards } = await get("/cluster", {}, page.signal);
+      draw(body, { nodes, shards, load });
     } catch (error) {
       if (!page.signal.aborted) show(body, failure(error, load));
     }
@@ -60,7 +45,7 @@ export function clusterPage(page) {
   page.every(EVERY_MS, load);
 }
 
-function draw(body, { nodes, shards, loaded, load }) {
+function draw(body, { nodes, shards, load }) {
   const orphans = shards.filter(({ owner }) => owner === null).length;
   const note = orphans === 0 ? null : el("span", {}, `${count(orphans)} belong to nobody yet`);
   const alive = nodes.filter(({ state }) => state === "alive").length;
@@ -68,34 +53,7 @@ function draw(body, { nodes, shards, loaded, load }) {
   const rows = nodes.map((node) => nodeRow(node, { colour: colourOf(nodes)(node.id), load }));
   const ringCard = card("Ring", { aside: note }, el("div", { class: "ring" }, ring(shards, nodes)));
   const nodesCard = card("Nodes", { aside: told }, table("Nodes", NODE_COLUMNS, rows));
-  refresh(
-    body,
-    el("div", { class: "cluster" }, ringCard, nodesCard),
-    ...handlerCards(loaded, load),
-  );
-}
-
-/** What is wrong with which file of the node that answers, and what is loaded there. */
-function handlerCards({ node, handlers, problems, loading: coming }, load) {
-  const reload = () => act(() => post("/handlers/reload"), `${node} has read its handlers`, load);
-  const rows = handlers.map(({ name, kind, isolation, timeout, file }) => ({
-    cells: [name, kind, isolation, timeout === null ? "–" : span(timeout), file ?? "–"],
-  }));
-  const wrong = problems.map(({ file, problem, handler }) => ({
-    cells: [file, problem, handler === null ? "–" : `${handler}, from the code that worked`],
-  }));
-  const title = `Handler files of ${node} that cannot be used`;
-  const loaded = card(
-    `Handlers of ${node}`,
-    { aside: button("Read the folder again", reload, { needs: "admin" }) },
-    coming.length === 0
-      ? null
-      : el("p", { class: "note" }, `Still being loaded: ${coming.join(", ")}`),
-    table("Handlers", HANDLER_COLUMNS, rows),
-  );
-  return wrong.length === 0
-    ? [loaded]
-    : [card(title, {}, table(title, PROBLEM_COLUMNS, wrong)), loaded];
+  refresh(body, el("div", { class: "cluster" }, ringCard, nodesCard));
 }
 
 function nodeRow(node, { colour, load }) {

@@ -3,17 +3,21 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { chart } from "../parts/chart.js";
-import { badge, card, el, empty, failure, link, loading, show, table } from "../parts/dom.js";
-import { count, many, moment, short, span } from "../parts/format.js";
-import { listen, series } from "../live.js";
+import { historyCharts } from "../history/history_charts.js";
+import { liveCharts } from "../history/live_charts.js";
+import { queueSelect } from "../history/queue_select.js";
+import { followHistory, storedRange } from "../history/range.js";
+import { statsTable } from "../history/stats_table.js";
+import { badge, card, el, empty, failure, link, loading, refresh, show, table } from "../parts/dom.js";
+import { count, many, moment } from "../parts/format.js";
+import { listen } from "../live.js";
+import { handlerPath } from "./handlers.js";
 
 const STATES = ["running", "pending", "scheduled", "retrying", "completed", "failed", "cancelled"];
 const DRAW_MS = 1_000;
 const COUNTS_MS = 2_000;
 const FAILED_MS = 5_000;
-/** Seconds that the numbers beside the names are the mean of. */
-const LATELY_S = 5;
+const HANDLERS_SHOWN = 5;
 const FAILURE_COLUMNS = [
   { label: "Job", kind: "lead" },
   { label: "Queue" },
@@ -22,46 +26,54 @@ const FAILURE_COLUMNS = [
   { label: "Failed" },
 ];
 
-function perSecond(value) {
-  return `${short(value)}/s`;
-}
-
 /** @param {import("../app.js").Page} page */
 export function overviewPage(page) {
   const tiles = el("div", { class: "tiles" });
   const problem = el("div", {});
   const firing = el("div", {});
-  const charts = {
-    flow: chart("Throughput", [
-      { name: "submitted", kind: "submitted" },
-      { name: "completed", kind: "completed" },
-    ], { format: perSecond }),
-    lag: chart("Start lag", [
-      { name: "median", kind: "running" },
-      { name: "99 of 100 within", kind: "retrying" },
-    ], { format: span, floor: 10 }),
-    bad: chart("Failures", [
-      { name: "attempts failed, to be retried", kind: "retrying" },
-      { name: "jobs failed", kind: "failed" },
-    ], { format: perSecond }),
-  };
   const failed = el("div", {}, loading(3));
-  const all = link("/jobs?state=failed", "All failed jobs");
-  const cards = el(
-    "div",
-    { class: "columns even" },
-    card("Throughput", { wide: true }, charts.flow.node),
-    card("Start lag", {}, charts.lag.node),
-    card("Failures", {}, charts.bad.node),
-    card("Latest failures", { wide: true, aside: all }, failed),
+  const all = link(inQueue(page, "/jobs", { state: "failed" }), "All failed jobs");
+  const past = pastOf(page);
+  show(
+    page.view,
+    page.head("Overview", queueSelect(page), past.picker),
+    el(
+      "div",
+      { class: "stack overview" },
+      [problem, past.problem, firing, tiles, past.charts, past.handlers],
+      card("Latest failures", { aside: all }, failed),
+    ),
   );
-  const head = page.head("Overview");
-  show(page.view, head, el("div", { class: "stack" }, problem, firing, tiles, cards));
   listen(() => {}, page.signal);
-  page.every(DRAW_MS, () => drawCharts(charts));
   page.every(COUNTS_MS, () => guarded(page, problem, () => showCounts(page, tiles)));
   page.every(FAILED_MS, () => guarded(page, problem, () => showFailed(page, failed)));
   page.every(FAILED_MS, () => showFiring(page, firing));
+}
+
+/** The charts of the chosen range, and its busiest handlers. Live charts are of all queues. */
+function pastOf(page) {
+  const { queue } = page.query;
+  const [charts, handlers] = [el("div", {}, loading(12)), el("div", {})];
+  const [stored, live] = [historyCharts(), liveCharts()];
+  const draw = (history, range) => {
+    const chosen = range === "live" ? live : stored;
+    chosen.draw(history);
+    if (!chosen.node.isConnected) show(charts, chosen.node);
+    const busiest = history.groups.slice(0, HANDLERS_SHOWN);
+    const rows = statsTable("Handler", busiest, (name) => handlerPath(name, queue));
+    const aside = link(inQueue(page, "/handlers"), "All handlers");
+    const title = `Busiest handlers of the last ${storedRange(range)}`;
+    refresh(handlers, busiest.length > 0 && card(title, { aside }, rows));
+  };
+  page.every(DRAW_MS, () => live.node.isConnected && live.draw());
+  const options = { query: { by: "name", queue }, live: queue === undefined, draw };
+  return { charts, handlers, ...followHistory(page, options) };
+}
+
+/** The address of another page, narrowed to the same queue as this one. */
+function inQueue({ query: { queue } }, path, filter = {}) {
+  const search = new URLSearchParams({ ...filter, ...(queue !== undefined && { queue }) });
+  return search.size === 0 ? path : `${path}?${search}`;
 }
 
 async function guarded(page, problem, work) {
@@ -73,34 +85,8 @@ async function guarded(page, problem, work) {
   }
 }
 
-function drawCharts({ flow, lag, bad }) {
-  const seconds = series();
-  const rates = (name) => seconds.map((second) => second === null ? null : second[name]);
-  const lately = (row) => {
-    const known = row.slice(-LATELY_S).filter((value) => value !== null);
-    const sum = known.reduce((total, value) => total + value, 0);
-    return known.length === 0 ? "–" : perSecond(sum / known.length);
-  };
-  const draw = (target, names) => {
-    const rows = names.map(rates);
-    target.draw(rows, rows.map(lately));
-  };
-  draw(flow, ["submitted", "completed"]);
-  draw(bad, ["retrying", "failed"]);
-  const late = ["median", "p99"].map((name) =>
-    seconds.map((second) => second?.late?.[name] ?? null)
-  );
-  lag.draw(
-    late,
-    late.map((row) => {
-      const latest = row.findLast((value) => value !== null);
-      return latest === undefined ? "–" : span(latest);
-    }),
-  );
-}
-
 async function showCounts(page, tiles) {
-  const { states } = await get("/jobs/counts", {}, page.signal);
+  const { states } = await get("/jobs/counts", { queue: page.query.queue }, page.signal);
   if (tiles.childElementCount > 0) {
     STATES.forEach((state, at) => {
       tiles.children[at].firstChild.textContent = count(states[state]);
@@ -109,7 +95,7 @@ async function showCounts(page, tiles) {
   }
   const tile = (state) => {
     const name = el("span", {}, el("i", { class: state }), state);
-    return link(`/jobs?state=${state}`, [el("b", {}, count(states[state])), name], {
+    return link(inQueue(page, "/jobs", { state }), [el("b", {}, count(states[state])), name], {
       class: "tile",
     });
   };
@@ -135,7 +121,8 @@ async function showFiring(page, node) {
 }
 
 async function showFailed(page, node) {
-  const { jobs } = await get("/jobs", { state: "failed", limit: 5 }, page.signal);
+  const { queue } = page.query;
+  const { jobs } = await get("/jobs", { state: "failed", queue, limit: 5 }, page.signal);
   if (jobs.length === 0) {
     return show(node, empty("Nothing has failed", "Jobs whose attempts are spent appear here."));
   }
@@ -148,5 +135,5 @@ async function showFailed(page, node) {
       cells: [link(href, job.name), job.queue, error, attempts, moment(job.finishedAt)],
     };
   });
-  show(node, table("Latest failures", FAILURE_COLUMNS, rows));
+  refresh(node, table("Latest failures", FAILURE_COLUMNS, rows));
 }

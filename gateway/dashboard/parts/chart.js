@@ -1,134 +1,186 @@
 /**
- * Chart: lines over time, drawn as SVG.
+ * Chart: lines or stacked bars over time, drawn as SVG.
  *
- * A drawing is two attributes per line, whatever the number of points: 120 of them cost well under a ms.
+ * A drawing is two attributes per series, whatever the number of points: 120 of them cost well under a ms.
  * @module
  */
-import { el, svg } from "./dom.js";
+import { el, show, svg } from "./dom.js";
 import { short } from "./format.js";
 
 const WIDTH = 600;
 const HEIGHT = 148;
 const TICKS = [1, 0.5, 0];
+/** The height of the smallest bar: one failure among a million jobs is still seen. */
+const BAR_MIN = 1.5;
+/** How many points a key moves the cursor. */
+const MOVES = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };
 
 /**
- * A line: its name, and the class of its colour.
- * @typedef {{name: string, kind: string}} Line
+ * A series: its name, and the class of its colour.
+ * @typedef {{name: string, kind: string}} Series
  */
 
 /**
- * A chart. `draw` takes one row of numbers per line, all of the same length, the latest last (null: a gap), and the
- * text that stands beside each name. Pointing at it tells the values of that moment instead.
+ * The time axis: its labels with their places from 0 to 1, and what each point is called.
+ * @typedef {{marks: [place: number, label: string][], nameOf: (point: number) => string}} TimeAxis
+ */
+
+/**
+ * One row of numbers per series, all of the same length, the latest last (null: a gap); the text beside each name.
+ * @typedef {{rows: (number | null)[][], shown: string[], axis: TimeAxis}} ChartData
+ */
+
+/**
+ * A chart. The pointer and the arrow keys show the values of one moment.
  * @param {string} title
- * @param {Line[]} lines
- * @param {{format?: (value: number) => string, span?: string, floor?: number}} [options] `format` makes text of a number, `span`
- *   is what stands at the beginning of the time axis, `floor` the least that the scale reaches
- * @returns {{node: HTMLElement, draw(rows: (number | null)[][], shown: string[]): void}}
+ * @param {Series[]} series
+ * @param {{format?: (value: number) => string, top?: (peak: number) => number, bars?: boolean}} [options] `format`
+ *   makes text of a number, `top` the end of the scale of the highest one
+ * @returns {{node: HTMLElement, draw(data: ChartData): void}}
  */
-export function chart(title, lines, { format = short, span = "2 m ago", floor = 1 } = {}) {
-  const paths = lines.map(({ kind }) => ({
-    area: svg("path", { class: `area ${kind}` }),
+export function chart(title, series, { format = short, top = roundTop, bars = false } = {}) {
+  const paths = series.map(({ kind }) => ({
+    area: svg("path", { class: `${bars ? "bars" : "area"} ${kind}` }),
     line: svg("path", { class: `line ${kind}` }),
   }));
-  const cursor = svg("line", { class: "cursor", y1: 0, y2: HEIGHT, visibility: "hidden" });
-  const grid = TICKS.map((part) => {
-    const y = 4 + (1 - part) * (HEIGHT - 6);
-    return svg("line", { class: "grid", x1: 0, x2: WIDTH, y1: y, y2: y });
-  });
-  const size = { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" };
   const drawing = svg(
     "svg",
-    { ...size, role: "img", "aria-label": title },
-    grid,
+    { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img", tabindex: "0" },
+    TICKS.map((part) => svg("line", { class: "grid", x2: WIDTH, y1: yOf(part), y2: yOf(part) })),
     paths.map(({ area, line }) => [area, line]),
-    cursor,
   );
-  const values = lines.map(() => el("b", {}, "–"));
-  const keys = lines.map(({ name, kind }, at) =>
-    el("span", { class: "key" }, el("i", { class: kind }), name, " ", values[at])
-  );
-  const ticks = TICKS.map((part) => {
-    const tick = el("span", {});
-    tick.style.top = `${(4 + (1 - part) * (HEIGHT - 6)) / HEIGHT * 100}%`;
-    return tick;
-  });
-  const plot = el("div", { class: "plot" }, drawing);
-  plot.append(el("div", { class: "scale", "aria-hidden": "true" }, ticks));
-  const state = { rows: [], shown: [], pointed: null };
-  const tell = () => tellValues({ ...state, values, cursor, format });
-  point(drawing, (part) => {
-    state.pointed = part;
-    tell();
-  });
-  const axis = el("div", { class: "axis", "aria-hidden": "true" });
-  axis.append(el("span", {}, span), el("span", {}, "now"));
-  const draw = (rows, shown) => {
-    Object.assign(state, { rows, shown });
-    const peak = niceTop(Math.max(floor, ...rows.flat().filter((value) => value !== null)));
-    ticks.forEach((tick, at) => tick.textContent = format(peak * TICKS[at]));
-    rows.forEach((row, at) => drawLine(paths[at], row, peak));
-    const told = lines.map(({ name }, at) => `${name} ${shown[at]}`).join(", ");
+  const keys = el("div", { class: "keys" });
+  const scale = el("div", { class: "scale", "aria-hidden": "true" });
+  const marks = el("div", { class: "axis", "aria-hidden": "true" });
+  const cursor = cursorOn(drawing, { series, format });
+  /** @param {ChartData} data */
+  const draw = (data) => {
+    const { rows, shown, axis } = data;
+    const peak = top(Math.max(...(bars ? sumsOf(rows) : rows.flat().map(Number))));
+    const shapes = bars ? barShapes(rows, peak) : rows.map((row) => lineShape(row, peak));
+    shapes.forEach(({ area, line }, at) => {
+      paths[at].area.setAttribute("d", area);
+      paths[at].line.setAttribute("d", line);
+    });
+    show(scale, TICKS.map((part) => placed(format(peak * part), "top", yOf(part) / HEIGHT)));
+    show(marks, axis.marks.map(([place, label]) => placed(label, "left", place)));
+    show(keys, legend(series, shown));
+    const told = series.map(({ name }, at) => `${name} ${shown[at]}`).join(", ");
     drawing.setAttribute("aria-label", `${title}: ${told}`);
-    tell();
+    cursor.update(data);
   };
-  return {
-    node: el("div", { class: "chart" }, el("div", { class: "keys" }, keys), plot, axis),
-    draw,
-  };
+  const plot = el("div", { class: "plot" }, drawing, scale, cursor.node);
+  return { node: el("div", { class: "chart" }, keys, plot, marks), draw };
 }
 
-/** Tells where the pointer is, from 0 to 1, and null when it is gone. */
-function point(drawing, tell) {
+/**
+ * Stacked bars as small as a word, beside the numbers that they are made of.
+ * @param {Record<string, number[]>} rows by the class of their colour
+ */
+export function sparkline(rows) {
+  const shapes = barShapes(Object.values(rows), Math.max(1, ...sumsOf(Object.values(rows))));
+  return svg(
+    "svg",
+    { class: "spark", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" },
+    Object.keys(rows).map((kind, at) => svg("path", { class: `bars ${kind}`, d: shapes[at].area })),
+  );
+}
+
+/**
+ * The end of a scale of ms: round in the unit in which it is shown.
+ * @param {number} ms
+ */
+export function roundSpan(ms) {
+  const unit = [86_400_000, 3_600_000, 60_000].find((unit) => ms > unit) ?? 1;
+  return roundTop(Math.max(10, ms) / unit) * unit;
+}
+
+/** The next round number whose half is whole. */
+function roundTop(value) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, value)));
+  const tops = [1, 1.2, 1.6, 2, 3, 4, 6, 8, 10].map((step) => step * power);
+  return tops.find((top) => top >= value && top % 2 === 0) ?? value;
+}
+
+function legend(series, texts) {
+  return series.map(({ name, kind }, at) =>
+    el("span", { class: "key" }, el("i", { class: kind }), name, " ", el("b", {}, texts[at]))
+  );
+}
+
+function placed(text, side, part) {
+  const node = el("span", {}, text);
+  node.style[side] = `${part * 100}%`;
+  return node;
+}
+
+/** A line at the point that is asked about, with its time and values. */
+function cursorOn(drawing, { series, format }) {
+  const tip = el("div", { class: "tip", role: "status" });
+  const node = el("div", { class: "cursor" }, tip);
+  /** @type {ChartData} */
+  let data;
+  /** @type {number | null} */
+  let point = null;
+  const moveTo = (to) => {
+    const points = data.rows[0].length;
+    const at = point = to === null ? null : Math.max(0, Math.min(points - 1, to));
+    if (at === null) return show(tip);
+    node.style.left = `${(at + 0.5) / points * 100}%`;
+    tip.style.translate = `${-at / points * 100}% 0`;
+    const values = data.rows.map((row) => row[at] === null ? "–" : format(row[at]));
+    show(tip, el("b", {}, data.axis.nameOf(at)), legend(series, values));
+  };
   drawing.addEventListener("pointermove", ({ clientX }) => {
     const { left, width } = drawing.getBoundingClientRect();
-    tell(Math.min(1, Math.max(0, (clientX - left) / width)));
+    moveTo(Math.floor((clientX - left) / width * data.rows[0].length));
   });
-  drawing.addEventListener("pointerleave", () => tell(null));
-}
-
-/** The values beside the names: those of the moment that is pointed at, or the ones given. */
-function tellValues({ rows, shown, pointed, values, cursor, format }) {
-  const at = pointed === null ? null : Math.round(pointed * ((rows[0]?.length ?? 1) - 1));
-  values.forEach((node, line) => {
-    const value = at === null ? undefined : rows[line]?.[at];
-    const text = value === undefined ? shown[line] : value === null ? "–" : format(value);
-    if (node.textContent !== text) node.textContent = text ?? "–";
+  drawing.addEventListener("keydown", (event) => {
+    if (event.key === "Escape") moveTo(null);
+    if (!(event.key in MOVES) || event.altKey || event.metaKey) return;
+    event.preventDefault();
+    moveTo((point ?? data.rows[0].length) + MOVES[event.key]);
   });
-  cursor.setAttribute("visibility", at === null ? "hidden" : "visible");
-  if (at === null) return;
-  const x = at / Math.max(1, rows[0].length - 1) * WIDTH;
-  cursor.setAttribute("x1", x);
-  cursor.setAttribute("x2", x);
-}
-
-/** One line and the area under it; a gap begins a new stretch. */
-function drawLine({ area, line }, row, peak) {
-  let outline = "";
-  let filled = "";
-  let begin = null;
-  const close = (x) => {
-    // A stretch of one moment is a dash.
-    if (begin === x) outline += "m-2,0h4";
-    if (begin !== null) filled += `L${x},${HEIGHT - 2}L${begin},${HEIGHT - 2}Z`;
-    begin = null;
+  for (const gone of ["pointerleave", "blur"]) drawing.addEventListener(gone, () => moveTo(null));
+  const update = (next) => {
+    data = next;
+    moveTo(point);
   };
-  let last = "0";
-  row.forEach((value, n) => {
-    if (value === null) return close(last);
-    const x = (row.length < 2 ? 0 : n / (row.length - 1) * WIDTH).toFixed(1);
-    const place = `${x},${(HEIGHT - 2 - value / peak * (HEIGHT - 6)).toFixed(1)}`;
-    outline += (begin === null ? "M" : "L") + place;
-    filled += (begin === null ? "M" : "L") + place;
-    begin ??= x;
-    last = x;
-  });
-  close(last);
-  line.setAttribute("d", outline);
-  area.setAttribute("d", filled);
+  return { node, update };
 }
 
-/** The next of 1, 2, 5, 10, 20, … */
-function niceTop(value) {
-  const power = 10 ** Math.floor(Math.log10(value));
-  return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= value) ?? value;
+function yOf(part) {
+  return HEIGHT - 2 - part * (HEIGHT - 6);
+}
+
+function sumsOf(rows) {
+  return rows[0].map((_, at) => rows.reduce((sum, row) => sum + row[at], 0));
+}
+
+function barShapes(rows, peak) {
+  const step = WIDTH / rows[0].length;
+  const tops = rows[0].map(() => yOf(0));
+  const bar = (value, at) => {
+    if (!value) return "";
+    const height = Math.max(BAR_MIN, yOf(0) - yOf(value / peak));
+    tops[at] -= height;
+    return `M${(at + 0.12) * step},${tops[at]}h${step * 0.76}v${height}h${-step * 0.76}Z`;
+  };
+  return rows.map((row) => ({ area: row.map(bar).join(""), line: "" }));
+}
+
+/** One line and the area under it; a gap begins a new stretch, and a stretch of one moment is a dash. */
+function lineShape(row, peak) {
+  const step = WIDTH / row.length;
+  const shape = { area: "", line: "" };
+  row.forEach((value, at) => {
+    if (value === null) return;
+    const [begins, ends] = [at - 1, at + 1].map((other) => (row[other] ?? null) === null);
+    const y = yOf(value / peak).toFixed(1);
+    const [from, to] = (begins && ends ? [0.12, 0.88] : [0.5, 0.5]).map((x) => (at + x) * step);
+    shape.line += begins ? `M${from},${y}H${to}` : `L${to},${y}`;
+    shape.area += begins ? `M${from},${yOf(0)}V${y}H${to}` : `L${to},${y}`;
+    if (ends) shape.area += `V${yOf(0)}Z`;
+  });
+  return shape;
 }

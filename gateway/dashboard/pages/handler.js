@@ -1,0 +1,153 @@
+/**
+ * Handler: one of them: its file, how its jobs fare, its last runs, and what waits for it.
+ * @module
+ */
+import { get, part } from "../api.js";
+import { historyCharts } from "../history/history_charts.js";
+import { queueSelect } from "../history/queue_select.js";
+import { followHistory } from "../history/range.js";
+import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
+import { badge, card, crumb, el, empty, facts, failure, link, loading, refresh, show, table } from "../parts/dom.js";
+import { count, moment, span } from "../parts/format.js";
+import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
+
+const EVERY_MS = 5_000;
+const ROWS = 8;
+const WAITING = ["pending", "retrying", "scheduled"];
+const RUN_COLUMNS = [
+  { label: "Job", kind: "lead mono" },
+  { label: "State", kind: "bare" },
+  { label: "Queue" },
+  { label: "Error", kind: "wrap bare" },
+  { label: "Took", kind: "num" },
+  { label: "Started" },
+];
+const WAITING_COLUMNS = [
+  { label: "Job", kind: "lead mono" },
+  { label: "State", kind: "bare" },
+  { label: "Queue" },
+  { label: "Why it waits", kind: "wrap bare" },
+  { label: "Due" },
+];
+
+/** @param {import("../app.js").Page} page */
+export function handlerPage(page) {
+  const [name] = page.params;
+  const { queue } = page.query;
+  const filter = { name, ...(queue !== undefined && { queue }) };
+  const [about, jobs] = [2, 4].map((lines) => el("div", { class: "stack" }, loading(lines)));
+  const [tiles, drawn, queues] = [el("div", { class: "tiles" }), el("div", {}), el("div", {})];
+  const charts = historyCharts();
+  const { picker, problem } = followHistory(page, {
+    query: { ...filter, by: "queue" },
+    draw: (history, range) => {
+      const { total, groups } = history;
+      const ran = total.runTime !== null || total.failed + total.cancelled + total.retried > 0;
+      show(tiles, ran && tilesOf(total));
+      charts.draw(history);
+      if (!ran) show(drawn, empty(`No run has ended in the last ${range}`));
+      else if (!charts.node.isConnected) show(drawn, charts.node);
+      const rows = statsTable("Queue", groups, (queue) => handlerPath(name, queue));
+      refresh(queues, groups.length > 1 && card("By queue", {}, rows));
+    },
+  });
+  const load = async () => {
+    try {
+      refresh(about, aboutCards(name, await get("/handlers", {}, page.signal)));
+      refresh(jobs, await Promise.all([runsCard(page, filter), waitingCard(page, filter)]));
+    } catch (error) {
+      if (page.signal.aborted) return;
+      show(about);
+      show(jobs, problem.childElementCount === 0 && failure(error, load));
+    }
+  };
+  const head = page.head(name, reloadButton(load), queueSelect(page), picker);
+  head.prepend(crumb("/handlers", "Handlers"));
+  show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
+  page.every(EVERY_MS, load);
+}
+
+/** @param {import("../history/stats_table.js").JobStats} total */
+function tilesOf(total) {
+  return [
+    [count(total.completed), "completed"],
+    [count(total.failed), "failed"],
+    [failureRateText(total), "failure rate"],
+    [count(total.retried), "retries"],
+    [spanOrDash(total.runTime?.p50), "median run"],
+    [spanOrDash(total.runTime?.p95), "p95 run"],
+    [spanOrDash(total.runTime?.max), "longest run"],
+  ].map(([value, label]) => el("div", { class: "tile" }, el("b", {}, value), el("span", {}, label)));
+}
+
+function aboutCards(name, loaded) {
+  const problems = problemsOf(name, loaded).map((one) => problemNote(one, loaded.node));
+  const handler = loaded.handlers.find((one) => one.name === name);
+  const note = (text) => el("p", { class: "note wrap" }, text);
+  if (handler === undefined) {
+    if (problems.length > 0 || name.startsWith("orrery.")) return problems;
+    return note(`Node ${loaded.node} has no handler of this name. Its jobs wait for a node that has.`);
+  }
+  const { file, isolation, timeout, warnings = [] } = handler;
+  const known = facts([
+    ["File", file === null ? "built in" : el("span", { class: "mono" }, file)],
+    ["Runs", isolation === "worker" ? "in a sandbox" : "in the node's process"],
+    ["Time-out", timeout === null ? null : span(timeout)],
+    ["Loaded on", `node ${loaded.node}`],
+  ]);
+  known.classList.add("inline");
+  return [known, problems, warnings.map(note)];
+}
+
+/** The first jobs of each of these states; `more`: the store has others, or has not looked at all of them. */
+async function jobsIn(page, states, query) {
+  const pages = await Promise.all(
+    states.map((state) => get("/jobs", { ...query, state, limit: ROWS }, page.signal)),
+  );
+  return { jobs: pages.flatMap(({ jobs }) => jobs), more: pages.some(({ cursor }) => cursor !== null) };
+}
+
+async function runsCard(page, filter) {
+  const { jobs, more } = await jobsIn(page, ["running", "completed", "failed"], filter);
+  const rows = jobs.filter(({ startedAt }) => startedAt !== null)
+    .sort((a, b) => b.startedAt.localeCompare(a.startedAt)).slice(0, ROWS).map((job) => {
+      const took = job.finishedAt && span(Date.parse(job.finishedAt) - Date.parse(job.startedAt));
+      return rowOf(job, [errorText(job), took ?? "–", moment(job.startedAt)]);
+    });
+  const aside = el("span", { class: "links" }, [
+    link(jobsPath({ ...filter, state: "failed" }), "Failed jobs"),
+    link(jobsPath(filter), "All jobs"),
+  ]);
+  const none = empty(more ? "No runs among the latest jobs" : "No runs are kept");
+  return card("Last runs", { aside }, rows.length === 0 ? none : table("Last runs", RUN_COLUMNS, rows));
+}
+
+async function waitingCard(page, filter) {
+  const [{ jobs, more }, ...counts] = await Promise.all([
+    jobsIn(page, WAITING, { ...filter, order: "oldest" }),
+    ...WAITING.map((state) => get("/jobs/matches", { ...filter, state }, page.signal)),
+  ]);
+  const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
+    rowOf(job, [job.waiting?.detail ?? errorText(job), moment(job.runAt)])
+  );
+  const links = counts.map(({ total, cursor }, at) => {
+    const state = WAITING[at];
+    return link(jobsPath({ ...filter, state }), `${count(total)}${cursor ? "+" : ""} ${state}`);
+  });
+  const none = empty(more ? "None among the oldest jobs that wait" : "Nothing waits for it");
+  const list = rows.length === 0 ? none : table("Waiting jobs", WAITING_COLUMNS, rows);
+  return card("Waiting", { aside: el("span", { class: "links" }, links) }, list);
+}
+
+function rowOf({ id, state, queue }, more) {
+  const href = `/jobs/${part(id)}`;
+  return { href, cells: [link(href, id), badge(state), queue, ...more] };
+}
+
+function errorText({ error }) {
+  return error === null ? "" : el("bdi", {}, `${error.name}: ${error.message}`.slice(0, 200));
+}
+
+function jobsPath(filter) {
+  return `/jobs?${new URLSearchParams(filter)}`;
+}

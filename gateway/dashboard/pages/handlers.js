@@ -1,0 +1,123 @@
+/**
+ * Handlers: all that are loaded, can't be loaded or had jobs, with their figures.
+ * @module
+ */
+import { get, part, post } from "../api.js";
+import { queueSelect } from "../history/queue_select.js";
+import { followHistory } from "../history/range.js";
+import { statsTable } from "../history/stats_table.js";
+import { act, badge, button, code, el, empty, loading, refresh, select, show } from "../parts/dom.js";
+
+/** @type {Record<string, [label: string, weight: (stats: import("../history/stats_table.js").JobStats) => number]>} */
+const ORDERS = {
+  jobs: ["Most jobs first", ({ completed, failed }) => completed + failed],
+  rate: ["Highest failure rate", ({ completed, failed }) => failed / (completed + failed || 1)],
+  slow: ["Slowest first", ({ runTime }) => runTime?.p95 ?? 0],
+  time: ["Most time in all", ({ runTime }) => runTime === null ? 0 : runTime.mean * runTime.count],
+  name: ["By name", () => -1],
+};
+
+/** @param {import("../app.js").Page} page */
+export function handlersPage(page) {
+  const { queue } = page.query;
+  const [problems, list] = [el("div", { class: "stack" }), el("div", {}, loading())];
+  let rows = [];
+  const drawList = () => {
+    const weight = ({ total }) => total === undefined ? -1 : ORDERS[order.value][1](total);
+    const found = rows
+      .filter(({ key }) => (key ?? "").toLowerCase().includes(search.value.trim().toLowerCase()))
+      .sort((a, b) => weight(b) - weight(a) || String(a.key).localeCompare(b.key));
+    refresh(
+      list,
+      found.length === 0
+        ? empty("No handler matches", "Try another name, queue or range.")
+        : statsTable("Handler", found, (name) => handlerPath(name, queue)),
+    );
+  };
+  const search = el("input", {
+    ...{ type: "search", class: "narrowing", "aria-label": "Name", placeholder: "Find a handler" },
+    oninput: drawList,
+    "data-search": true,
+  });
+  const order = select(Object.entries(ORDERS).map(([key, [label]]) => [key, label]), "jobs", {
+    ...{ class: "narrowing", "aria-label": "Order", onchange: drawList },
+  });
+  const { picker, problem, load } = followHistory(page, {
+    query: { by: "name", queue },
+    draw: async ({ groups }) => {
+      const loaded = await get("/handlers", {}, page.signal);
+      const idle = new Set(queue === undefined ? namesOf(loaded) : []);
+      for (const { key } of groups) idle.delete(key);
+      rows = [...groups, ...[...idle].map((key) => ({ key }))]
+        .map((row) => ({ ...row, note: row.key === null ? null : statusBadge(row.key, loaded) }));
+      refresh(problems, loaded.problems.map((one) => problemNote(one, loaded.node)), coming(loaded));
+      drawList();
+    },
+  });
+  const filters = el("div", { class: "row" }, search, queueSelect(page), order);
+  const head = page.head("Handlers", reloadButton(load), picker);
+  show(page.view, head, el("div", { class: "stack" }, problem, problems, filters, list));
+}
+
+function namesOf({ handlers, problems }) {
+  return [...handlers.map(({ name }) => name), ...problems.flatMap(({ names }) => names)];
+}
+
+function coming({ loading: files }) {
+  return files.length > 0 && el("p", { class: "note wrap" }, `Still being loaded: ${files.join(", ")}`);
+}
+
+/**
+ * The address of a handler's page.
+ * @param {string} name
+ * @param {string} [queue]
+ */
+export function handlerPath(name, queue) {
+  return `/handlers/${part(name)}${queue === undefined ? "" : `?queue=${part(queue)}`}`;
+}
+
+/**
+ * The problems of the files that hold a handler, or held it.
+ * @param {string} name
+ * @param {any} loaded the answer of `GET /handlers`
+ */
+export function problemsOf(name, { problems }) {
+  return problems.filter(({ handler, names }) => handler === name || names.includes(name));
+}
+
+/**
+ * What is unusual about a handler on the node that answers; null: nothing.
+ * @param {string} name
+ * @param {any} loaded the answer of `GET /handlers`
+ */
+export function statusBadge(name, loaded) {
+  if (problemsOf(name, loaded).length > 0) return badge("load error", "bad");
+  const kind = loaded.handlers.find((one) => one.name === name)?.kind;
+  if (kind === "builtin" || name.startsWith("orrery.")) return el("span", { class: "tag" }, "built in");
+  return kind === undefined ? badge(`not on node ${loaded.node}`, "warning") : null;
+}
+
+/**
+ * Why a file can't be loaded, and what runs meanwhile.
+ * @param {{file: string, problem: string, handler: string | null}} problem
+ * @param {string} node
+ */
+export function problemNote({ file, problem, handler }, node) {
+  const meanwhile = handler === null ? "" : ` ${handler} goes on with the code that worked.`;
+  return el(
+    "div",
+    { class: "note bad wrap load-error" },
+    el("p", {}, el("b", { class: "mono" }, file), ` can't be loaded on node ${node}.${meanwhile}`),
+    code(problem, `Load error of ${file}`),
+  );
+}
+
+/**
+ * Has the node that answers read its handlers again.
+ * @param {() => unknown} load
+ */
+export function reloadButton(load) {
+  const reload = () =>
+    act(() => post("/handlers/reload"), ({ node }) => `Node ${node} has read its handlers`, load);
+  return button("Reload handlers", reload, { needs: "admin cluster" });
+}
