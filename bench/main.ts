@@ -11,6 +11,7 @@
  * `--only inbox` how fast failures and texts are found among them,
  * `--only teams` what they cost a team of a hundred jobs beside them,
  * `--only upgrade` and `--only backup` how late jobs start during those,
+ * `--only history` what a week of history costs, `--only growth` what a job costs among a hundred times as much,
  * `--only recovery` how soon a cluster goes on after what the chaos tests do to it.
  * @module
  */
@@ -18,6 +19,8 @@ import { installPeers, PACKAGES } from "./peers/install.ts";
 import { type Contest, contestsOn } from "./contests.ts";
 import { startRedis } from "./harness/redis.ts";
 import { measureDashboard } from "./standalone/dashboard.ts";
+import { measureGrowth } from "./standalone/growth.ts";
+import { measureHistory } from "./standalone/history.ts";
 import { measureInbox } from "./standalone/inbox.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
@@ -44,6 +47,8 @@ const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]
   teams: measureTeams,
   upgrade: measureUpgrade,
   backup: measureBackup,
+  history: measureHistory,
+  growth: measureGrowth,
   recovery: measureRecovery,
 };
 

@@ -167,6 +167,8 @@ export const OVERDUE_BATCH_MAX = 250;
 export const OVERDUE_AFTER_MS = 500;
 /** Snapshots of just inserted, soon due actors kept to spare their load; characters in all. */
 export const FRESH_CHARS_MAX = 16 * 1024 * 1024;
+/** Characters of idle actors whose state is kept: some forty flows of 2,000 small jobs. Others are read again. */
+export const IDLE_CHARS_MAX = 8 * 1024 * 1024;
 
 // Limiters --------------------------------------------------------------------------------------
 

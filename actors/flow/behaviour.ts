@@ -33,6 +33,7 @@ export const flowBehaviour: Behaviour<FlowState, FlowMessage, FlowReply, FlowEff
   encode: encodeFlow,
   receive,
   resident: () => false,
+  cached: true,
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
   reindexes: {

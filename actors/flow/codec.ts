@@ -1,7 +1,7 @@
 /**
  * Codec: converts a flow between its request, its actor's state and its stored form.
  *
- * Intuition: a flow is read whenever one of its jobs ends, and then needs its shape, not its jobs. So the body is
+ * Intuition: a flow that is read because one of its jobs has ended needs its shape, not its jobs. So the body is
  * `[<length>,<shape>,<job>,<job>…]`: the shape is parsed, the jobs are cut out when they are created.
  *
  * Invariant: flow.C4. `decodeFlow` of what `draftOfFlow` and `encodeFlow` wrote is the state they were given, and

@@ -25,6 +25,8 @@ export class Graph {
   readonly order: readonly number[];
   /** Every node's children. */
   readonly children: readonly (readonly ChildEdge[])[];
+  /** The parent of every node's last edge; -1: it has none. While that is unsettled, the others need no look. */
+  readonly lastParents: readonly number[];
   readonly #places: ReadonlyMap<string, number>;
 
   /** Throws `InvariantError` when the edges make a cycle. Cost: O(nodes + edges). */
@@ -32,6 +34,7 @@ export class Graph {
     this.children = childrenOf(nodes);
     this.order = orderOf(nodes, this.children);
     invariant(this.order.length === nodes.length, "a flow's edges make no cycle");
+    this.lastParents = nodes.map(({ edges }) => edges.at(-1)?.parent ?? -1);
     this.#places = new Map(nodes.map(({ key }, node) => [key, node]));
   }
 

@@ -34,15 +34,8 @@ import type {
   NodeJob,
 } from "./messages.ts";
 import { FLOW_JOB_KEPT_MIN_MS } from "./spec.ts";
-import {
-  admits,
-  type FlowState,
-  hasEnded,
-  isSettled,
-  isWaiting,
-  type NodeEnd,
-  type NodeStatus,
-} from "./state.ts";
+import { type FlowState, hasEnded, isSettled, isWaiting, type NodeEnd } from "./state.ts";
+import { Statuses } from "./statuses.ts";
 
 /** What a reducer of the flow returns. */
 export type FlowStep = Step<FlowState, FlowReply, FlowEffect>;
@@ -51,13 +44,15 @@ export type FlowStep = Step<FlowState, FlowReply, FlowEffect>;
 const MADE_CHARS_MAX = 1024 * 1024;
 /** How soon a flow checks whether notifications of its jobs were lost, ms; each check without a change doubles it. */
 const CHECK_FIRST_MS = 5_000;
+/** A check reads all open jobs, so a flow with many waits so long for each, ms: it reads 50 a second at most. */
+const CHECK_PER_JOB_MS = 20;
 /** The longest time between two such checks, ms. */
 const CHECK_LAST_MS = 300_000;
 
 /** One message's work on one flow. */
 export class FlowTransition {
   #state: FlowState;
-  readonly #nodes: NodeStatus[];
+  readonly #nodes: Statuses;
   readonly #id: string;
   readonly #inserts: Omit<Draft, "shard">[] = [];
   readonly #effects: FlowEffect[] = [];
@@ -67,7 +62,7 @@ export class FlowTransition {
 
   constructor(private readonly before: FlowState, private readonly context: ReducerContext) {
     this.#state = before;
-    this.#nodes = [...before.nodes] as NodeStatus[];
+    this.#nodes = new Statuses(before.nodes, before.graph);
     this.#id = flowIdOf(context.id);
   }
 
@@ -82,18 +77,19 @@ export class FlowTransition {
     return node !== undefined && this.#isOpen(node) ? node : undefined;
   }
 
-  /** Takes the known end of an open job (flow.F3). */
+  /** Takes the known end of an open job (flow.F3), and skips what it forbids to run. */
   settle({ node, end, taken }: JobEnding): void {
     if (!this.#isOpen(node)) return;
     if (taken) this.#state = { ...this.#state, taken: [...this.#state.taken ?? [], node] };
     const { state } = this.#state;
-    this.#nodes[node] = end !== "gone" ? end : state === "cancelling" ? "x" : "f";
+    this.#nodes.set(node, end !== "gone" ? end : state === "cancelling" ? "x" : "f");
+    this.#nodes.skipBelow([node]);
   }
 
   /** Takes the result of retrying a node's job. */
   retried(node: number, outcome: "runs" | "gone"): void {
-    if (this.#nodes[node] !== "r") return;
-    if (this.#state.state === "running") this.#nodes[node] = outcome === "gone" ? "w" : "o";
+    if (this.#nodes.at(node) !== "r") return;
+    if (this.#state.state === "running") this.#nodes.set(node, outcome === "gone" ? "w" : "o");
     else if (outcome === "gone") this.settle({ node, end: "gone" });
     else this.stopOpen();
   }
@@ -102,9 +98,7 @@ export class FlowTransition {
   cancel(by: string | undefined): void {
     const { by: _, ...before } = this.#state;
     this.#state = { ...before, state: "cancelling", ...(by !== undefined && { by }) };
-    this.#nodes.forEach((status, node) => {
-      if (isWaiting(status)) this.#nodes[node] = status === "w" ? "n" : "x";
-    });
+    this.#nodes.setAll((status) => status === "w" ? "n" : status === "v" ? "x" : status);
   }
 
   /** Asks every open job to stop. */
@@ -120,17 +114,15 @@ export class FlowTransition {
       ...{ ...before, state: "running", run: before.run + 1, endedAtMs: null },
       ...(by !== undefined && { by }),
     };
-    this.#nodes.forEach((status, node) => {
-      if (status !== "c") this.#nodes[node] = "v";
-    });
+    this.#nodes.setAll((status) => status === "c" ? "c" : "v");
+    this.#nodes.skipBelow(before.graph.order);
   }
 
-  /** Moves the flow on as far as possible: skips, creates, ends. */
+  /** Moves the flow on as far as possible: creates, ends. */
   advance(gathered: readonly GatheredParents[] = []): void {
     if (hasEnded(this.#state.state)) return;
-    this.#skip();
     if (this.#state.state === "running") this.#make(gathered);
-    if (this.#nodes.every(isSettled)) this.#end();
+    if (this.#nodes.allSettled) this.#end();
   }
 
   /** Reads the job of `node`, and gathers the results that its children need if it has ended. */
@@ -139,7 +131,7 @@ export class FlowTransition {
     const children: ChildQuery[] = [];
     for (const { child } of this.#state.graph.childrenOf(node)) {
       if (children.length === ATOMIC_INSERTS_MAX) break;
-      if (isWaiting(this.#nodes[child]!) && this.#lacksOnly(child, node)) {
+      if (isWaiting(this.#nodes.at(child)) && this.#nodes.hasSettledParents(child, { but: node })) {
         children.push(this.#queryOf(child));
       }
     }
@@ -151,7 +143,7 @@ export class FlowTransition {
     if (hasEnded(this.#state.state)) return;
     this.#checked = true;
     const { open } = this;
-    const retries = this.#jobsOf((node) => this.#nodes[node] === "r" && !this.#isOpen(node));
+    const retries = this.#jobsOf((node) => this.#nodes.at(node) === "r" && !this.#isOpen(node));
     const children = retries.slice(0, ATOMIC_INSERTS_MAX).map(({ node }) => this.#queryOf(node));
     if (this.#state.state === "cancelling") this.stopOpen();
     this.#checkJobs(open, children);
@@ -159,13 +151,13 @@ export class FlowTransition {
 
   /** The resulting step; without a commit when nothing changed, unless its wake-up must move on. */
   step(reply: FlowReply = { kind: "done" }, { woken = false } = {}): FlowStep {
-    const nodes = this.#nodes.join("");
+    const nodes = this.#nodes.text;
     const moved = nodes !== this.before.nodes || this.#state !== this.before;
     if (!moved && !(woken && this.#checked)) {
       return { state: this.before, reply, effects: this.#effects };
     }
     const quiet = moved ? 0 : this.before.quiet + 1;
-    const afterMs = Math.min(CHECK_FIRST_MS * 2 ** quiet, CHECK_LAST_MS);
+    const afterMs = Math.min(this.#firstCheckMs * 2 ** quiet, CHECK_LAST_MS);
     const ended = hasEnded(this.#state.state);
     const wakeAtMs = ended ? null : this.context.nowMs + afterMs;
     const carries: AtomicWrites = { inserts: this.#inserts };
@@ -177,28 +169,16 @@ export class FlowTransition {
     };
   }
 
-  /** Settles every waiting node that an edge forbids to run; parents come first, so one pass is enough. */
-  #skip(): void {
-    const { graph } = this.#state;
-    for (const node of graph.order) {
-      if (!isWaiting(this.#nodes[node]!)) continue;
-      const forbidden = graph.edgesOf(node).some(({ parent, policy }) => {
-        const end = this.#nodes[parent]!;
-        return isSettled(end) && !admits(policy, end);
-      });
-      if (forbidden) this.#nodes[node] = "s";
-    }
-  }
-
   /** Creates the nodes that are ready and gathered; requests the results that the others need (flow.F1, flow.F4). */
   #make(gathered: readonly GatheredParents[]): void {
     const found = new Map(gathered.map((one) => [one.node, one]));
     const wishes: ChildQuery[] = [];
-    for (const node of this.#state.graph.order) {
-      const status = this.#nodes[node]!;
-      if (!isWaiting(status) && !(status === "r" && found.has(node))) continue;
-      const ends = this.#endsOf(node);
-      if (ends === null) continue;
+    for (const node of this.#nodes.ready()) {
+      const status = this.#nodes.at(node);
+      if (status === "r" && !found.has(node)) continue;
+      const ends = this.#state.graph.edgesOf(node).map(({ parent }) => this.#nodes.at(parent)).join(
+        "",
+      );
       const one = found.get(node);
       const parents = ends === "" ? "" : one?.ends === ends ? one.parents : null;
       const made = parents !== null && this.#hasRoom && this.#launch(node, parents);
@@ -219,6 +199,12 @@ export class FlowTransition {
     return by === undefined ? {} : { by };
   }
 
+  /** Jobs that are being stopped end all at once, which is when notifications get lost. */
+  get #firstCheckMs(): number {
+    if (this.#state.state !== "running") return CHECK_FIRST_MS;
+    return Math.max(CHECK_FIRST_MS, this.#nodes.openCount * CHECK_PER_JOB_MS);
+  }
+
   get #hasRoom(): boolean {
     return this.#made < ATOMIC_INSERTS_MAX && this.#chars < MADE_CHARS_MAX;
   }
@@ -226,9 +212,9 @@ export class FlowTransition {
   /** Inserts the node's job, or retries an existing one (flow.F2); false: there was no room for it (flow.F4). */
   #launch(node: number, parents: string): boolean {
     const jobId = this.#jobId(node);
-    if (this.#nodes[node] !== "w") {
+    if (this.#nodes.at(node) !== "w") {
       this.#made++;
-      this.#nodes[node] = "r";
+      this.#nodes.set(node, "r");
       const { run } = this.#state;
       this.#effects.push({ kind: "retry", run, node, jobId, parents, ...this.#by });
       return true;
@@ -242,7 +228,7 @@ export class FlowTransition {
     });
     if (this.#inserts.length + drafts.length > ATOMIC_INSERTS_MAX) return false;
     this.#made++;
-    this.#nodes[node] = "o";
+    this.#nodes.set(node, "o");
     for (const { body } of drafts) this.#chars += body.length;
     this.#inserts.push(...drafts);
     return true;
@@ -269,7 +255,7 @@ export class FlowTransition {
       ...this.#state,
       endedAtMs,
       state: this.#outcome(),
-      nodes: this.#nodes.join(""),
+      nodes: this.#nodes.text,
     };
     if (!flow.spec.callback) return;
     const spec = this.#read(flow.spec.callback);
@@ -279,9 +265,8 @@ export class FlowTransition {
 
   #outcome(): FlowState["state"] {
     const { graph, spec, state } = this.#state;
-    const has = (...ends: NodeStatus[]) => this.#nodes.some((status) => ends.includes(status));
-    if (state === "cancelling" && has("x", "n")) return "cancelled";
-    const failed = this.#nodes.some((status, node) => {
+    if (state === "cancelling" && this.#nodes.has("x", "n")) return "cancelled";
+    const failed = [...this.#nodes.text].some((status, node) => {
       if (status !== "f" && status !== "x") return false;
       const children = graph.childrenOf(node);
       return children.length === 0
@@ -291,27 +276,9 @@ export class FlowTransition {
     return failed ? "failed" : "completed";
   }
 
-  /** The end of each parent of `node`; null while one of them is not settled. */
-  #endsOf(node: number): string | null {
-    let ends = "";
-    for (const { parent } of this.#state.graph.edgesOf(node)) {
-      const status = this.#nodes[parent]!;
-      if (!isSettled(status)) return null;
-      ends += status;
-    }
-    return ends;
-  }
-
-  /** Tells whether all parents of `child` but `node` are settled. */
-  #lacksOnly(child: number, node: number): boolean {
-    return this.#state.graph.edgesOf(child).every(({ parent }) =>
-      parent === node || isSettled(this.#nodes[parent]!)
-    );
-  }
-
   #queryOf(node: number): ChildQuery {
     const parents = this.#state.graph.edgesOf(node).map(({ parent }) => {
-      const status = this.#nodes[parent]!;
+      const status = this.#nodes.at(parent);
       const end: NodeEnd | null = isSettled(status) ? status : null;
       const { key } = this.#state.graph.nodes[parent]!;
       return { key, jobId: this.#jobId(parent), end };
@@ -320,13 +287,13 @@ export class FlowTransition {
   }
 
   #isOpen(node: number): boolean {
-    const status = this.#nodes[node];
+    const status = this.#nodes.at(node);
     return status === "o" || (status === "r" && this.#state.state === "cancelling");
   }
 
   #jobsOf(nodes: (node: number) => boolean): readonly NodeJob[] {
     const jobs: NodeJob[] = [];
-    for (let node = 0; node < this.#nodes.length; node++) {
+    for (let node = 0; node < this.#nodes.text.length; node++) {
       if (nodes(node)) jobs.push({ node, jobId: this.#jobId(node) });
     }
     return jobs;

@@ -6,6 +6,7 @@
  */
 import { loadConfig } from "../../config/load.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
+import type { FlowService } from "../../services/flows/service.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { startNode as startEmbedded } from "../../node.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -16,6 +17,7 @@ export interface EmbeddedNode {
   readonly url: string;
   readonly jobs: JobService;
   readonly schedules: ScheduleService;
+  readonly flows: FlowService;
   /** Drains and closes everything. */
   close(): Promise<void>;
 }
@@ -45,8 +47,8 @@ export async function startNode(options: EmbeddedOptions): Promise<EmbeddedNode>
   const config = { ...loaded.config, telemetry: { metrics } };
   const node = await startEmbedded({ config, log });
   await node.ready;
-  const { url, jobs, schedules } = node;
-  return { url, jobs, schedules, close: () => node.stop() };
+  const { url, jobs, schedules, flows } = node;
+  return { url, jobs, schedules, flows, close: () => node.stop() };
 }
 
 /** Standard output is used for the protocol, so the node's log goes to standard error. */

@@ -92,6 +92,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   concludes?(message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here. */
   resident(state: State): boolean;
+  /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
+  readonly cached?: true;
   /**
    * The message that a wake-up becomes, by the lane that had room for the actor; and, if it has any, the message for an
    * actor that is due but waits for room. Null: actors of this kind are never woken.

@@ -4,9 +4,8 @@
  * Intuition: a cell is a small state machine around a pure reducer. It sends every change to the store, waits, and only
  * then performs effects and replies (except for actor.B4); after any failure it returns to the committed state.
  *
- * States: loading → ready → committing → performing → ready; committing → recovering (outcome unknown)
- * → performing or loading; committing → loading (conflict); any → resting (restart pause) → loading;
- * any → gone (passivated, stopped, or shard lost).
+ * States: loading → ready → committing → performing → ready; committing → recovering (outcome unknown) → performing or
+ * loading; committing → loading (conflict); any → resting (restart) → loading; any → gone (idle, stopped, shard lost).
  * Invariants: actor.B1–actor.B4 (behaviour.ts), supervision.V1–supervision.V3 (supervision), and
  *   system.C1. Every envelope gets exactly one outcome, whatever happens to the cell.
  *   system.C2. A definite fault changes nothing: a user's message is answered `busy`, a system message is tried again
@@ -26,7 +25,7 @@ import { STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Snapshot } from "../snapshot.ts";
 import type { Transition, WriteOutcome } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
-import type { CellHost } from "./cell_host.ts";
+import type { CellHost, IdleActor } from "./cell_host.ts";
 import { afterDrop, type OwedStep, performAll, transitionOf } from "../actor/steps.ts";
 
 type Status = "loading" | "ready" | "committing" | "recovering" | "performing" | "resting" | "gone";
@@ -64,13 +63,13 @@ export class Cell<State, Message, Reply, Effect> {
   }
 
   /** The host's answer to `load`: the committed snapshot, or undefined when there is none. */
-  loaded(snapshot: Snapshot | undefined, isFresh = false): void {
+  loaded(snapshot: Snapshot | undefined, isFresh = false, state?: unknown): void {
     if (this.#status !== "loading") return;
     this.#isFresh = isFresh;
     // An actor of another kind counts as missing, and must not crash because of this message.
     if (snapshot?.kind !== this.behaviour.kind) return this.#absent();
     try {
-      this.#state = this.behaviour.decode(snapshot);
+      this.#state = state as State ?? this.behaviour.decode(snapshot);
     } catch (error) {
       return this.#crashed(undefined, error);
     }
@@ -128,7 +127,8 @@ export class Cell<State, Message, Reply, Effect> {
       if (!envelope) break;
       this.#handle(envelope);
     }
-    if (this.#status === "ready" && !this.behaviour.resident(this.#state as State)) this.#leave();
+    if (this.#status !== "ready" || this.behaviour.resident(this.#state as State)) return;
+    this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state: this.#state });
   }
 
   #handle(envelope: Envelope<Message, Reply>): void {
@@ -392,8 +392,8 @@ export class Cell<State, Message, Reply, Effect> {
     }
   }
 
-  #leave(): void {
+  #leave(idle?: IdleActor): void {
     this.#status = "gone";
-    this.host.left(this);
+    this.host.left(this, idle);
   }
 }

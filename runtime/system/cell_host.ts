@@ -15,8 +15,8 @@ import type { Directive } from "../supervision/policy.ts";
 export interface HostedCell {
   readonly id: ActorId;
   readonly shard: ShardId;
-  /** `isFresh`: nobody has been given the actor since it was inserted. */
-  loaded(snapshot: Snapshot | undefined, isFresh?: boolean): void;
+  /** `isFresh`: nobody has been given the actor since it was inserted. `state`: `snapshot`, decoded. */
+  loaded(snapshot: Snapshot | undefined, isFresh?: boolean, state?: unknown): void;
   loadFailed(): void;
   drop(): void;
   retire(): void;
@@ -53,10 +53,16 @@ export interface CellHost<Effect> {
   ): void;
   /** The actor crashed, and supervision decided. */
   crashed(id: ActorId, crash: { directive: Directive; error: unknown }): void;
-  /** The cell has ended. */
-  left(cell: HostedCell): void;
+  /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
+  left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `commitOwed` when a provisional step must be committed (actor.B4). */
   commitLater(cell: HostedCell): void;
   /** Calls `act` after the pause that a store fault asks for. */
   retryLater(act: () => void): void;
+}
+
+/** What is committed of an actor without a cell, and the state that it holds. */
+export interface IdleActor {
+  readonly snapshot: Snapshot;
+  readonly state: unknown;
 }

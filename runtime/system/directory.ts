@@ -175,7 +175,10 @@ export class Directory {
       perform,
       deadLetter: (id, letter) => this.#deadLetter(id, letter),
       crashed: (id, crash) => this.#crashed(id, crash),
-      left: (cell) => this.#left(cell),
+      left: (cell, idle) => {
+        if (idle) this.loader.idle.keep(idle);
+        this.#left(cell);
+      },
       // By its id: most cells have left by then, and are not to be kept in memory.
       commitLater: ({ id }) => this.#deferred.add(() => this.#cells.get(id)?.commitOwed()),
       retryLater: (act) => void clock.after(STORE_RETRY_MIN_MS, act),

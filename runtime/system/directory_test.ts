@@ -245,3 +245,22 @@ Deno.test("a stopped actor is not activated again until its quarantine is over (
   await settle();
   assert.deepEqual(ends, ["c crashed", "c handled"]);
 });
+
+Deno.test("an actor of a cached kind is read once, and again after its shard was lost", async () => {
+  const { directory, create, send, ends, wire } = await setup();
+  let decoded = 0;
+  const decode: typeof counter.decode = (snapshot) => (decoded++, counter.decode(snapshot));
+  directory.register({ ...counter, decode, cached: true }, () => {});
+  await create("c");
+  for (const reads of [1, 2]) {
+    for (const message of [ADD, GET, ADD]) {
+      send("c", message);
+      await settle();
+    }
+    const loads = wire.calls.filter((call) => call === "load").length;
+    assert.deepEqual([loads, decoded, directory.size], [reads, reads, 0]);
+    directory.drop(shardsOf(SHARDS));
+  }
+  assert.deepEqual(ends, Array(6).fill("c handled"));
+  assert.equal(counter.decode((await wire.truth.load([actorId("c")]))[0]!).count, 4);
+});

@@ -24,7 +24,7 @@ import { assertQueueAccess, covers } from "../access/permissions.ts";
 /** Groups of one answer, those with the latest work; the others are one more. */
 export const GROUPS_MAX = 500;
 /** Records that are read at once: jobs wait a few ms for the largest. */
-const RECORDS_PER_READ = 3;
+const RECORDS_PER_READ = 2;
 
 /** Which jobs, and for how long. */
 export interface HistoryQuery {

@@ -27,7 +27,10 @@ const CHARTS = [
   },
   {
     title: "Failures",
-    series: [counted("jobs failed", "failed", "failed"), counted("attempts retried", "retrying", "retried")],
+    series: [
+      counted("jobs failed", "failed", "failed"),
+      counted("attempts retried", "retrying", "retried"),
+    ],
   },
   { title: "Run time", about: "of one attempt", series: percentiles("runTime") },
   { title: "Start lag", about: "from due to started", series: percentiles("lag") },

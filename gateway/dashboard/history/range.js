@@ -14,6 +14,8 @@ const RANGES = new Map([
   ["day", { label: "Day", everyMs: 30_000 }],
   ["week", { label: "Week", everyMs: 60_000 }],
 ]);
+/** A large history is dear to read: the page then pauses so many times as long as the answer took, a minute at most. */
+const PAUSE = { factor: 100, maxMs: 60_000 };
 const REMEMBERED = "orrery.range";
 
 /**
@@ -31,10 +33,13 @@ export function followHistory(page, { query, live = false, draw }) {
   const problem = el("div", {});
   const load = async () => {
     const asked = range;
-    nextMs = Date.now() + (RANGES.get(asked)?.everyMs ?? 0);
+    const beganMs = Date.now();
+    nextMs = beganMs + (RANGES.get(asked)?.everyMs ?? 0);
     buttons.forEach((one, at) => one.setAttribute("aria-pressed", offered[at][0] === asked));
     try {
       const found = await get("/history", { ...query, range: storedRange(asked) }, page.signal);
+      const pauseMs = Math.min(PAUSE.maxMs, (Date.now() - beganMs) * PAUSE.factor);
+      nextMs = Math.max(nextMs, beganMs + pauseMs);
       if (asked === range) await draw(found, asked);
       show(problem);
     } catch (error) {

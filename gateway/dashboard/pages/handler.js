@@ -7,7 +7,20 @@ import { historyCharts } from "../history/history_charts.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
-import { badge, card, crumb, el, empty, facts, failure, link, loading, refresh, show, table } from "../parts/dom.js";
+import {
+  badge,
+  card,
+  crumb,
+  el,
+  empty,
+  facts,
+  failure,
+  link,
+  loading,
+  refresh,
+  show,
+  table,
+} from "../parts/dom.js";
 import { count, moment, span } from "../parts/format.js";
 import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
 
@@ -77,7 +90,9 @@ function tilesOf(total) {
     [spanOrDash(total.runTime?.p50), "median run"],
     [spanOrDash(total.runTime?.p95), "p95 run"],
     [spanOrDash(total.runTime?.max), "longest run"],
-  ].map(([value, label]) => el("div", { class: "tile" }, el("b", {}, value), el("span", {}, label)));
+  ].map(([value, label]) =>
+    el("div", { class: "tile" }, el("b", {}, value), el("span", {}, label))
+  );
 }
 
 function aboutCards(name, loaded) {
@@ -86,7 +101,9 @@ function aboutCards(name, loaded) {
   const note = (text) => el("p", { class: "note wrap" }, text);
   if (handler === undefined) {
     if (problems.length > 0 || name.startsWith("orrery.")) return problems;
-    return note(`Node ${loaded.node} has no handler of this name. Its jobs wait for a node that has.`);
+    return note(
+      `Node ${loaded.node} has no handler of this name. Its jobs wait for a node that has.`,
+    );
   }
   const { file, isolation, timeout, warnings = [] } = handler;
   const known = facts([
@@ -104,7 +121,10 @@ async function jobsIn(page, states, query) {
   const pages = await Promise.all(
     states.map((state) => get("/jobs", { ...query, state, limit: ROWS }, page.signal)),
   );
-  return { jobs: pages.flatMap(({ jobs }) => jobs), more: pages.some(({ cursor }) => cursor !== null) };
+  return {
+    jobs: pages.flatMap(({ jobs }) => jobs),
+    more: pages.some(({ cursor }) => cursor !== null),
+  };
 }
 
 async function runsCard(page, filter) {
@@ -119,7 +139,11 @@ async function runsCard(page, filter) {
     link(jobsPath(filter), "All jobs"),
   ]);
   const none = empty(more ? "No runs among the latest jobs" : "No runs are kept");
-  return card("Last runs", { aside }, rows.length === 0 ? none : table("Last runs", RUN_COLUMNS, rows));
+  return card(
+    "Last runs",
+    { aside },
+    rows.length === 0 ? none : table("Last runs", RUN_COLUMNS, rows),
+  );
 }
 
 async function waitingCard(page, filter) {

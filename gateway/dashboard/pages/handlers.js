@@ -6,7 +6,18 @@ import { get, part, post } from "../api.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
-import { act, badge, button, code, el, empty, loading, refresh, select, show } from "../parts/dom.js";
+import {
+  act,
+  badge,
+  button,
+  code,
+  el,
+  empty,
+  loading,
+  refresh,
+  select,
+  show,
+} from "../parts/dom.js";
 
 /** @type {Record<string, [label: string, weight: (stats: import("../history/stats_table.js").JobStats) => number]>} */
 const ORDERS = {
@@ -50,7 +61,11 @@ export function handlersPage(page) {
       for (const { key } of groups) idle.delete(key);
       rows = [...groups, ...[...idle].map((key) => ({ key }))]
         .map((row) => ({ ...row, note: row.key === null ? null : statusBadge(row.key, loaded) }));
-      refresh(problems, loaded.problems.map((one) => problemNote(one, loaded.node)), coming(loaded));
+      refresh(
+        problems,
+        loaded.problems.map((one) => problemNote(one, loaded.node)),
+        coming(loaded),
+      );
       drawList();
     },
   });
@@ -64,7 +79,8 @@ function namesOf({ handlers, problems }) {
 }
 
 function coming({ loading: files }) {
-  return files.length > 0 && el("p", { class: "note wrap" }, `Still being loaded: ${files.join(", ")}`);
+  return files.length > 0 &&
+    el("p", { class: "note wrap" }, `Still being loaded: ${files.join(", ")}`);
 }
 
 /**
@@ -93,7 +109,9 @@ export function problemsOf(name, { problems }) {
 export function statusBadge(name, loaded) {
   if (problemsOf(name, loaded).length > 0) return badge("load error", "bad");
   const kind = loaded.handlers.find((one) => one.name === name)?.kind;
-  if (kind === "builtin" || name.startsWith("orrery.")) return el("span", { class: "tag" }, "built in");
+  if (kind === "builtin" || name.startsWith("orrery.")) {
+    return el("span", { class: "tag" }, "built in");
+  }
   return kind === undefined ? badge(`not on node ${loaded.node}`, "warning") : null;
 }
 

@@ -8,7 +8,18 @@ import { liveCharts } from "../history/live_charts.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory, storedRange } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
-import { badge, card, el, empty, failure, link, loading, refresh, show, table } from "../parts/dom.js";
+import {
+  badge,
+  card,
+  el,
+  empty,
+  failure,
+  link,
+  loading,
+  refresh,
+  show,
+  table,
+} from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";

@@ -81,7 +81,12 @@ export function sparkline(rows) {
   const shapes = barShapes(Object.values(rows), Math.max(1, ...sumsOf(Object.values(rows))));
   return svg(
     "svg",
-    { class: "spark", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" },
+    {
+      class: "spark",
+      viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
+      preserveAspectRatio: "none",
+      "aria-hidden": "true",
+    },
     Object.keys(rows).map((kind, at) => svg("path", { class: `bars ${kind}`, d: shapes[at].area })),
   );
 }

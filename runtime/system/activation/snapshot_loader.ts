@@ -13,12 +13,14 @@ import { ChurnMap } from "../../memory/churn_map.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Store } from "../../store/port.ts";
 import type { HostedCell } from "../cell_host.ts";
+import { IdleActors } from "./idle_actors.ts";
 
 /** Ids of fresh actors that are remembered: ~8 MB. */
 const FRESH_IDS_MAX = 131_072;
 
 /** Batches loads, and caches the snapshots of recent inserts. */
 export class SnapshotLoader {
+  readonly idle = new IdleActors();
   #asked: HostedCell[] = [];
   /** Cached snapshots in two generations: the older one is dropped as a whole, which costs nothing per job. */
   #young = new Map<ActorId, Snapshot>();
@@ -35,6 +37,8 @@ export class SnapshotLoader {
   /** Answers `cell` soon (system.L1). A cached snapshot answers at once, and is then dropped. */
   load(cell: HostedCell): void {
     this.#expected.delete(cell.id);
+    const idle = this.idle.take(cell.id);
+    if (idle) return cell.loaded(idle.snapshot, false, idle.state);
     const fresh = this.#takeFresh(cell.id);
     if (fresh) return cell.loaded(fresh, true);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
@@ -76,6 +80,7 @@ export class SnapshotLoader {
 
   /** Drops the cache, because other nodes may change these actors from now on, or have done so. */
   forgetAll(): void {
+    this.idle.clear();
     this.#expected.clear();
     this.#young.clear();
     this.#old.clear();
