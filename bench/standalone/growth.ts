@@ -21,6 +21,8 @@ const BATCH = 500;
 const JOBS_MIN = 10_000;
 const FLOW_JOBS = 2_000;
 const FIRING = 200;
+/** A chain waits for the disk thousands of times, which takes long and hides what grows. */
+const IN_MEMORY = Deno.build.os === "linux" ? { dir: "/dev/shm" } : {};
 
 /** One thing that grows. `prepare` is not measured; `work` is, and resolves when its jobs have completed. */
 interface Case {
@@ -80,7 +82,7 @@ async function costOf(
   { prepare, work, slots = 100 }: Case,
   { store, size }: { readonly store: BenchOptions["store"]; readonly size: number },
 ): Promise<number> {
-  const dir = await Deno.makeTempDir({ prefix: "orrery-bench-" });
+  const dir = await Deno.makeTempDir({ prefix: "orrery-bench-", ...IN_MEMORY });
   const redis = store === "redis" ? await startRedis() : undefined;
   const node = await startNode({
     store: redis ? `redis://127.0.0.1:${redis.port}` : `sqlite:${dir}/orrery.db`,
