@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { FINAL_STATES, type JobView } from "./support/client.ts";
 import type { RigNode } from "./support/cluster_rig.ts";
 import { runBehindBacklog } from "./cluster_steps/fairness.ts";
+import { allCount } from "./cluster_steps/history.ts";
 import { DEBOUNCE, UNIQUE } from "./cluster_steps/unique.ts";
 import { FAILURES } from "./cluster_steps/failures.ts";
 import { WEBHOOKS } from "./cluster_steps/webhooks.ts";
@@ -77,6 +78,7 @@ clusterSuite("three nodes form one cluster", {
     runBehindBacklog(rig.nodes[0]!.client),
   ...DEBOUNCE,
   ...FAILURES,
+  "each has the history of all": (rig) => allCount(rig, "long", NODE_NAMES.length * SLOTS - 1),
   ...WEBHOOKS,
   "the node that was killed comes back": async (rig) => {
     await rig.restart(rig.nodes[2] as RigNode);

@@ -14,9 +14,9 @@ const WEEKDAY = new Intl.DateTimeFormat("en-GB", { weekday: "short" });
 
 const counted = (name, kind, field) => ({ name, kind, of: (stats) => stats[field] });
 const percentiles = (field) => [
-  { name: "median", kind: "running", of: (stats) => stats[field]?.p50 ?? null },
-  { name: "p95", kind: "scheduled", of: (stats) => stats[field]?.p95 ?? null },
-  { name: "p99", kind: "retrying", of: (stats) => stats[field]?.p99 ?? null },
+  { name: "median", kind: "p50", of: (stats) => stats[field]?.p50 ?? null },
+  { name: "p95", kind: "p95", of: (stats) => stats[field]?.p95 ?? null },
+  { name: "p99", kind: "p99", of: (stats) => stats[field]?.p99 ?? null },
 ];
 
 /** Those without `about` are counts. */

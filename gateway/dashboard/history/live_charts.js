@@ -29,8 +29,8 @@ export function liveCharts() {
     { name: "attempts retried", kind: "retrying" },
   ], { format: perSecond });
   const lag = chart("Start lag", [
-    { name: "median", kind: "running" },
-    { name: "p99", kind: "retrying" },
+    { name: "median", kind: "p50" },
+    { name: "p99", kind: "p99" },
   ], { format: span, top: roundSpan });
   const node = el(
     "div",

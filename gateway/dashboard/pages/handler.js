@@ -11,6 +11,7 @@ import {
   badge,
   card,
   crumb,
+  editorLink,
   el,
   empty,
   facts,
@@ -31,7 +32,7 @@ const RUN_COLUMNS = [
   { label: "Job", kind: "lead mono" },
   { label: "State", kind: "bare" },
   { label: "Queue" },
-  { label: "Error", kind: "wrap bare" },
+  { label: "Result or error", kind: "wrap bare" },
   { label: "Took", kind: "num" },
   { label: "Started" },
 ];
@@ -74,7 +75,8 @@ export function handlerPage(page) {
       show(jobs, problem.childElementCount === 0 && failure(error, load));
     }
   };
-  const head = page.head(name, reloadButton(load), queueSelect(page), picker);
+  const create = editorLink(`/new/job?${new URLSearchParams(filter)}`, "New job", "primary");
+  const head = page.head(name, reloadButton(load), queueSelect(page), picker, create);
   head.prepend(crumb("/handlers", "Handlers"));
   show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
   page.every(EVERY_MS, load);
@@ -132,7 +134,7 @@ async function runsCard(page, filter) {
   const rows = jobs.filter(({ startedAt }) => startedAt !== null)
     .sort((a, b) => b.startedAt.localeCompare(a.startedAt)).slice(0, ROWS).map((job) => {
       const took = job.finishedAt && span(Date.parse(job.finishedAt) - Date.parse(job.startedAt));
-      return rowOf(job, [errorText(job), took ?? "–", moment(job.startedAt)]);
+      return rowOf(job, [errorText(job) || resultText(job), took ?? "–", moment(job.startedAt)]);
     });
   const aside = el("span", { class: "links" }, [
     link(jobsPath({ ...filter, state: "failed" }), "Failed jobs"),
@@ -152,7 +154,11 @@ async function waitingCard(page, filter) {
     ...WAITING.map((state) => get("/jobs/matches", { ...filter, state }, page.signal)),
   ]);
   const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
-    rowOf(job, [job.waiting?.detail ?? errorText(job), moment(job.runAt)])
+    rowOf(job, [
+      job.waiting?.detail ??
+        (errorText(job) || (job.state === "scheduled" ? "its time has not come" : "")),
+      moment(job.runAt),
+    ])
   );
   const links = counts.map(({ total, cursor }, at) => {
     const state = WAITING[at];
@@ -169,7 +175,15 @@ function rowOf({ id, state, queue }, more) {
 }
 
 function errorText({ error }) {
-  return error === null ? "" : el("bdi", {}, `${error.name}: ${error.message}`.slice(0, 200));
+  return error === null ? "" : el("bdi", {}, clipped(`${error.name}: ${error.message}`));
+}
+
+function resultText({ result }) {
+  return result === null ? "" : el("bdi", { class: "mono muted" }, clipped(JSON.stringify(result)));
+}
+
+function clipped(text) {
+  return text.length > 120 ? `${text.slice(0, 120)}…` : text;
 }
 
 function jobsPath(filter) {

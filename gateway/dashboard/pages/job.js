@@ -111,6 +111,7 @@ function details(job) {
       "Progress",
       job.progress === null || job.state === "completed" ? null : progress(job.progress),
     ],
+    ["Handler", link(`/handlers/${part(job.name)}`, job.name)],
     ["Queue", link(`/jobs?queue=${part(job.queue)}`, job.queue)],
     ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],

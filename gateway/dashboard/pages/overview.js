@@ -11,6 +11,7 @@ import { statsTable } from "../history/stats_table.js";
 import {
   badge,
   card,
+  editorLink,
   el,
   empty,
   failure,
@@ -43,15 +44,21 @@ export function overviewPage(page) {
   const problem = el("div", {});
   const firing = el("div", {});
   const failed = el("div", {}, loading(3));
-  const all = link(inQueue(page, "/jobs", { state: "failed" }), "All failed jobs");
+  const all = link(inQueue(page, "/failures"), "All failures");
   const past = pastOf(page);
   show(
     page.view,
-    page.head("Overview", queueSelect(page), past.picker),
+    page.head(
+      "Overview",
+      queueSelect(page),
+      editorLink(inQueue(page, "/new/job"), "New job", "primary"),
+    ),
     el(
       "div",
       { class: "stack overview" },
-      [problem, past.problem, firing, tiles, past.charts, past.handlers],
+      [problem, past.problem, firing, tiles],
+      el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
+      [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
     ),
   );

@@ -150,7 +150,9 @@ export function refresh(node, ...children) {
   const places = () => [...node.querySelectorAll("a[href], button, [tabindex]")];
   const before = places();
   const at = before.findIndex((one) => one === document.activeElement);
+  const marked = node.querySelector("tr.at")?.getAttribute("data-href");
   show(node, ...children);
+  if (marked) node.querySelector(`tr[data-href="${CSS.escape(marked)}"]`)?.classList.add("at");
   const after = places();
   if (at === -1) return;
   (after.length === before.length ? after[at] : node.querySelector("h1"))?.focus({

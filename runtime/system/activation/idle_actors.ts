@@ -1,7 +1,7 @@
 /**
  * IdleActors: the states of actors that were in use lately and are dear to read, as they were committed.
  *
- * Invariant: system.L9. A state is handed out once, so a cell that reads again reads the store. Only its shard's owner
+ * Invariant: system.L4. A state is handed out once, so a cell that reads again reads the store. Only its shard's owner
  * changes an actor, but anybody deletes those that have expired: actors with an expiry are not kept.
  * @module
  */

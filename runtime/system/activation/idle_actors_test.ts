@@ -4,7 +4,7 @@ import { IDLE_CHARS_MAX } from "../../limits.ts";
 import { counterSnapshot } from "../../testing/counter.ts";
 import { IdleActors } from "./idle_actors.ts";
 
-Deno.test("the latest idle actors are kept for one use, unless they expire (system.L9)", () => {
+Deno.test("the latest idle actors are kept for one use, unless they expire (system.L4)", () => {
   const idle = new IdleActors();
   const body = "x".repeat(IDLE_CHARS_MAX / 3);
   for (const id of ["a", "b", "c", "expires"]) {

@@ -5,8 +5,8 @@
  * and what has to look at all nodes reads one or two characters of it for each, some µs in all.
  * @module
  */
-import type { Graph } from "./graph.ts";
-import { admits, isSettled, isWaiting, type NodeStatus } from "./state.ts";
+import type { Graph } from "../graph.ts";
+import { admits, isSettled, isWaiting, type NodeStatus } from "../state.ts";
 
 const UNSETTLED = ["w", "v", "o", "r"] as const;
 const [W, V, O, R] = UNSETTLED.map((status) => status.charCodeAt(0));
