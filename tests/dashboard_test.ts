@@ -127,7 +127,8 @@ async function isLive(
 /** By keyboard: a group is ticked and dismissed; its job is restored. A search without end is stopped. */
 async function triages(browser: Browser, url: string): Promise<void> {
   const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
-  await page.goto(`${url}/#/failures?queue=orders`);
+  await page.goto(`${url}/#/?queue=orders`);
+  await page.getByRole("link", { name: "Open the inbox" }).click();
   await page.getByText(/order\.ts:\d/).waitFor();
   for (const key of ["j", "x", "a", "Tab", "Enter"]) await page.keyboard.press(key);
   await page.getByRole("heading", { name: "Dismiss 1 job?" }).waitFor();

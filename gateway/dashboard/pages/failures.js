@@ -26,6 +26,7 @@ import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { Ticks } from "../parts/ticks.js";
 
 const EVERY_MS = 5_000;
+const NOTE_EVERY_MS = 30_000;
 const VIEWS = {
   open: [
     "Open",
@@ -114,6 +115,26 @@ export function failuresPage(page) {
     : page.head("Failures");
   show(page.view, head, bar, list, ticks.bar, summary);
   page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
+}
+
+/**
+ * A note for the top of another page, while open failures wait for someone.
+ * @param {import("../app.js").Page} page
+ */
+export function failuresNote(page) {
+  const node = el("div", {});
+  const { queue } = page.query;
+  page.every(NOTE_EVERY_MS, async () => {
+    // That page says it when the node does not answer.
+    const { failures = [], unlisted = 0 } = await get("/failures", { queue }, page.signal).catch(
+      () => ({}),
+    );
+    const jobs = failures.reduce((sum, one) => sum + (one.silence ? 0 : one.count), unlisted);
+    const there = link(queue ? `/failures?queue=${part(queue)}` : "/failures", "Open the inbox");
+    const text = `${many(jobs, "failed job")} ${jobs === 1 ? "waits" : "wait"} for someone`;
+    refresh(node, jobs > 0 && el("div", { class: "note bad row" }, text, there));
+  });
+  return node;
 }
 
 function viewOf({ dismissed, silence }) {
@@ -244,7 +265,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
       el("p", { class: "note bad error-text" }, el("bdi", {}, error?.message || errorText(error))),
       facts([
         ["Jobs", count(group.count)],
-        ["Handler", link(`/jobs?name=${part(name)}`, name)],
+        ["Handler", link(`/handlers/${part(name)}`, name)],
         ["Thrown at", location && el("code", {}, location)],
         ["Queue", link(`/jobs?queue=${part(queue)}`, queue)],
         ["First", fullMoment(group.firstAt)],

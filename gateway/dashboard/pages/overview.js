@@ -24,6 +24,7 @@ import {
 import { count, many, moment } from "../parts/format.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
+import { failuresNote } from "./failures.js";
 
 const STATES = ["running", "pending", "scheduled", "retrying", "completed", "failed", "cancelled"];
 const DRAW_MS = 1_000;
@@ -56,7 +57,7 @@ export function overviewPage(page) {
     el(
       "div",
       { class: "stack overview" },
-      [problem, past.problem, firing, tiles],
+      [problem, past.problem, firing, failuresNote(page), tiles],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
@@ -134,7 +135,7 @@ async function showFiring(page, node) {
       el("span", { class: "muted" }, moment(one.openedAt)),
     )
   );
-  const all = link("/alerts?status=firing", "All alerts");
+  const all = link("/alerts", "All alerts");
   show(node, el("div", { class: "note bad row" }, el("div", {}, lines), all));
 }
 
