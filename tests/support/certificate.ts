@@ -5,7 +5,7 @@
 
 /** Creates it, valid for a day, for 127.0.0.1. */
 export async function newCertificate(): Promise<Deno.TlsCertifiedKeyPem> {
-  const names = ["-addext", "subjectAltName=IP:127.0.0.1"];
+  const names = ["-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"];
   const ask = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
   const { success, stdout, stderr } = await new Deno.Command("openssl", {
     args: [...ask, "-days", "1", "-subj", "/CN=127.0.0.1", ...names, "-keyout", "-", "-out", "-"],

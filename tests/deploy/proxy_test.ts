@@ -1,30 +1,20 @@
-/** Two nodes behind the real nginx, configured with the blocks of docs/proxies.md. */
+/** Two nodes behind the real proxies, configured with the files of `deploy/`. */
 import assert from "node:assert/strict";
-import { freePort } from "../bench/harness/redis.ts";
-import { createClient } from "../gateway/client.ts";
-import { isInstalled } from "../tools/programs.ts";
-import { findBrowser, openPage, startBrowser } from "./support/browser.ts";
-import { ClusterRig } from "./support/cluster_rig.ts";
-import { eventually } from "./support/eventually.ts";
-import { Nginx } from "./support/nginx.ts";
+import { freePort } from "../../bench/harness/redis.ts";
+import { createClient } from "../../gateway/client.ts";
+import { isInstalled } from "../../tools/programs.ts";
+import { findBrowser, openPage, startBrowser } from "../support/browser.ts";
+import { ClusterRig } from "../support/cluster_rig.ts";
+import { eventually } from "../support/eventually.ts";
+import { PROXIES, type RunningProxy, startProxy } from "./proxy.ts";
 
 const PATH = "/tools/orrery";
 const encode = (text: string) => new TextEncoder().encode(text);
 
-/** That page's blocks for nginx, for these nodes and this port. */
-async function configOf(nodes: readonly string[], port: number): Promise<string> {
-  const page = await Deno.readTextFile(new URL("../docs/proxies.md", import.meta.url));
-  const [whole = "", below = ""] = [...page.matchAll(/```nginx\n([^]*?)```/g)].map(([, text]) =>
-    text
-  );
-  const [a = "", b = ""] = nodes;
-  return whole.replace("10.0.0.1:8080", a).replace("10.0.0.2:8080", b)
-    .replace("listen 80;", `listen 127.0.0.1:${port};`)
-    .replace("  location / {", `${below}\n  location / {`);
-}
+type Place = Pick<RunningProxy, "url" | "fetch">;
 
 /** Jobs are accepted and found; links in answers work; a page's own writes are accepted. */
-async function answers(url: string, id: string): Promise<void> {
+async function answers({ url, fetch }: Place, id: string): Promise<void> {
   const { origin } = new URL(url);
   const response = await fetch(`${url}/job`, {
     method: "POST",
@@ -35,12 +25,12 @@ async function answers(url: string, id: string): Promise<void> {
   assert.deepEqual([response.status, made], [202, id]);
   const there = await fetch(new URL(response.headers.get("location") ?? "", url));
   assert.equal((await there.json()).id, id);
-  const client = createClient({ url });
+  const client = createClient({ url, fetch });
   assert.equal((await client.job(id).get()).id, id, "a slash in an id goes by every proxy");
 }
 
 /** Events arrive one by one, through both APIs. */
-async function streams(url: string): Promise<void> {
+async function streams({ url, fetch }: Place): Promise<void> {
   const query = "subscription { jobEvents { jobId } }";
   const accept = "text/event-stream";
   const opened = await Promise.all([
@@ -61,7 +51,7 @@ async function streams(url: string): Promise<void> {
   });
   let isOver = false;
   const all = Promise.all(heard).then(() => isOver = true);
-  const client = createClient({ url });
+  const client = createClient({ url, fetch });
   // A node learns of subscribers at other nodes a moment later.
   for (let n = 0; !isOver; n++) {
     await client.submit("echo", n, { id: `seen-${n}-${crypto.randomUUID()}` });
@@ -71,7 +61,7 @@ async function streams(url: string): Promise<void> {
 }
 
 /** Jobs are accepted while others are still being sent, however many there are. */
-async function uploads(url: string): Promise<void> {
+async function uploads({ url, fetch }: Place): Promise<void> {
   const upload = new TransformStream<Uint8Array, Uint8Array>();
   const writer = upload.writable.getWriter();
   const queue = `bulk-${crypto.randomUUID()}`;
@@ -114,25 +104,28 @@ async function shown(
   }
 }
 
-Deno.test(
-  "two nodes behind nginx: API, dashboard, streams and uploads, at / and below a path",
-  { ignore: !isInstalled("nginx") || !isInstalled("redis-server") },
-  async (test) => {
-    const port = freePort();
-    const hosts = [`http://127.0.0.1:${port}${PATH}`];
-    await using rig = await ClusterRig.start(["a", "b"], { config: { node: { hosts } } });
-    await rig.untilAgreed();
-    const nodes = rig.nodes.map(({ process }) => new URL(process.url).host);
-    await using _nginx = await Nginx.start(port, await configOf(nodes, port));
-    const jobs = ["", PATH].map((path, n) => ({
-      ...{ url: `http://127.0.0.1:${port}${path}`, id: `order-${n}/charge` },
-    }));
-    for (const { url, id } of jobs) {
-      const at = `at ${new URL(url).pathname}`;
-      await test.step(`answers ${at}`, () => answers(url, id));
-      await test.step(`streams ${at}`, () => streams(url));
-      await test.step(`uploads ${at}`, () => uploads(url));
-    }
-    await test.step("dashboard at both", () => shown(jobs));
-  },
-);
+for (const program of PROXIES) {
+  Deno.test(
+    `two nodes behind ${program}: API, dashboard, streams and uploads, at / and below a path`,
+    { ignore: !isInstalled("redis-server") },
+    async (test) => {
+      const port = freePort();
+      const hosts = [`https://127.0.0.1:${port}${PATH}`];
+      await using rig = await ClusterRig.start(["a", "b"], { config: { node: { hosts } } });
+      await rig.untilAgreed();
+      const nodes = rig.nodes.map(({ process }) => process.url);
+      await using proxy = await startProxy(program, nodes, port);
+      const jobs = ["", PATH].map((path, n) => ({
+        ...{ url: `https://127.0.0.1:${port}${path}`, id: `order-${n}/charge` },
+      }));
+      for (const { url, id } of jobs) {
+        const place = { url, fetch: proxy.fetch };
+        const at = `at ${new URL(url).pathname}`;
+        await test.step(`answers ${at}`, () => answers(place, id));
+        await test.step(`streams ${at}`, () => streams(place));
+        await test.step(`uploads ${at}`, () => uploads(place));
+      }
+      await test.step("dashboard at both", () => shown(jobs));
+    },
+  );
+}
