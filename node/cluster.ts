@@ -92,7 +92,7 @@ export class NodeCluster {
         bornMs: systemClock.wallMs(),
         meta: {
           peer: transport.address,
-          http: hasRole(config, "gateway") ? url.replace(/^https?:\/\//, "") : "",
+          http: hasRole(config, "gateway") ? reachableHost(url, transport.address) : "",
           roles: node.roles,
           weight: node.weight,
           slots: slotsOf(config),
@@ -290,6 +290,14 @@ function viewOf(
     load: { running, slots: meta.slots },
     shards,
   };
+}
+
+/** The `host:port` of `url`. One that stands for all interfaces, as in a container, gets the host of `peer`. */
+function reachableHost(url: string, peer: string): string {
+  return url.replace(/^https?:\/\//, "").replace(
+    /^(0\.0\.0\.0|\[::\])/,
+    peer.slice(0, peer.lastIndexOf(":")),
+  );
 }
 
 /** The addresses of a host name now; an address stands for itself. */

@@ -1,0 +1,9 @@
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: orrery
+spec:
+  maxUnavailable: 1 # maintenance drains one node at a time
+  unhealthyPodEvictionPolicy: AlwaysAllow # a Redis that is down must not block maintenance
+  selector:
+    matchLabels: { app.kubernetes.io/name: orrery } # all nodes
