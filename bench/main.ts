@@ -4,7 +4,7 @@
  * Orrery, embedded and durable (or on the peers' own Redis, with `--store redis`), and its peers do the same work in
  * turn, each run in a new process on an empty store. Prints a Markdown table: medians with their ranges, and the
  * median of the pairwise ratios. `--only memory` measures what a million pending jobs cost a node,
- * `--only nodes` what it costs to be several,
+ * `--only nodes` what it costs to be several, `--only payloads` what a job costs by its size,
  * `--only telemetry` what measuring itself costs a node, `--only traces` what it costs to be traced,
  * `--only schedules` how late the fires of a hundred thousand schedules are,
  * `--only dashboard` what a million jobs cost whoever looks at them,
@@ -25,6 +25,7 @@ import { measureInbox } from "./standalone/inbox.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
 import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
+import { measurePayloads } from "./standalone/payloads.ts";
 import { measureRecovery } from "./standalone/recovery.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { type ContestRuns, rowsOf, TABLE_HEAD } from "./report.ts";
@@ -39,6 +40,7 @@ import type { Figures } from "./workloads.ts";
 const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]>>> = {
   memory: measureMemory,
   nodes: measureNodes,
+  payloads: measurePayloads,
   telemetry: measureTelemetry,
   traces: measureTraces,
   schedules: measureSchedules,

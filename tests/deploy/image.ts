@@ -134,7 +134,7 @@ export async function startContainer(image: Image, options: ContainerOptions): P
   return {
     ...{ url: `http://${options.machine.address}:8080`, pid, status, logged },
     async [Symbol.asyncDispose]() {
-      if (!hasEnded) Deno.kill(pid, "SIGKILL");
+      if (!hasEnded) Deno.kill(pid, "SIGTERM");
       await status;
     },
   };
