@@ -4,10 +4,10 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
+import { processorMs } from "../harness/processor_time.ts";
 import { type RedisServer, startRedis } from "../harness/redis.ts";
 import {
   type NodeProcess,
-  processorMs,
   residentMiB,
   send,
   startNodeProcess,

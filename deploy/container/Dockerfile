@@ -37,7 +37,7 @@ USER 10001:10001
 WORKDIR /app
 VOLUME /app/data
 EXPOSE 8080 7400
-HEALTHCHECK --interval=15s --timeout=10s --start-period=30s CMD ["env", "OTEL_DENO=false", "deno", "run", "--no-config", "--allow-net", "--allow-env", "/opt/orrery/health.js"]
+HEALTHCHECK --interval=15s --timeout=10s --start-period=30s CMD ["env", "OTEL_DENO=false", "deno", "run", "--no-config", "--allow-net", "--allow-env", "--allow-sys", "/opt/orrery/health.js"]
 # As PID 1, tini passes signals on, and reaps the processes that handlers leave behind.
 ENTRYPOINT ["tini", "--", "orrery"]
 CMD ["node"]
