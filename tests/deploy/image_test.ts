@@ -84,6 +84,7 @@ async function alone(test: Deno.TestContext, { image, network, dir }: Site): Pro
     await Deno.writeTextFile(`${dir}/data/go`, "");
     assert.equal((await node.status).code, 0);
     await assert.rejects(health(), /ECONNREFUSED/);
+    await run(inContainer(image, options, ["orrery", "doctor"]));
     await using _again = await startContainer(image, options);
     assert.deepEqual((await job.get()).attempts.map(({ outcome }) => outcome), ["ok"]);
   });
@@ -120,7 +121,11 @@ async function together({ image, network, dir }: Site): Promise<void> {
       '"keys": []': `"keys": ${JSON.stringify(keys)}`,
     }),
     "/run/secrets/orrery/cluster.key": keyFileText(await newKeyPair()),
-    "/app/package.json": '{"type": "module", "dependencies": {"greet": "1.0.0"}}',
+    "/app/package.json": JSON.stringify({
+      type: "module",
+      dependencies: { greet: "1.0.0" },
+      devDependencies: { orrery: "file:orrery.tgz" },
+    }),
     "/app/node_modules/greet/package.json": '{"name": "greet", "version": "1.0.0"}',
     "/app/node_modules/greet/index.js": "exports.greet = (to) => `Hi, ${to}`;",
     "/app/handlers/greet.ts": `import { greet } from "greet"; ${HANDLER}`,

@@ -95,7 +95,8 @@ Deno.test("three nodes in Jaeger", longWith("jaeger", "redis-server"), async (te
     ignore: program === undefined,
     async fn() {
       await using browser = await startBrowser(program as string);
-      const { page } = await openPage(browser, { theme: "light", width: 1_200 });
+      const { page } = await openPage(browser, { theme: "light", width: 1_400 });
+      await page.setViewportSize({ width: 1_400, height: 470 });
       for (const [name, trace] of Object.entries(traces)) {
         await page.goto(`${jaeger.url}/trace/${trace.traceID}`);
         const names = page.locator(".endpoint-name");

@@ -21,14 +21,14 @@ const CASES = [
   ["POST /job", {}, "drains dies", 502, 2],
 ] as const;
 
-/** Answers as the header `fates` says for each arrival of a request; `bodies` gets what arrived. */
+/** Answers with the `Accept` header, or as the header `fates` says for each arrival of a request; `bodies` gets what arrived. */
 async function standIn(bodies: string[]): Promise<AsyncDisposable & { readonly url: string }> {
   const server = createServer(async (request, response) => {
     const body = (await Array.fromAsync(request)).join("");
     const fates = request.headers.fates?.toString().split(" ");
     const fate = fates?.[bodies.push(body) - 1];
     if (fate === "dies") request.socket.destroy();
-    else response.writeHead(fate === "drains" ? 503 : 200).end("node");
+    else response.writeHead(fate === "drains" ? 503 : 200).end(request.headers.accept);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -55,8 +55,14 @@ for (const program of PROXIES) {
     }
     // When all nodes refuse, as without their store, clients still hear it from them.
     for (let n = 0; n < 10; n++, bodies.length = 0) {
-      const answer = await proxy.fetch(proxy.url, { headers: { fates: "drains ".repeat(9) } });
-      assert.deepEqual([answer.status, await answer.text()], [503, "node"]);
+      const answer = await proxy.fetch(proxy.url, {
+        headers: { fates: "drains ".repeat(9), accept: "text/node" },
+      });
+      assert.deepEqual([answer.status, await answer.text()], [503, "text/node"]);
     }
+    // Only Envoy can send an upload while it is answered.
+    const accept = "application/x-ndjson";
+    const upload = await proxy.fetch(`${proxy.url}/jobs`, { method: "POST", headers: { accept } });
+    assert.equal(await upload.text(), program === "envoy" ? accept : "application/json");
   });
 }
