@@ -25,7 +25,7 @@ import { measureInbox } from "./standalone/inbox.ts";
 import { measureMemory } from "./standalone/memory.ts";
 import { measureNodes } from "./standalone/nodes.ts";
 import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
-import { measurePayloads } from "./standalone/payloads.ts";
+import { measurePayloads } from "./payloads.ts";
 import { measureRecovery } from "./standalone/recovery.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { type ContestRuns, rowsOf, TABLE_HEAD } from "./report.ts";

@@ -86,7 +86,7 @@ async function alone(test: Deno.TestContext, { image, network, dir }: Site): Pro
     await assert.rejects(health(), /ECONNREFUSED/);
     await run(inContainer(image, options, ["orrery", "doctor"]));
     await using _again = await startContainer(image, options);
-    assert.deepEqual((await job.get()).attempts.map(({ outcome }) => outcome), ["ok"]);
+    assert.deepEqual((await job.get()).attempts?.map(({ outcome }) => outcome), ["ok"]);
   });
 }
 

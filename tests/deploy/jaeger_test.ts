@@ -96,7 +96,9 @@ Deno.test("three nodes in Jaeger", longWith("jaeger", "redis-server"), async (te
     async fn() {
       await using browser = await startBrowser(program as string);
       const { page } = await openPage(browser, { theme: "light", width: 1_400 });
-      await page.setViewportSize({ width: 1_400, height: 470 });
+      await page.setViewportSize({ width: 1_400, height: 490 });
+      // Some versions of the page load a font from elsewhere.
+      await page.route(({ origin }) => origin !== jaeger.url, (route) => route.abort());
       for (const [name, trace] of Object.entries(traces)) {
         await page.goto(`${jaeger.url}/trace/${trace.traceID}`);
         const names = page.locator(".endpoint-name");

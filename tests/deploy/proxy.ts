@@ -6,6 +6,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { newCertificate } from "../support/certificate.ts";
 import { eventually } from "../support/eventually.ts";
+import { AROUND } from "../support/nginx.ts";
 import { shipped, tempFolder } from "./shipped.ts";
 
 /** The proxies of this machine. */
@@ -20,23 +21,6 @@ export interface RunningProxy extends AsyncDisposable {
   reload(): void;
 }
 
-/** The settings of Debian's package around a site. */
-const AROUND = (site: string) => `
-daemon off;
-pid pid;
-events {}
-http {
-  access_log off;
-  gzip on;
-  client_body_temp_path body;
-  proxy_temp_path proxy;
-  fastcgi_temp_path fastcgi;
-  uwsgi_temp_path uwsgi;
-  scgi_temp_path scgi;
-${site}
-}
-`;
-
 /** `nodes`: the ports of the file's three nodes. */
 interface Site {
   readonly dir: string;
@@ -47,12 +31,15 @@ interface Site {
 /** For each proxy: its configuration, and the arguments besides `-c`. */
 const SET_UPS = {
   nginx: ({ dir, port, nodes }: Site) => ({
-    args: ["-p", dir, "-e", `${dir}/error.log`, "-g", `error_log ${dir}/error.log;`],
-    config: AROUND(shipped("nginx/orrery.conf", {
-      ...Object.fromEntries(nodes.map((to, n) => [`10.0.0.${n + 1}:8080`, `127.0.0.1:${to}`])),
-      "listen 443": `listen 127.0.0.1:${port}`,
-      "/etc/ssl/orrery": dir,
-    })),
+    args: ["-p", dir, "-e", `${dir}/error.log`],
+    config: AROUND(
+      dir,
+      shipped("nginx/orrery.conf", {
+        ...Object.fromEntries(nodes.map((to, n) => [`10.0.0.${n + 1}:8080`, `127.0.0.1:${to}`])),
+        "listen 443": `listen 127.0.0.1:${port}`,
+        "/etc/ssl/orrery": dir,
+      }),
+    ),
   }),
   envoy: ({ dir, port, nodes }: Site) => ({
     args: ["--disable-hot-restart", "--concurrency", "1", "--log-level", "error"],

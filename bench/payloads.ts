@@ -4,15 +4,15 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { processorMs } from "../harness/processor_time.ts";
-import { type RedisServer, startRedis } from "../harness/redis.ts";
+import { processorMs } from "./harness/processor_time.ts";
+import { type RedisServer, startRedis } from "./harness/redis.ts";
 import {
   type NodeProcess,
   residentMiB,
   send,
   startNodeProcess,
   untilCompleted,
-} from "../orrery/node_process.ts";
+} from "./orrery/node_process.ts";
 
 /** `batch`: jobs in one request. */
 const SIZES = [
