@@ -173,6 +173,35 @@ nodeSuite("the command line", {
     assert.match(await Deno.readTextFile(keyFile), /^secret = /m);
   },
 
+  "finds, dismisses and retries failures": async (context) => {
+    const run = (line: string) => done(context, ...line.split(" "));
+    await run('submit fail {"message":"declined"} --id bad --queue cards --attempts 1');
+    const group = await eventually<string>(
+      async () => JSON.parse(await run("failures --queue cards --json")).failures[0]?.id,
+      { what: "a group" },
+    );
+    assert.match(await run("search declined"), /^bad +failed/);
+    assert.equal(await run("matches --search declined"), "1");
+    assert.match(await run(`failure get ${group}`), /FailError: declined/);
+    assert.match(await run(`failure silence ${group}`), /^silent until/);
+    for (
+      const line of [
+        ...[`failure dismiss ${group}`, `failure restore ${group}~dismissed`],
+        ...["dismiss bad", "dismiss-all --queue cards --undo", `failure retry ${group}`],
+      ]
+    ) assert.match(await run(line), /1 done/, line);
+  },
+
+  "keeps rules and channels of alerts": async (context) => {
+    const run = (line: string) => done(context, ...line.split(" "));
+    await run(`channel put chat {"type":"slack","url":"${context.node().url}/none"}`);
+    await run('rule put paused {"on":["schedule.paused"],"channels":["chat"]}');
+    assert.match(await run("channels"), /^chat .* slack/m);
+    assert.match(await run("rules"), /^paused .* chat/m);
+    await run("rule delete paused");
+    await run("channel delete chat");
+  },
+
   "makes, tries and deletes webhooks": async (context) => {
     const own = `${context.node().url.replace("http:", "https:")}/in`;
     const other = await cli(context, "webhook", "create", "in", own.replace("https:", "ftp:"));
@@ -222,11 +251,11 @@ nodeSuite("the command line", {
       /^orrery_/,
     );
     assert.match(await done(context, "completion", "bash"), /^complete -F _orrery orrery$/m);
-    for (const start of ["node", "dev"]) {
-      assert.match((await cli(context, start)).err, /`npx orrery node` starts a node/);
+    for (const start of ["node", "dev", "doctor"]) {
+      assert.match((await cli(context, start)).err, new RegExp(`npx orrery ${start}`));
     }
-    // These don't use a node, and have tests of their own.
-    tried.add("keygen").add("init");
+    // These have tests of their own.
+    tried.add("keygen").add("init").add("backup").add("restore").add("vacuum");
     // Last, because the node leaves.
     const [id = ""] = (await done(context, "nodes")).split("\n")[1]!.split(" ");
     assert.match(await done(context, "drain", id), /draining/);

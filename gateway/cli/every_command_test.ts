@@ -48,7 +48,18 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
 /** They make what they name: an id that another team has is told to be taken. */
 const MAKES = ["submit", "import", "apply", "schedule create", "flow create"];
 /** They ask no node, or measure one with jobs of their own. */
-const ELSEWHERE = ["key create", "keygen", "completion", "bench", "init", "dev", "node"];
+const ELSEWHERE = [
+  "key create",
+  "keygen",
+  "completion",
+  "bench",
+  "init",
+  "dev",
+  "node",
+  "doctor",
+  "restore",
+  "vacuum",
+];
 
 const ends = (name: string) => Number(/cancel|purge|delete/.test(name));
 /** What ends things comes last: whoever follows a job hears of all that was done to it. */
