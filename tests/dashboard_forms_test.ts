@@ -12,7 +12,6 @@ import { LONG } from "./support/test_length.ts";
 const ID = "x".repeat(200);
 const NAME = "n".repeat(60);
 const ODD = `🧾 فاتورة العميل 7 ${ID} ${HOSTILE}`;
-const FAIL = 'export default { name: "fail", run(_, { text }) { throw new Error(text); } };';
 
 /** A page, what is there when it is complete, and the button of a dialog. */
 const VIEWS: Readonly<Record<string, readonly [path: string, seen: string, opens?: string]>> = {
@@ -39,7 +38,7 @@ const VIEWS: Readonly<Record<string, readonly [path: string, seen: string, opens
 };
 
 async function fill(client: Client, receiver: Receiver): Promise<void> {
-  const job = { name: "fail", payload: { text: ODD }, retry: { attempts: 1 } };
+  const job = { name: "fail", payload: { message: ODD }, retry: { attempts: 1 } };
   await send(client, "POST /job", { ...job, id: ID, queue: NAME, tags: [NAME] });
   await send(client, "POST /job", { ...job, id: "later", delay: "1d" });
   await send(client, `PUT /calendar/${NAME}`, {
@@ -121,8 +120,6 @@ if (LONG) {
       await using receiver = Receiver.start();
       const { workspace, node: { url }, client } = await startDashboardNode();
       await using _ = workspace;
-      await workspace.writeHandler("fail", FAIL);
-      await send(client, "POST /handlers/reload", {});
       await fill(client, receiver);
       for (
         const look of [{ theme: "dark", width: 400 }, { theme: "light", width: 2200 }] as const

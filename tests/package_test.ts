@@ -80,6 +80,11 @@ Deno.test({
         assert.match(await run(dir, orrery, ...args), /completed/);
         assert.match(await run(dir, orrery, "--url", url, "get", "one"), /Hello, you!/);
         assert.equal(await run(dir, "node", "client.js", url), "Hello, Node!\n");
+        const read = await fetch(`${url}/files/jobs`, {
+          ...{ method: "POST", headers: { "content-type": "application/json" } },
+          body: JSON.stringify({ content: btoa("name,to\ngreet,all") }),
+        });
+        assert.match(await read.text(), /"payload":\{"to":"all"\}/);
       });
       await test.step("init writes a test that passes", async () => {
         await run(dir, orrery, "init");
