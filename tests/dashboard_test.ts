@@ -155,6 +155,30 @@ async function triages(browser: Browser, url: string): Promise<void> {
   await page.context().close();
 }
 
+/** Counts by state, a saved view, the way back to it by keyboard, times in UTC, and its jobs as a file. */
+async function browses(browser: Browser, url: string): Promise<void> {
+  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
+  await page.goto(`${url}/#/jobs?queue=reports.eu`);
+  await page.getByRole("link", { name: "scheduled 1" }).click();
+  await page.waitForSelector(".state-tabs [aria-current] .scheduled");
+  await page.getByRole("button", { name: "Save view…" }).click();
+  await page.keyboard.type("<b>Late\n");
+  await page.getByRole("link", { name: "<b>Late" }).waitFor();
+  await page.goto(`${url}/#/flows/order-7`);
+  await page.waitForSelector("td .track .ok");
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("<b>la\n");
+  await page.getByLabel("Clock").selectOption("utc");
+  await page.locator("td time", { hasText: /:\d\d UTC$/ }).first().waitFor();
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Download" }).click(),
+  ]);
+  assert.ok((await Deno.readTextFile(await file.path())).includes(LONG_NUMBER));
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+}
+
 /** A file that failed to load is requested again. */
 async function loadsAgain(browser: Browser, url: string): Promise<void> {
   const { page } = await openPage(browser, { theme: "light", width: 1400 });
@@ -217,6 +241,7 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
     "charts and lists follow events",
     () => isLive(browser, { url, client }),
   );
+  await test.step("views are saved, found and downloaded", () => browses(browser, url));
   await test.step("a partly loaded page is loaded again", () => loadsAgain(browser, url));
   await test.step("failures are dismissed and restored", () => triages(browser, url));
   await test.step("texts of users stay texts", () => staysInert(browser, url));

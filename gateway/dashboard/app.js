@@ -7,7 +7,7 @@
  */
 import { get, setKeyPrompt, signedIn } from "./api.js";
 import { button, el, failure, find, show, svg } from "./parts/dom.js";
-import { refreshMoments } from "./parts/format.js";
+import { refreshMoments, timesSelect } from "./parts/format.js";
 import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
 import { newFlowPage } from "./editors/flow_editor.js";
@@ -30,6 +30,7 @@ import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
 import { settings } from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
+import { goTo } from "./browse/go_to.js";
 
 /**
  * What a page is given: its address, where it draws, and when it is over.
@@ -229,13 +230,16 @@ function sidebar() {
       "div",
       { class: "foot" },
       live,
+      timesSelect(),
       el(
         "div",
         { class: "row" },
+        button("Go to", goTo, { title: "Ctrl+K" }),
         button("◐", toggleTheme, { "aria-label": "Switch between dark and light" }),
         button("?", showHelp, { "aria-label": "Keyboard shortcuts" }),
         leaveButton,
       ),
+      el("a", { href: "docs" }, "API reference"),
       about,
     ),
   );

@@ -3,6 +3,7 @@
  * @module
  */
 import { el, find, modal } from "./parts/dom.js";
+import { goTo } from "./browse/go_to.js";
 
 const OFF = "orrery.shortcuts-off";
 const GO = {
@@ -21,6 +22,7 @@ const GO = {
 };
 const CREATE = { j: "/new/job", s: "/new/schedule", f: "/new/flow", i: "/import" };
 const HELP = [
+  ["Ctrl+K", "Go to anything"],
   ["g o", "Overview"],
   ["g j", "Jobs"],
   ["g i", "Failures"],
@@ -55,6 +57,10 @@ const HELP = [
 export function listenToKeys({ toggleTheme }) {
   let before = "";
   document.addEventListener("keydown", (event) => {
+    if (event.key === "k" && (event.ctrlKey || event.metaKey) && !find("dialog[open]")) {
+      event.preventDefault();
+      return goTo();
+    }
     if (event.ctrlKey || event.metaKey || event.altKey || typing(event.target)) return;
     if (document.querySelector("dialog[open]") || localStorage.getItem(OFF) === "1") return;
     const { key } = event;

@@ -6,8 +6,9 @@
  * @module
  */
 import { part, post } from "../api.js";
-import { code, el, link, show } from "../parts/dom.js";
+import { el, link, show } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
+import { code } from "../browse/code.js";
 
 /** Of one request. */
 const BATCH = { jobs: 500, chars: 250_000 };

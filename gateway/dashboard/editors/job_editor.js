@@ -5,8 +5,9 @@
 import { call, get, part } from "../api.js";
 import { durationField, fieldRow, momentField, textField } from "../forms/fields.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
-import { card, code, el, show } from "../parts/dom.js";
+import { card, el, show } from "../parts/dom.js";
 import { editorPage, randomKey, section } from "./editor.js";
+import { code } from "../browse/code.js";
 
 const COPIED = [
   ...["name", "payload", "queue", "priority", "retry", "timeout", "tags", "concurrencyKey"],

@@ -3,6 +3,7 @@
  * @module
  */
 import { get } from "../api.js";
+import { pausedUntil } from "./pace.js";
 import { button, el, failure, show } from "../parts/dom.js";
 
 /** @typedef {import("../../client/api_types.ts").JobHistory} JobHistory */
@@ -14,8 +15,6 @@ const RANGES = new Map([
   ["day", { label: "Day", everyMs: 30_000 }],
   ["week", { label: "Week", everyMs: 60_000 }],
 ]);
-/** A large history is dear to read: the page then pauses so many times as long as the answer took, a minute at most. */
-const PAUSE = { factor: 100, maxMs: 60_000 };
 const REMEMBERED = "orrery.range";
 
 /**
@@ -38,8 +37,7 @@ export function followHistory(page, { query, live = false, draw }) {
     buttons.forEach((one, at) => one.setAttribute("aria-pressed", offered[at][0] === asked));
     try {
       const found = await get("/history", { ...query, range: storedRange(asked) }, page.signal);
-      const pauseMs = Math.min(PAUSE.maxMs, (Date.now() - beganMs) * PAUSE.factor);
-      nextMs = Math.max(nextMs, beganMs + pauseMs);
+      nextMs = Math.max(nextMs, pausedUntil(beganMs));
       if (asked === range) await draw(found, asked);
       show(problem);
     } catch (error) {
@@ -55,7 +53,11 @@ export function followHistory(page, { query, live = false, draw }) {
   };
   const buttons = offered.map(([name, { label }]) => button(label, () => choose(name)));
   page.every(1_000, () => Date.now() >= nextMs && load());
-  const picker = el("div", { class: "ranges", role: "group", "aria-label": "Time range" }, buttons);
+  const picker = el(
+    "div",
+    { class: "segments", role: "group", "aria-label": "Time range" },
+    buttons,
+  );
   return { picker, problem, load };
 }
 

@@ -8,7 +8,6 @@ import { editAndRunAgain } from "../forms/run_again.js";
 import {
   button,
   card,
-  code,
   crumb,
   el,
   empty,
@@ -24,6 +23,7 @@ import { actOn, COMMANDS } from "../parts/job_actions.js";
 import { searchInput } from "../parts/job_filter.js";
 import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { Ticks } from "../parts/ticks.js";
+import { code } from "../browse/code.js";
 
 const EVERY_MS = 5_000;
 const NOTE_EVERY_MS = 30_000;

@@ -25,7 +25,10 @@ import {
   table,
 } from "../parts/dom.js";
 import { graph, legend } from "../parts/flow_graph.js";
-import { count, fullMoment, many, moment } from "../parts/format.js";
+import { count, fullMoment, many, moment, span } from "../parts/format.js";
+import { readTimedJobs, TIMED_MAX, timelineCells } from "../browse/flow_timeline.js";
+import { errorText, excerpt } from "../parts/job_list.js";
+import { paced } from "../history/pace.js";
 
 const LIMIT = 50;
 const EVERY_MS = 3_000;
@@ -106,14 +109,23 @@ function flowsTable(flows) {
 
 export function flowPage(page) {
   const [id] = page.params;
-  let version = null;
+  let drawn = null;
+  let timed = new Map();
+  const readTimes = async () => timed = await readTimedJobs(id, page.signal);
+  const readTimesAtPace = paced(readTimes);
   const load = async () => {
     try {
       const flow = await get(`/flow/${part(id)}`, {}, page.signal);
-      if (flow.version === version) return;
-      version = flow.version;
-      draw(page, flow, load);
+      if (flow.endedAt !== null && drawn?.[0] === flow.version) return;
+      await (flow.endedAt === null ? readTimesAtPace() : readTimes());
+      const versions = [flow, ...timed.values()].map(({ version }) => version);
+      if (versions.join() === drawn?.join()) return;
+      drawn = versions;
+      const { scrollLeft = 0, scrollTop = 0 } = page.view.querySelector(".flow-graph") ?? {};
+      draw(page, flow, { timed, load });
+      page.view.querySelector(".flow-graph")?.scrollTo(scrollLeft, scrollTop);
     } catch (error) {
+      drawn = null;
       if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
     }
   };
@@ -121,7 +133,7 @@ export function flowPage(page) {
   page.live(EVERY_MS, load);
 }
 
-function draw(page, flow, load) {
+function draw(page, flow, { timed, load }) {
   const head = page.head(flow.id, actions(flow, load));
   head.firstChild.after(badge(flow.state));
   head.prepend(crumb("/flows", "Flows"));
@@ -135,38 +147,57 @@ function draw(page, flow, load) {
     ["Cancelled, skipped", `${count(counts.cancelled)}, ${count(counts.skipped)}`],
     ["Created", fullMoment(flow.createdAt)],
     ["Ended", flow.endedAt && fullMoment(flow.endedAt)],
+    ["Took", flow.endedAt && span(Date.parse(flow.endedAt) - Date.parse(flow.createdAt))],
     ["Run", String(flow.run)],
     [
       "Callback",
       flow.callbackJobId && link(`/jobs/${part(flow.callbackJobId)}`, flow.callbackJobId),
     ],
   ]);
-  const columns = [
-    { label: "Key", kind: "lead" },
-    { label: "State", kind: "bare" },
-    { label: "Job" },
-    { label: "After", kind: "wrap" },
-  ];
-  const rows = flow.jobs.map((job) => ({
-    href: job.jobId === null ? null : `/jobs/${part(job.jobId)}`,
-    cells: [
-      job.jobId === null ? job.key : link(`/jobs/${part(job.jobId)}`, job.key),
-      badge(job.state, job.state === "active" ? "running" : job.state),
-      job.error ? `${job.name}: ${job.error.message}` : job.name,
-      job.dependsOn.map(({ key }) => key).join(", ") || "–",
-    ],
-  }));
-  show(
+  const checked = page.view.querySelector(".fit:checked") !== null;
+  const fit = el("input", { type: "checkbox", class: "fit", tabindex: "0", checked });
+  const aside = el(
+    "div",
+    { class: "row" },
+    legend(flow.jobs),
+    el("label", { class: "key keys muted" }, fit, "Fit to view"),
+  );
+  refresh(
     page.view,
     head,
     el(
       "div",
       { class: "stack" },
       card("Details", { aside: link(`/jobs?flowId=${part(flow.id)}`, "Its jobs") }, details),
-      card("Graph", { aside: legend(flow.jobs) }, graph(flow.jobs)),
-      card("Jobs", {}, table("Jobs of the flow", columns, rows)),
+      card("Graph", { aside }, graph(flow.jobs)),
+      jobsCard(flow, timed),
     ),
   );
+}
+
+function jobsCard(flow, timed) {
+  const columns = [
+    { label: "Key", kind: "lead" },
+    { label: "State", kind: "bare" },
+    { label: "Job", kind: "full" },
+    { label: "After", kind: "wrap" },
+    { label: "Timeline", kind: "full bare" },
+    { label: "Ran", kind: "num" },
+  ];
+  const rows = flow.jobs.map((job) => {
+    const href = job.jobId === null ? null : `/jobs/${part(job.jobId)}`;
+    const error = job.error ?? timed.get(job.jobId)?.error;
+    const cells = [
+      href === null ? job.key : link(href, job.key),
+      badge(job.state, job.state === "active" ? "running" : job.state),
+      [job.name, error && excerpt(errorText(error), { kind: "error" })],
+      job.dependsOn.map(({ key }) => key).join(", ") || "–",
+      ...timelineCells(timed.get(job.jobId), flow),
+    ];
+    return { href, cells };
+  });
+  const aside = rows.length > TIMED_MAX && el("span", {}, `Times of the latest ${TIMED_MAX}`);
+  return card("Jobs", { aside }, table("Jobs of the flow", columns, rows));
 }
 
 function actions(flow, load) {

@@ -4,6 +4,7 @@
  */
 import { get, part } from "../api.js";
 import { historyCharts } from "../history/history_charts.js";
+import { paced } from "../history/pace.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
@@ -79,7 +80,7 @@ export function handlerPage(page) {
   const head = page.head(name, reloadButton(load), queueSelect(page), picker, create);
   head.prepend(crumb("/handlers", "Handlers"));
   show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
-  page.every(EVERY_MS, load);
+  page.every(EVERY_MS, paced(load));
 }
 
 /** @param {import("../history/stats_table.js").JobStats} total */
@@ -124,6 +125,7 @@ async function jobsIn(page, states, query) {
     states.map((state) => get("/jobs", { ...query, state, limit: ROWS }, page.signal)),
   );
   return {
+    pages,
     jobs: pages.flatMap(({ jobs }) => jobs),
     more: pages.some(({ cursor }) => cursor !== null),
   };
@@ -149,10 +151,14 @@ async function runsCard(page, filter) {
 }
 
 async function waitingCard(page, filter) {
-  const [{ jobs, more }, ...counts] = await Promise.all([
-    jobsIn(page, WAITING, { ...filter, order: "oldest" }),
-    ...WAITING.map((state) => get("/jobs/matches", { ...filter, state }, page.signal)),
-  ]);
+  const { jobs, more, pages } = await jobsIn(page, WAITING, { ...filter, order: "oldest" });
+  const counts = await Promise.all(
+    pages.map(({ jobs, cursor }, at) =>
+      cursor === null
+        ? { total: jobs.length }
+        : get("/jobs/matches", { ...filter, state: WAITING[at] }, page.signal)
+    ),
+  );
   const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
     rowOf(job, [
       job.waiting?.detail ??

@@ -6,18 +6,8 @@ import { get, part, post } from "../api.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
-import {
-  act,
-  badge,
-  button,
-  code,
-  el,
-  empty,
-  loading,
-  refresh,
-  select,
-  show,
-} from "../parts/dom.js";
+import { act, badge, button, el, empty, loading, refresh, select, show } from "../parts/dom.js";
+import { code } from "../browse/code.js";
 
 /** @type {Record<string, [label: string, weight: (stats: import("../history/stats_table.js").JobStats) => number]>} */
 const ORDERS = {

@@ -6,7 +6,6 @@ import { get, part } from "../api.js";
 import {
   badge,
   card,
-  code,
   copyable,
   crumb,
   el,
@@ -23,6 +22,8 @@ import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
 import { logCard, stepsCard } from "../parts/journals.js";
 import { traceAddress } from "../settings.js";
+import { code } from "../browse/code.js";
+import { downloadButton } from "../browse/download.js";
 
 const AGAIN_MS = 300;
 /** Submitted jobs that are asked for their names. */
@@ -76,7 +77,7 @@ function draw(page, { job, body, journals, load }) {
     body,
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`),
     error === null ? null : card("Error", { aside: group }, errorOf(error)),
-    card("Details", {}, details(job)),
+    card("Details", { aside: downloadButton(job.id, job) }, details(job)),
     card("Timeline", {}, timeline(job)),
     el(
       "div",

@@ -8,6 +8,8 @@ import { moment, span } from "../parts/format.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
 import { errorText, excerpt, JobList } from "../parts/job_list.js";
+import { savedViewsBar } from "../browse/saved_views.js";
+import { stateTabs } from "../browse/state_tabs.js";
 
 const COLUMNS = [
   { label: "Job", kind: "lead full fill" },
@@ -23,11 +25,13 @@ const COLUMNS = [
 /** @param {import("../app.js").Page} page */
 export function jobsPage(page) {
   const filter = () => conditions(page.query);
+  const tabs = stateTabs(page);
   const list = new JobList(page, {
     filter,
     columns: COLUMNS,
     cells: (job) => cellsOf(job, page.query.search),
     none: () => none(page),
+    changed: tabs.load,
   });
   const act = (command) => () => {
     const words = Object.entries(filter()).map(([key, value]) => `${key} = ${value}`).join(", ");
@@ -47,6 +51,7 @@ export function jobsPage(page) {
       editorLink("/new/job", "New job", "primary"),
     ),
     filterBar(page),
+    el("div", { class: "row list-bar" }, tabs.node, savedViewsBar(page)),
     list.node,
   );
 }
@@ -73,7 +78,8 @@ function cellsOf(job, search) {
     [
       link(`/jobs/${part(job.id)}`, job.name),
       job.error && excerpt(errorText(job.error), { search, kind: "error" }),
-      search && excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
+      (search || job.error === null) && job.payload !== null &&
+      excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
     ],
     badge(job.state),
     job.queue,

@@ -90,7 +90,8 @@ function pastOf(page) {
 }
 
 /** The address of another page, narrowed to the same queue as this one. */
-function inQueue({ query: { queue } }, path, filter = {}) {
+function inQueue(page, path, filter = {}) {
+  const { queue } = page.query;
   const search = new URLSearchParams({ ...filter, ...(queue !== undefined && { queue }) });
   return search.size === 0 ? path : `${path}?${search}`;
 }

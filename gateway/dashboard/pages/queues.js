@@ -21,12 +21,14 @@ import {
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
+import { queueActivity } from "../history/queue_activity.js";
 
 const EVERY_MS = 3_000;
 const NO_JOBS = { running: 0, pending: 0, retrying: 0, scheduled: 0, failed: 0 };
 const COLUMNS = [
   { label: "Queue", kind: "lead" },
   { label: "State", kind: "bare" },
+  { label: "Last hour", kind: "full bare" },
   { label: "Running", kind: "num" },
   { label: "Waiting", kind: "num" },
   { label: "Scheduled", kind: "num" },
@@ -48,6 +50,7 @@ const KEY_COLUMNS = [
 export function queuesPage(page) {
   const list = el("div", { class: "stack" }, loading());
   let names = [];
+  const activity = queueActivity(page, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
   show(page.view, page.head("Queues", add), list);
   const load = async () => {
@@ -63,6 +66,7 @@ export function queuesPage(page) {
         row(settings.name, {
           states: { ...NO_JOBS, ...counts.queues[settings.name] },
           settings,
+          activity,
           load,
         })
       );
@@ -82,13 +86,14 @@ export function queuesPage(page) {
   page.live(EVERY_MS, load);
 }
 
-function row(name, { states, settings, load }) {
+function row(name, { states, settings, activity, load }) {
   const at = (state, value) => link(`/jobs?queue=${part(name)}&state=${state}`, count(value));
   return {
     key: name,
     cells: [
       link(`/jobs?queue=${part(name)}`, name),
       badge(settings.paused ? "paused" : "active"),
+      activity(name),
       at("running", states.running),
       at("pending", states.pending + states.retrying),
       at("scheduled", states.scheduled),

@@ -12,7 +12,6 @@ import {
   badge,
   button,
   card,
-  code,
   crumb,
   editorLink,
   el,
@@ -29,6 +28,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
+import { code } from "../browse/code.js";
 
 const LIMIT = 50;
 const EVERY_MS = 5_000;
@@ -77,7 +77,7 @@ export function schedulesPage(page) {
         list,
         schedules.length === 0
           ? empty("No schedule here", "A schedule runs a job or a flow again and again.")
-          : schedulesTable(schedules),
+          : schedulesTable(schedules, load),
       );
       refresh(pager, pagerOf(page, many(schedules.length, "schedule"), cursor));
     } catch (error) {
@@ -107,7 +107,13 @@ function lastRun({ last }) {
   return [madeLink(last, badge(last.state)), when];
 }
 
-function schedulesTable(schedules) {
+function triggerButton({ id }, load, kind = "") {
+  const trigger = () => post(`/schedule/${part(id)}/trigger`);
+  const made = ({ jobId, flowId }) => `Made ${flowId ?? jobId}`;
+  return button("Trigger now", () => act(trigger, made, load), { kind, needs: "write" });
+}
+
+function schedulesTable(schedules, load) {
   const columns = [
     { label: "Schedule", kind: "lead" },
     { label: "State", kind: "bare" },
@@ -117,6 +123,7 @@ function schedulesTable(schedules) {
     { label: "Rule", kind: "full" },
     { label: "Next" },
     { label: "Fired", kind: "num" },
+    { label: "Change", kind: "full bare" },
   ];
   return table(
     "Schedules",
@@ -132,6 +139,12 @@ function schedulesTable(schedules) {
         ruleText(one),
         moment(one.nextAt),
         count(one.fired),
+        el(
+          "div",
+          { class: "row commands" },
+          triggerButton(one, load),
+          editorLink(`${href}/edit`, "Edit"),
+        ),
       ];
       return { href, key: one.id, cells };
     }),
@@ -300,12 +313,7 @@ function switches(schedule, load) {
     });
   };
   return [
-    button(
-      "Trigger now",
-      () =>
-        act(() => post(`${path}/trigger`), ({ jobId, flowId }) => `Made ${flowId ?? jobId}`, load),
-      { kind: "primary", needs: "write" },
-    ),
+    triggerButton(schedule, load, "primary"),
     editorLink(`/schedules/${part(schedule.id)}/edit`, "Edit"),
     editorLink(`/new/schedule?from=${part(schedule.id)}`, "Duplicate"),
     schedule.state === "paused"

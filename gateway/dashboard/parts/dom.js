@@ -420,30 +420,21 @@ export function ask(
 }
 
 /**
- * JSON as indented text; long ones are cut until somebody wants them whole.
- * @param {unknown} value
- * @param {string} [label]
- */
-export function code(value, label = "JSON") {
-  const text = typeof value === "string" ? value : JSON.stringify(value, null, 2) ?? "";
-  const pre = el("pre", { tabindex: "0", role: "region", "aria-label": label });
-  const SHOWN = 20_000;
-  pre.textContent = text.slice(0, SHOWN);
-  if (text.length <= SHOWN) return pre;
-  const whole = button(`Show all ${text.length.toLocaleString("en")} characters`, () => {
-    pre.textContent = text;
-    whole.remove();
-  });
-  return el("div", {}, pre, whole);
-}
-
-/**
  * Text in the width-saving face, with a button that copies it, whose name says what: the text, unless given.
  * @param {string} text
  * @param {string} [what]
  */
 export function copyable(text, what = text) {
-  const copy = el("button", {
+  return el("span", { class: "mono" }, text, " ", copyButton(text, what));
+}
+
+/**
+ * A button that copies `text`; its name says `what` that is.
+ * @param {string} text
+ * @param {string} what
+ */
+export function copyButton(text, what) {
+  return el("button", {
     type: "button",
     class: "copy",
     "aria-label": `Copy ${what}`,
@@ -457,5 +448,4 @@ export function copyable(text, what = text) {
       }
     },
   }, "Copy");
-  return el("span", { class: "mono" }, text, " ", copy);
 }

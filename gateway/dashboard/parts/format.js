@@ -2,10 +2,14 @@
  * Format: numbers, spans and moments as text.
  * @module
  */
-import { el } from "./dom.js";
+import { el, select } from "./dom.js";
 
 /** The browser's time zone, in which {@link clock} tells times. */
 export const LOCAL_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+const TIMES = "orrery.times";
+/** How moments are shown: "local", "utc", or else by their distance. */
+let times = localStorage.getItem(TIMES) ?? "";
 
 const NUMBER = new Intl.NumberFormat("en");
 const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
@@ -96,12 +100,27 @@ export function zonedClock(iso, timeZone) {
 }
 
 /**
- * A moment as a `time` element: how long ago, and exactly when it is pointed at. Null: a dash.
+ * A moment as a `time` element: how long ago or as chosen, and exactly when it is pointed at. Null: a dash.
  * @param {string | null | undefined} iso
  */
 export function moment(iso) {
   if (iso === null || iso === undefined) return el("span", { class: "muted" }, "–");
-  return el("time", { datetime: iso, title: `${clock(iso)} (${iso})` }, relative(iso));
+  return el("time", { datetime: iso, title: `${clock(iso)} (${iso})` }, momentText(iso));
+}
+
+function momentText(iso, now = Date.now()) {
+  if (times === "utc") return `${new Date(iso).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+  return times === "local" ? clock(iso) : relative(iso, now);
+}
+
+/** The choice of how moments are shown, which this browser keeps. */
+export function timesSelect() {
+  const onchange = ({ target }) => {
+    localStorage.setItem(TIMES, times = target.value);
+    refreshMoments();
+  };
+  const ways = [["", "Relative times"], ["local", "Local times"], ["utc", "Times in UTC"]];
+  return select(ways, times, { "aria-label": "Clock", onchange });
 }
 
 /**
@@ -121,7 +140,7 @@ export function fullMoment(iso, zone = LOCAL_ZONE) {
 export function refreshMoments(root = document) {
   const now = Date.now();
   for (const node of root.querySelectorAll("time[datetime]")) {
-    const text = relative(node.getAttribute("datetime") ?? "", now);
+    const text = momentText(node.getAttribute("datetime") ?? "", now);
     if (node.textContent !== text) node.textContent = text;
   }
 }

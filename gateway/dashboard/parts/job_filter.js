@@ -6,7 +6,16 @@ import { get, part } from "../api.js";
 import { ask, el, field, link, select } from "./dom.js";
 import { clock } from "./format.js";
 
-const STATES = ["scheduled", "pending", "running", "retrying", "completed", "failed", "cancelled"];
+/** The states of a job, in the order of its life. */
+export const STATES = [
+  "scheduled",
+  "pending",
+  "running",
+  "retrying",
+  "completed",
+  "failed",
+  "cancelled",
+];
 const SPANS = {
   "": "Any time",
   "900": "Last 15 minutes",
@@ -47,7 +56,6 @@ export function filterBar(page) {
   const { query } = page;
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
   const search = searchInput(query, "Id, payload or error");
-  const state = select([["", "Any"], ...STATES.map((one) => [one, one])], query.state ?? "");
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
   const name = text("name", { list: "job-names" });
   const queue = text("queue", { list: "queue-names" });
@@ -68,7 +76,7 @@ export function filterBar(page) {
     page.filter({
       ...kept,
       search: sought,
-      state: state.value,
+      state: query.state,
       ...typed,
       ...times,
       order: order.value,
@@ -80,7 +88,6 @@ export function filterBar(page) {
     "form",
     { class: "filters", onsubmit: apply, role: "search" },
     field("Search", search),
-    field("State", state),
     field("Name", name),
     field("Queue", queue),
     field("Tag", tag),
@@ -88,7 +95,7 @@ export function filterBar(page) {
     field("Order", order),
     buttons,
   );
-  for (const one of [state, since, order]) {
+  for (const one of [since, order]) {
     one.addEventListener("change", () => form.requestSubmit());
   }
   form.addEventListener("focusin", () => suggest(form, page.signal), { once: true });

@@ -12,6 +12,7 @@ import { button, el, empty, failure, loading, refresh, show } from "./dom.js";
 import { clock, count, many } from "./format.js";
 import { actOn, COMMANDS } from "./job_actions.js";
 import { Ticks } from "./ticks.js";
+import { downloadButton } from "../browse/download.js";
 
 const LIMIT = 50;
 const LIVE_MS = 2_000;
@@ -212,6 +213,7 @@ function pagerOf({ query, filter }, { jobs, cursor, previous }, { from }) {
     el(
       "div",
       { class: "row" },
+      jobs.length > 0 && downloadButton("jobs", jobs),
       button("First", () => filter(rest), { disabled: previous === null }),
       button("Previous", go({ before: previous }), {
         disabled: previous === null,

@@ -3,7 +3,8 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { card, code, el, empty, show } from "./dom.js";
+import { card, el, empty, show } from "./dom.js";
+import { code } from "../browse/code.js";
 
 const LOG_LIMIT = 500;
 

@@ -1,0 +1,19 @@
+/**
+ * Download: what a page shows, as a file of JSON.
+ * @module
+ */
+import { button, el } from "../parts/dom.js";
+
+/**
+ * @param {string} name of the file, without its ending
+ * @param {unknown} value
+ */
+export function downloadButton(name, value) {
+  const save = () => {
+    const file = new Blob([JSON.stringify(value, null, 2)], { type: "application/json" });
+    const href = URL.createObjectURL(file);
+    el("a", { href, download: `${name}.json` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  };
+  return button("Download", save, { title: "What this page shows, as JSON" });
+}

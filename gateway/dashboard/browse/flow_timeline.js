@@ -1,0 +1,51 @@
+/**
+ * FlowTimeline: when the jobs of a flow waited and ran, on one scale.
+ * @module
+ */
+import { get } from "../api.js";
+import { el } from "../parts/dom.js";
+import { span } from "../parts/format.js";
+
+/** Jobs that are read, the latest ones: they come with their payloads. */
+export const TIMED_MAX = 200;
+
+/**
+ * The latest jobs of a flow, by their ids.
+ * @param {string} flowId
+ * @param {AbortSignal} signal
+ * @returns {Promise<Map<string, any>>}
+ */
+export async function readTimedJobs(flowId, signal) {
+  const { jobs } = await get("/jobs", { flowId, limit: TIMED_MAX }, signal);
+  return new Map(jobs.map((job) => [job.id, job]));
+}
+
+/**
+ * Two cells for a job of `flow`: a line from its creation on with a bar for each attempt, and how long those took.
+ * @param {any} job undefined: not known
+ * @param {{createdAt: string, endedAt: string | null}} flow
+ */
+export function timelineCells(job, flow) {
+  if (job === undefined) return ["", "–"];
+  const msOf = (iso) => iso ? Date.parse(iso) : Date.now();
+  const start = msOf(flow.createdAt);
+  const length = Math.max(1, msOf(flow.endedAt) - start);
+  const took = ({ startedAt, finishedAt }) => msOf(finishedAt) - msOf(startedAt);
+  const bar = (one) => {
+    const after = msOf(one.startedAt) - start;
+    const title = `${one.outcome}: ${span(took(one))}, from ${span(after)} on`;
+    const node = el("i", { class: one.outcome, title });
+    node.style.left = `min(${after / length * 100}%, 100% - 4px)`;
+    node.style.width = `${took(one) / length * 100}%`;
+    return node;
+  };
+  const attempts = [...job.attempts];
+  if (job.state === "running") attempts.push({ outcome: "running", startedAt: job.startedAt });
+  const open = { outcome: "open", startedAt: job.createdAt, finishedAt: job.finishedAt };
+  const bars = [open, ...attempts].map(bar);
+  const label = bars.map(({ title }) => title).join("; ");
+  return [
+    el("div", { class: "track", role: "img", "aria-label": label }, bars),
+    attempts.length === 0 ? "–" : span(attempts.reduce((sum, one) => sum + took(one), 0)),
+  ];
+}
