@@ -5,6 +5,7 @@
  * turn, each run in a new process on an empty store. Prints a Markdown table: medians with their ranges, and the
  * median of the pairwise ratios. `--only memory` measures what a million pending jobs cost a node,
  * `--only nodes` what it costs to be several, `--only payloads` what a job costs by its size,
+ * `--only backlogs` what busy queues and retention do under full load,
  * `--only telemetry` what measuring itself costs a node, `--only traces` what it costs to be traced,
  * `--only schedules` how late the fires of a hundred thousand schedules are,
  * `--only dashboard` what a million jobs cost whoever looks at them,
@@ -18,6 +19,7 @@
 import { installPeers, PACKAGES } from "./peers/install.ts";
 import { type Contest, contestsOn } from "./contests.ts";
 import { startRedis } from "./harness/redis.ts";
+import { measureBacklogs } from "./orrery/backlogs.ts";
 import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureGrowth } from "./standalone/growth.ts";
 import { measureHistory } from "./standalone/history.ts";
@@ -39,6 +41,7 @@ import type { Figures } from "./workloads.ts";
 /** Measurements of Orrery alone. */
 const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]>>> = {
   memory: measureMemory,
+  backlogs: measureBacklogs,
   nodes: measureNodes,
   payloads: measurePayloads,
   telemetry: measureTelemetry,
