@@ -96,3 +96,13 @@ Deno.test("invalid options are reported at once", async () => {
   const job = await node.client.submit("unheard-of", null);
   await assert.rejects(job.result(), /nothing is under way and nothing is due/);
 });
+
+Deno.test("pass() runs all jobs that are due at its end, also more than start in one turn", async () => {
+  const seen: unknown[] = [];
+  const note = defineJob({ name: "note", run: (ctx) => void seen.push({ ...ctx }.signal.aborted) });
+  const node = createTestNode({ handlers: [note], now: "2027-01-01T00:00:00Z" });
+  const runAt = "2027-01-02T00:00:00Z";
+  await Promise.all(Array.from({ length: 230 }, () => node.client.submit("note", null, { runAt })));
+  await node.pass(new Date(runAt));
+  assert.deepEqual(seen, Array(230).fill(false));
+});

@@ -39,3 +39,15 @@ Deno.test("collectWhenIdle() ends, and does nothing without a collector (runtime
   collectWhenIdle(clock, { worked: () => 1, collect: undefined })();
   assert.equal(clock.timers, 0);
 });
+
+Deno.test("collectWhenIdle() waits for work that is under way", () => {
+  const clock = new VirtualClock();
+  let [isBusy, collections] = [true, 0];
+  const collect = () => collections++;
+  collectWhenIdle(clock, { worked: () => 5, workMin: 5, isBusy: () => isBusy, collect });
+  clock.advance(5 * IDLE_LOOK_MS);
+  assert.equal(collections, 0);
+  isBusy = false;
+  clock.advance(5 * IDLE_LOOK_MS);
+  assert.equal(collections, 1);
+});
