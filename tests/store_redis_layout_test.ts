@@ -232,3 +232,40 @@ Deno.test(
     }
   },
 );
+
+Deno.test(
+  "redis: a search by time passes over other times, and misses no actor that came out of order",
+  { ignore },
+  async () => {
+    await using redis = await RedisProcess.start();
+    const store = await open(redis.url);
+    const add = (from: number, length: number) =>
+      store.apply(
+        Array.from({ length }, (_, at) =>
+          insert(`job-${from + at}`, { createdAtMs: from + at, expireAtMs: 1 })),
+      );
+    const query = { kind: "job", labels: [], order: "newest", limit: 1 } as const;
+    try {
+      for (let from = 100; from < 4_100; from += 400) await add(from, 400);
+      assert.deepEqual(idsOf((await store.find({ ...query, toMs: 1_100 })).snapshots), [
+        "job-1099",
+      ]);
+      await add(1, 1);
+      await add(5_000, 400);
+      // As a node of 0.1.0 inserts: without a note.
+      await redis.send("COPY {o0}w kept");
+      await add(2, 1);
+      await redis.send("RENAME kept {o0}w");
+      await add(6_000, 400);
+      assert.deepEqual(idsOf(await findAll(store, { ...query, toMs: 3 })), ["job-2", "job-1"]);
+      for (const fromMs of [1_121, 1_122, 1_123, 1_124]) {
+        const found = await findAll(store, { ...query, order: "oldest", fromMs, toMs: fromMs + 1 });
+        assert.deepEqual(idsOf(found), [`job-${fromMs}`]);
+      }
+      while (await store.sweep({ nowMs: 1, limit: 500 }) > 0);
+      assert.equal(await redis.send("HLEN {o0}w"), ":1", "only that of the open chunk");
+    } finally {
+      await store.close();
+    }
+  },
+);

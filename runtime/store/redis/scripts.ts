@@ -6,6 +6,7 @@
  * @module
  */
 import APPLY from "./lua/apply.lua" with { type: "text" };
+import CREATED from "./lua/created.lua" with { type: "text" };
 import DUE from "./lua/due.lua" with { type: "text" };
 import EXPIRED from "./lua/expired.lua" with { type: "text" };
 import FIND from "./lua/find.lua" with { type: "text" };
@@ -23,7 +24,7 @@ import TIMES from "./lua/times.lua" with { type: "text" };
 import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
 
 /** Functions that keep the index, for scripts that change actors. */
-const INDEXING = TIMES + INDEX + TIMES_WRITE + INDEX_WRITE;
+const INDEXING = TIMES + INDEX + TIMES_WRITE + INDEX_WRITE + CREATED;
 
 /** The scripts by name; each takes one key, the group's prefix. */
 export const SCRIPTS = {

@@ -19,6 +19,7 @@ keys[#ids + 1] = G .. 'seq'
 local found = call('MGET', unpack(keys))
 local last = tonumber(found[#keys] or 0)
 local first = last
+local noteCreation, writeCreations = creationNotes(last)
 -- The records that this batch has made, by key; the arguments that will store them, and their ids by bucket.
 local written, records, size, names = {}, {}, 0, {}
 
@@ -84,6 +85,7 @@ local function insert(id, key, record, shard, head, wake, expire, place, kind, c
   local seq = least > last and least or last + 1
   local shape, keep = shapeFor(kind, place, seq)
   last = seq
+  noteCreation(seq, created)
   put(key, seq, created, shard, 1, wake, expire, keep, head, keepBody(id, body))
   local bucket = of(names, seq - seq % BUCKET)
   local named = #bucket
@@ -162,6 +164,7 @@ end
 writeRecords()
 if last > first then call('SET', G .. 'seq', digits(last)) end
 for from, bucket in pairs(names) do call('HSET', G .. 's:' .. digits(from / BUCKET), unpack(bucket)) end
+writeCreations()
 writeIndex()
 answers[1] = last
 return answers

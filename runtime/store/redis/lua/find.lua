@@ -120,6 +120,14 @@ local function hasText(id, packed)
   return string.find(string.lower(whole), text, 1, true) ~= nil
 end
 
+-- Whether all actors of a chunk are known to be too early or too late (created.lua).
+local function isOutOfTime(chunk)
+  local times = (from >= 0 or to >= 0) and call('HGET', G .. 'w', chunk)
+  if not times then return false end
+  local earliest, latest = cmsgpack.unpack(times)
+  return latest < from or (to >= 0 and earliest >= to)
+end
+
 -- Looks at the actors of one chunk in order; true when the page is full.
 local function look(chunk, here)
   local rests = restsOf(chunk, here)
@@ -148,7 +156,11 @@ end
 while #ahead > 0 do
   local chunk = table.remove(ahead)
   local here = waysAt[chunk]
-  if look(chunk, here) then return found end
+  if isOutOfTime(chunk) then
+    visits = visits - 1
+  elseif look(chunk, here) then
+    return found
+  end
   if visits <= 0 then
     found[1] = newest and chunk * CHUNK or chunk * CHUNK + CHUNK - 1
     return found

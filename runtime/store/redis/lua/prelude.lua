@@ -10,6 +10,7 @@
 --   seq       the last serial number given; s:N  the ids of serials N*128 and on, by remainder (small hashes)
 --   p:LABEL:N serials N*512 and on that carry a label, by remainder (sets of small numbers: 2 bytes each)
 --   d:LABEL   the numbers N of these sets; a label is KIND, a line feed, and its text (empty: every actor)
+--   w         by N, when the actors with serials N*512 and on were created: created.lua
 --   l         the LABELs whose text begins with #, sorted: those that can be counted
 --   u:SHARD:RANK:LANE  the due index: serials by wake time, in chunks; u:SHARD:0:  those of lanes with keys, of which
 --             there may be very many, once more together; v:SHARD  the RANK:LANEs without keys, and that `0:`, by a
