@@ -81,6 +81,17 @@ Deno.test("failures are grouped, dismissed, restored, and back when they fail ag
   assert.equal((await client.failures.list({ limit: "1" })).unlisted, 1);
 });
 
+Deno.test("a group's times are those of failing, in whatever order its jobs were submitted", async () => {
+  const { client, time } = start();
+  for (const [id, delay] of Object.entries({ a: "4s", last: "8s", first: "2s", b: "6s" })) {
+    await client.submit("bill", { error: "down" }, { id, delay, retry: { attempts: 1 } });
+  }
+  await time.pass("10s");
+  const { firstAt, lastAt, jobId } = (await client.failures.list()).failures[0]!;
+  const seconds = [firstAt, lastAt].map((at) => new Date(at).getUTCSeconds());
+  assert.deepEqual([...seconds, jobId], [2, 8, "last"]);
+});
+
 Deno.test("jobs that failed on an earlier version are counted at once, and then grouped", async () => {
   const { client, world, time } = start();
   const { index, ...draft } = failedDraft("old", "default");

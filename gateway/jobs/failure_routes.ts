@@ -20,7 +20,7 @@ import { moment } from "../schemas/responses.ts";
 import { failureId } from "./job_filter.ts";
 import { errorReport } from "./job_view.ts";
 
-/** Groups of one answer: each costs two reads. */
+/** Groups of one answer: each costs four reads. */
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 500;
 

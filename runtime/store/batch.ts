@@ -14,7 +14,7 @@ import {
   LOAD_IDS_MAX,
 } from "../limits.ts";
 import type { Draft, Indexing } from "../snapshot.ts";
-import type { FindQuery, Transition, TransitionWrites, Write } from "./port.ts";
+import type { FindQuery, LabelsQuery, Transition, TransitionWrites, Write } from "./port.ts";
 
 /** Most labels of one actor. */
 const LABELS_MAX = 40;
@@ -126,4 +126,12 @@ function checkIndexing({ labels, wakeAtMs, expireAtMs }: Indexing): void {
 function checkTime(timeMs: number | null): void {
   if (timeMs === null || (Number.isSafeInteger(timeMs) && timeMs >= 0)) return;
   throw new InvariantError(`a time ${timeMs}`);
+}
+
+/** Those of `counts` that are within the limit of `query`, in its order. */
+export function limitedCounts(
+  counts: ReadonlyMap<string, number>,
+  { limit, descending = false }: LabelsQuery,
+): ReadonlyMap<string, number> {
+  return new Map([...counts].sort(([a], [b]) => (a < b) === descending ? 1 : -1).slice(0, limit));
 }

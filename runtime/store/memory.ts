@@ -12,7 +12,7 @@ import { Fault } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { FIND_VISITS_MAX, JOURNAL_LINES_MAX, SWEEP_ACTORS_MAX } from "../limits.ts";
 import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
-import { checkBatch, checkFind, checkLimit, checkLoad } from "./batch.ts";
+import { checkBatch, checkFind, checkLimit, checkLoad, limitedCounts } from "./batch.ts";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 import { DueIndex, type DueKey, type IsMine } from "./memory_due.ts";
 import { FenceTable, reservedFrom } from "./fence_table.ts";
@@ -280,15 +280,16 @@ export class MemoryStore implements Store {
 /** `Store.labelCounts` of `snapshots`. */
 export function countLabels(
   snapshots: Iterable<Snapshot>,
-  { kind, prefix, limit }: LabelsQuery,
+  query: LabelsQuery,
 ): ReadonlyMap<string, number> {
+  const { kind, prefix } = query;
   const counts = new Map<string, number>();
   for (const snapshot of snapshots) {
     for (const label of snapshot.kind === kind ? snapshot.index.labels : []) {
       if (label.startsWith(prefix)) counts.set(label, (counts.get(label) ?? 0) + 1);
     }
   }
-  return new Map([...counts].sort(([one], [other]) => one < other ? -1 : 1).slice(0, limit));
+  return limitedCounts(counts, query);
 }
 
 function addLines({ journals }: Kept, write: Pick<Append, "stream" | "lines">): void {

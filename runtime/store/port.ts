@@ -118,6 +118,8 @@ export interface LabelsQuery {
   readonly prefix: `#${string}`;
   /** If more labels have the prefix, the first in alphabetical order are counted. */
   readonly limit: number;
+  /** The last are counted instead, from the end. */
+  readonly descending?: boolean;
 }
 
 /** One page of the lanes. */

@@ -21,6 +21,8 @@ export const label = {
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
   failure: (id: string) => `#failure=${id}` as const,
+  /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
+  failedAt: (id: string) => `#failed=${id}@` as const,
 } as const;
 
 /**
@@ -156,6 +158,9 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (waiting === "handler") labels.push(LABEL_PARKED);
   const failure = failureOf(job);
-  if (failure !== null) labels.push(label.failure(failure));
+  if (failure !== null) {
+    const second = String(Math.floor((job.finishedAtMs ?? 0) / 1_000)).padStart(10, "0");
+    labels.push(label.failure(failure), label.failedAt(failure) + second);
+  }
   return labels;
 }

@@ -25,7 +25,14 @@ import {
   SWEEP_ACTORS_MAX,
 } from "../../limits.ts";
 import type { DueEntry, Snapshot } from "../../snapshot.ts";
-import { checkBatch, checkFind, checkLimit, checkLoad, insertsOf } from "../batch.ts";
+import {
+  checkBatch,
+  checkFind,
+  checkLimit,
+  checkLoad,
+  insertsOf,
+  limitedCounts,
+} from "../batch.ts";
 import { decodeCursor, encodeCursor } from "../cursor.ts";
 import type {
   AcquireOutcome,
@@ -186,7 +193,7 @@ export class RedisStore implements Store {
 
   async labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
     const sums = summed(await this.#inAll("labelCounts", (one) => one.labelCounts(query)));
-    return new Map([...sums].sort(([a], [b]) => a < b ? -1 : 1).slice(0, query.limit));
+    return limitedCounts(sums, query);
   }
 
   async journal(

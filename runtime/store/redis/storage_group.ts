@@ -105,12 +105,16 @@ export class StorageGroup implements LaneSource {
   }
 
   async labelCounts(
-    { kind, prefix, limit }: LabelsQuery,
+    { kind, prefix, limit, descending }: LabelsQuery,
   ): Promise<readonly (readonly [label: string, count: number])[]> {
     const counts = new Map<string, number>();
     const start = `${kind}\n${prefix}`;
-    for (let next = [start, "0"]; next[0] !== "" && counts.size <= limit;) {
-      const answer = await this.#run("labelCounts", "labels", [start, ...next]) as Uint8Array[];
+    for (
+      let next = [descending ? `${start}\u{10ffff}` : start, "0"];
+      next[0] !== "" && counts.size <= limit;
+    ) {
+      const terms = [start, ...next, limit + 1, descending ? "down" : "up"];
+      const answer = await this.#run("labelCounts", "labels", terms) as Uint8Array[];
       next = answer.slice(0, 2).map((part) => TEXT.decode(part));
       for (let at = 2; at < answer.length; at += 2) {
         const label = TEXT.decode(answer[at]).slice(kind.length + 1);

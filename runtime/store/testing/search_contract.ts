@@ -274,6 +274,13 @@ function textAndCountContract(check: Check): void {
     await store.apply([move("job-0", 1, { labels: ["#a=2"] })]);
     assert.deepEqual(await counts("#a="), [["#a=0", 104], ["#a=1", 105], ["#a=2", 1]]);
     assert.deepEqual(await counts("#a=", 1), [["#a=0", 104]]);
+    const last = await store.labelCounts({
+      kind: "job",
+      prefix: "#a=",
+      limit: 2,
+      descending: true,
+    });
+    assert.deepEqual([...last], [["#a=2", 1], ["#a=1", 105]]);
     while (await store.sweep({ nowMs: 10, limit: 100 }) > 0);
     assert.deepEqual(await counts("#"), [["#a=2", 1]]);
   });

@@ -13,6 +13,7 @@ import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/ownership/ownership.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import type { FoundPage } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { Within } from "../search.ts";
 import type { JobListQuery } from "../service.ts";
@@ -39,7 +40,7 @@ export interface FailureQuery extends Within {
 export interface FailureGroup {
   readonly id: string;
   readonly count: number;
-  /** When its oldest and its newest job failed, the earlier time first. */
+  /** When the first and the last of its jobs failed, to the second. */
   readonly firstAtMs: number;
   readonly lastAtMs: number;
   /** Of the job that failed at `lastAtMs`. */
@@ -110,15 +111,30 @@ export class Failures {
   /** Nothing if its jobs have gone meanwhile. */
   async #described({ id, count }: Pick<FailureGroup, "id" | "count">): Promise<FailureGroup[]> {
     const ends = await Promise.all(
-      (["oldest", "newest"] as const).map((order) =>
-        findJobs(this.system, { filter: { failure: id }, order, limit: 1 })
-      ),
+      (["oldest", "newest"] as const).map((order) => this.#end(id, order)),
     );
     const [first, last = first] = ends.flatMap(({ snapshots }) => snapshots).map((snapshot) => {
       const { spec: { name }, error, finishedAtMs } = decodeJob(snapshot);
       return { jobId: snapshot.id, name, error, lastAtMs: finishedAtMs ?? snapshot.createdAtMs };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
     return first && last ? [{ id, count, firstAtMs: first.lastAtMs, ...last }] : [];
+  }
+
+  /** The job of a group that failed first or last. */
+  async #end(id: string, order: JobListQuery["order"]): Promise<FoundPage> {
+    const one = { kind: JOB_KIND, limit: 1 };
+    const descending = order === "newest";
+    const seconds = await this.system.labelCounts({
+      ...one,
+      prefix: label.failedAt(id),
+      descending,
+    });
+    for (const second of seconds.keys()) {
+      const page = await this.system.find({ ...one, labels: [second], order });
+      if (page.snapshots.length > 0) return page;
+    }
+    // It has just been retried, say: the group is listed all the same.
+    return await findJobs(this.system, { filter: { failure: id }, order, limit: 1 });
   }
 
   /** How many more jobs are failed than `grouped` says. The tallies are read again: jobs may just have been retried. */

@@ -1,10 +1,13 @@
--- Labels: counts the actors of the listed labels that begin with a prefix. ARGV: prefix, and the LABEL and the chunk to go
--- on with. Answers the same two for the next call ('': the end), then each label and its count, which that call may add to.
+-- Labels: counts the actors of the listed labels that begin with a prefix. ARGV: prefix, the LABEL and the chunk to go
+-- on with, how many labels suffice, and 'up' or 'down'. Answers the LABEL and the chunk for the next call ('': the end),
+-- then each label and its count, which that call may add to.
 -- Cost: about 1,000 small calls.
 local prefix, from, chunk = ARGV[1], ARGV[2], ARGV[3]
-local NAMES, left = 200, 1000
+local NAMES, left = math.min(200, ARGV[4] + 1), 1000
+local range, bound = 'ZRANGEBYLEX', '(' .. prefix .. '\255'
+if ARGV[5] == 'down' then range, bound = 'ZREVRANGEBYLEX', '[' .. prefix end
 local answer = { '', '0' }
-for at, name in ipairs(call('ZRANGEBYLEX', G .. 'l', '[' .. from, '(' .. prefix .. '\255', 'LIMIT', 0, NAMES)) do
+for at, name in ipairs(call(range, G .. 'l', '[' .. from, bound, 'LIMIT', 0, NAMES)) do
   if at == NAMES then
     answer[1] = name
     break

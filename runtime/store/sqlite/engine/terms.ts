@@ -11,6 +11,7 @@
  */
 import { invariant } from "../../../fault.ts";
 import { hasKey } from "../../../snapshot.ts";
+import type { LabelsQuery } from "../../port.ts";
 import type { Database, Row, Statement } from "./database.ts";
 
 /** Words of different spaces are different terms. Labels and tallies also belong to a kind. */
@@ -55,7 +56,7 @@ export class Terms {
   readonly #last: Statement;
   readonly #forget: Statement;
   readonly #list: Statement;
-  readonly #prefixed: Statement;
+  readonly #prefixed: { readonly up: Statement; readonly down: Statement };
   readonly #uses: Statement;
   #next = 1;
 
@@ -68,10 +69,12 @@ export class Terms {
     this.#list = database.prepare(
       "SELECT word, count FROM term WHERE space = ? AND scope = ? AND count > 0",
     );
-    this.#prefixed = database.prepare(
-      `SELECT word, count FROM term WHERE space = ? AND scope = ? AND word >= ? AND word < ?
-       AND count > 0 ORDER BY word LIMIT ?`,
-    );
+    const prefixed = (order: string) =>
+      database.prepare(
+        `SELECT word, count FROM term WHERE space = ? AND scope = ? AND word >= ? AND word < ?
+       AND count > 0 ORDER BY word ${order} LIMIT ?`,
+      );
+    this.#prefixed = { up: prefixed("ASC"), down: prefixed("DESC") };
     this.#uses = database.prepare("SELECT count FROM term WHERE n = ?");
     this.#forget = database.prepare(
       `DELETE FROM term WHERE n IN (SELECT n FROM term WHERE count = 0 LIMIT ?)
@@ -142,12 +145,13 @@ export class Terms {
     return new Map(rows.map(([word, count]) => [fromColumn(word), count as number]));
   }
 
-  /** The same of the first `limit` words that begin with `prefix`. */
+  /** The same of the first or last `limit` words that begin with `prefix`. */
   listPrefixed(
     { space, scope }: TermPlace,
-    { prefix, limit }: { readonly prefix: string; readonly limit: number },
+    { prefix, limit, descending }: LabelsQuery,
   ): ReadonlyMap<string, number> {
-    const rows = this.#prefixed.all(space, scope, prefix, `${prefix}\u{10ffff}`, limit);
+    const statement = descending ? this.#prefixed.down : this.#prefixed.up;
+    const rows = statement.all(space, scope, prefix, `${prefix}\u{10ffff}`, limit);
     return new Map(rows.map(([word, count]) => [fromColumn(word), count as number]));
   }
 
