@@ -155,6 +155,48 @@ async function triages(browser: Browser, url: string): Promise<void> {
   await page.context().close();
 }
 
+/** Jobs that come while the question is open were not agreed to; what a form doesn't change stays. */
+async function doesNoMore(
+  browser: Browser,
+  { url, client }: { url: string; client: Client },
+): Promise<void> {
+  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
+  const failing = { name: "fail", queue: "few", retry: { attempts: 1 } };
+  await send(client, "POST /job", { ...failing, id: "counted" });
+  await send(client, "POST /job", { ...failing, id: "fails-later", delay: "1h", expires: "2h" });
+  await client.reach("counted", "failed");
+  await page.goto(`${url}/#/failures?queue=few`);
+  await page.getByRole("button", { name: "Dismiss…" }).click();
+  await page.getByRole("heading", { name: "Dismiss 1 job?" }).waitFor();
+  await send(client, "POST /job/fails-later/run", {});
+  await client.reach("fails-later", "failed");
+  await page.keyboard.press("Enter");
+  assert.equal(await page.getByText(/^Dismissed \d/).textContent(), "Dismissed 1 job");
+  await page.goto(`${url}/#/jobs`);
+  await page.getByRole("button", { name: "Cancel matching…" }).click();
+  await page.getByRole("heading", { name: /^Cancel \d+ jobs/ }).waitFor();
+  await send(client, "POST /job", { name: "echo", id: "spared", delay: "1h" });
+  await page.getByRole("button", { name: "Cancel them" }).click();
+  assert.match(await page.getByText(/^Cancelled \d/).textContent() ?? "", /^Cancelled [1-9]/);
+  assert.equal((await client.request<{ state: string }>("/job/spared")).body.state, "scheduled");
+  await page.goto(`${url}/#/new/job?from=fails-later`);
+  await page.getByText("Deadlines and expiry are not copied").waitFor();
+  await send(client, "PUT /alerts/rules/one", {
+    on: ["node.lost"],
+    channels: ["ops"],
+    groupBy: [],
+  });
+  const rules = async () => (await client.request("/alerts/rules")).body;
+  const before = await rules();
+  await page.goto(`${url}/#/alerts`);
+  await page.getByRole("button", { name: /^Edit/ }).click();
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByText("Saved the rule one").waitFor();
+  assert.deepEqual(await rules(), before);
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+}
+
 /** Counts by state, a saved view, the way back to it by keyboard, times in UTC, and its jobs as a file. */
 async function browses(browser: Browser, url: string): Promise<void> {
   const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
@@ -253,5 +295,7 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
     "jobs are run, cancelled and traced, schedules paused, limits set",
     () => acts(browser, url),
   );
+  await test.step("no more is changed than was agreed to", () =>
+    doesNoMore(browser, { url, client }));
   await test.step("the first key is made, and used", () => makesFirstKey(browser, url));
 });

@@ -160,7 +160,7 @@ const LISTS = /* GraphQL */ `
     state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
     failure: ID search: String ids: [ID!]
   }
-  type JobMatches { total: Int states: JSON cursor: String }
+  type JobMatches { total: Int states: JSON at: String cursor: String }
 `;
 
 const ROOTS = /* GraphQL */ `

@@ -31,6 +31,7 @@ import {
 } from "./job_filter.ts";
 import type { JobFilter, JobService } from "../../services/jobs/service.ts";
 import { jobText } from "./job_view.ts";
+import { iso } from "../schemas/moment.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
 import { BAD_CURSOR, pageResult } from "../routes/page.ts";
 
@@ -39,7 +40,7 @@ export function jobListRoutes(clock: Clock): Route[] {
   return [
     listRoute(clock),
     countsRoute(),
-    matchesRoute(),
+    matchesRoute(clock),
     actionRoute("retry"),
     actionRoute("cancel"),
     actionRoute("purge"),
@@ -92,7 +93,7 @@ function countsRoute(): Route {
   });
 }
 
-function matchesRoute(): Route {
+function matchesRoute(clock: Clock): Route {
   return route({
     method: "GET",
     path: "/jobs/matches",
@@ -109,6 +110,7 @@ function matchesRoute(): Route {
       const terms = JSON.stringify([filter, "count"]);
       const cursor = query.cursor === undefined ? null : openCursor(query.cursor, terms);
       if (cursor === undefined) return BAD_CURSOR;
+      const at = iso(Math.min(clock.wallMs() + 1, filter.toMs ?? Infinity));
       const found = await jobs.matches({
         filter,
         id: query.id,
@@ -117,6 +119,7 @@ function matchesRoute(): Route {
       return {
         states: { ...zeros(), ...Object.fromEntries(found.states) },
         total: [...found.states.values()].reduce((sum, count) => sum + count, 0),
+        at,
         cursor: found.cursor === null ? null : sealCursor(found.cursor, terms),
       };
     },

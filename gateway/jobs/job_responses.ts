@@ -5,7 +5,7 @@
 import { JOB_STATES } from "../../actors/job/messages.ts";
 import { z } from "../../deps.ts";
 import { jobId } from "../schemas/fields.ts";
-import { cursorResponseSchema, warnings } from "../schemas/responses.ts";
+import { cursorResponseSchema, moment, warnings } from "../schemas/responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 
 /** What became of a submission: the whole job, or its id for clients that prefer so. */
@@ -61,6 +61,7 @@ export const countsResponseSchema = z.strictObject({
 export const matchesResponseSchema = z.strictObject({
   states: stateCounts,
   total: z.int(),
+  at: moment.meta({ description: "Now, or `to` if earlier. As `to`, it leaves out later jobs." }),
   cursor: cursorResponseSchema,
 }).meta({ id: "JobMatches" });
 

@@ -173,7 +173,7 @@ export async function editRule({ channels, rules }, rule) {
       fieldRow([["Queues", "queue"], ["Handlers", "name"], ["Schedules", "schedule"]]
         .map(([label, name]) => listField(label, `match.${name}`, { placeholder: "All" }))),
       el("small", {}, "Put commas between several; * stands for any text."),
-      moreRuleFields(),
+      moreRuleFields(rule),
     ],
     value: rule ?? { on: ["job.failed"], channels: names.length === 1 ? names : undefined },
     confirm: "Save",
@@ -186,7 +186,7 @@ export async function editRule({ channels, rules }, rule) {
   return saved !== null;
 }
 
-function moreRuleFields() {
+function moreRuleFields(rule) {
   const like = (placeholder, hint = "") => ({ placeholder, hint });
   return [
     folded(
@@ -217,7 +217,9 @@ function moreRuleFields() {
       listField("Only jobs with these tags", "match.tag", like("All")),
       choicesField("One incident for each", "groupBy", {
         choices: ["queue", "name", "schedule", "node", "webhook"],
-        hint: "None: as is usual for the event.",
+        hint: rule?.groupBy?.length === 0
+          ? "None: one for all."
+          : "None: as is usual for the event.",
       }),
       jsonField("Quiet hours", "silence", {
         hint: '[{"from": "22:00", "to": "06:00", "timezone": "Europe/Berlin"}]',

@@ -160,8 +160,10 @@ export function checkField(label, path, { hint = "" } = {}) {
  */
 export function choicesField(label, path, { choices, hint }) {
   const boxes = el("div", { class: "choices" });
-  const write = (values = []) => {
-    const ticked = [values].flat();
+  let set;
+  const write = (values) => {
+    set = values;
+    const ticked = [values ?? []].flat();
     const box = (value) =>
       el("input", { type: "checkbox", value, checked: ticked.includes(value) });
     const all = [...new Set([...choices, ...ticked])];
@@ -169,6 +171,7 @@ export function choicesField(label, path, { choices, hint }) {
   };
   const read = () => {
     const values = [...boxes.querySelectorAll(":checked")].map(({ value }) => value);
+    if (new Set(values).symmetricDifference(new Set([set ?? []].flat())).size === 0) return set;
     return values.length === 0 ? undefined : values;
   };
   write();

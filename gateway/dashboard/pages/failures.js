@@ -99,9 +99,11 @@ export function failuresPage(page) {
       "aria-current": name === view && "true",
     })
   );
+  const { queue } = page.query;
+  const filter = { state: "failed", ...(queue && { queue }) };
   const search = searchForm(
     page,
-    (search) => location.hash = `/jobs?${new URLSearchParams({ state: "failed", search })}`,
+    (search) => location.hash = `/jobs?${new URLSearchParams({ ...filter, search })}`,
   );
   const bar = el(
     "div",
@@ -109,7 +111,6 @@ export function failuresPage(page) {
     el("nav", { class: "views", "aria-label": "Which failures" }, tabs),
     search,
   );
-  const { queue } = page.query;
   const head = queue
     ? page.head(`Failures in ${queue}`, link("/failures", "All queues"))
     : page.head("Failures");

@@ -1,12 +1,16 @@
 /**
  * JobActions: a command on many jobs: says how many first, shows how far it is, and tells what came of it.
  *
- * Counting and acting are bounded calls that are repeated; closing the dialog stops both.
+ * Counting and acting are bounded calls that are repeated; closing the dialog stops both. Jobs that are submitted after
+ * the count are spared, and no filter is applied to more jobs than it had.
  * @module
  */
 import { get, post } from "../api.js";
 import { button, el, modal, show, toast } from "./dom.js";
 import { count, many } from "./format.js";
+
+/** Jobs of one request. */
+const STEP = 500;
 
 /** The commands, and the states of the jobs that take them. */
 export const COMMANDS = {
@@ -66,13 +70,19 @@ export async function actOn(command, { filters, which }) {
     el("div", { class: "row end" }, away, go),
   );
   dialog.addEventListener("close", () => resolve(false));
-  const parts = filters.flatMap((filter) => byState(filter, states));
+  const parts = filters.flatMap((filter) => byState(filter, states))
+    .map((filter) => ({ filter, left: 0 }));
+  let at;
   let total = 0;
   try {
     const counts = (query) =>
       query.ids ? { total: query.ids.length, cursor: null } : get("/jobs/matches", query);
-    for await (const answer of pages(parts, counts, dialog)) {
-      show(status, `Counting… ${count(total += answer.total)} so far`);
+    for (const part of parts) {
+      for await (const answer of pages(part.filter, counts, dialog)) {
+        at ??= answer.at;
+        part.left += answer.total;
+        show(status, `Counting… ${count(total += answer.total)} so far`);
+      }
     }
     dialog.children[0].textContent = dialog.ariaLabel = total === 0
       ? `Nothing to ${verb.toLowerCase()}`
@@ -89,7 +99,10 @@ export async function actOn(command, { filters, which }) {
   away.textContent = "Stop";
   away.focus();
   // Jobs that are not over change their states, and could slip from one part to another.
-  await apply(command, { parts: command === "cancel" ? filters : parts, total, status, dialog });
+  const agreedTo = command === "cancel"
+    ? filters.map((filter) => ({ filter, left: total }))
+    : parts;
+  await apply(command, { parts: agreedTo, total, at, status, dialog });
   return true;
 }
 
@@ -102,18 +115,28 @@ function byState(filter, states) {
   }));
 }
 
-async function* pages(filters, ask, dialog) {
-  for (const filter of filters) {
-    let cursor;
-    while (cursor !== null && dialog.open) {
-      const answer = await ask({ ...filter, cursor });
-      cursor = answer.cursor;
-      yield answer;
-    }
+async function* pages(filter, ask, dialog) {
+  let cursor;
+  while (cursor !== null && dialog.open) {
+    const answer = await ask({ ...filter, cursor });
+    cursor = answer.cursor;
+    yield answer;
   }
 }
 
-async function apply(command, { parts, total, status, dialog }) {
+/** Applies the command to the `left` jobs that `filter` had at the time `at`; yields how many each request changed. */
+async function* steps(command, { filter, left, at }, dialog) {
+  // Without a state, jobs that are over match too, and would use up the limit.
+  const bounds = () =>
+    filter.ids ? {} : { to: at, limit: filter.state ? Math.min(left, STEP) : STEP };
+  const ask = (body) => post(`/jobs/${command}`, { ...body, ...bounds() });
+  for await (const { done } of pages(filter, ask, dialog)) {
+    yield done;
+    if ((left -= done) <= 0) return;
+  }
+}
+
+async function apply(command, { parts, total, at, status, dialog }) {
   let [done, trouble] = [0, ""];
   const tell = () =>
     show(
@@ -123,9 +146,11 @@ async function apply(command, { parts, total, status, dialog }) {
     );
   tell();
   try {
-    for await (const answer of pages(parts, (body) => post(`/jobs/${command}`, body), dialog)) {
-      done += answer.done;
-      tell();
+    for (const part of parts.filter(({ left }) => left > 0)) {
+      for await (const more of steps(command, { ...part, at }, dialog)) {
+        done += more;
+        tell();
+      }
     }
     if (!dialog.open) trouble = ", then stopped";
     else if (done < total) {
