@@ -57,7 +57,7 @@ export const REDIS_REPLICA_LOOK_MS = 100;
 export const REDIS_RECONNECT_MAX_MS = 500;
 /**
  * A script may take 5 ms, because Redis serves no other client meanwhile; this limit and the following keep to that.
- * Writes of a node's commit: ~18 µs each.
+ * Writes of a node's commit: up to ~18 µs each, where no two share a shard.
  */
 export const REDIS_COMMIT_WRITES_MAX = 160;
 /** Actors and chunks that one page of a search visits: ~5 µs each. */
