@@ -20,6 +20,8 @@ export const SETTINGS_KIND = "alert-settings";
 export const SETTINGS_ID = actorId(`${ALERT_ID_PREFIX}settings`);
 /** Room for some 200 rules and their channels; silences have as much again. */
 const SETTINGS_CHARS_MAX = 128 * 1024;
+/** The silences of one top-level namespace, so that one team leaves room for others. */
+const TEAM_CHARS_MAX = 32 * 1024;
 
 /** Jobs that fail into the group `name` raise no `job.failed` until then. */
 export interface FailureSilence {
@@ -108,7 +110,7 @@ function changed(
   message: SettingsMessage,
   nowMs: number,
 ): AlertSettings | SettingsReply {
-  const { rules, channels, silences } = state;
+  const { rules, channels } = state;
   switch (message.kind) {
     case "put-rule": {
       const known = [...message.fileChannels, ...channels.map(({ name }) => name)];
@@ -133,11 +135,24 @@ function changed(
       };
     }
     case "silence":
-      return {
-        ...state,
-        silences: put(silences, message.silence).filter(({ untilMs }) => untilMs > nowMs),
-      };
+      return silenced(state, message.silence, nowMs);
   }
+}
+
+function silenced(
+  state: AlertSettings,
+  silence: FailureSilence,
+  nowMs: number,
+): AlertSettings | SettingsReply {
+  const silences = put(state.silences, silence).filter(({ untilMs }) => untilMs > nowMs);
+  const teamOf = ({ name }: FailureSilence) => name.split(/[.~]/)[0];
+  const team = teamOf(silence);
+  const chars = JSON.stringify(silences.filter((one) => teamOf(one) === team)).length;
+  if (chars <= TEAM_CHARS_MAX || silence.untilMs <= nowMs) return { ...state, silences };
+  return {
+    kind: "refused",
+    why: `silences of ${team} may take ${TEAM_CHARS_MAX / 1024} KiB: end some first`,
+  };
 }
 
 function bounded(next: AlertSettings | SettingsReply): AlertSettings | SettingsReply {
