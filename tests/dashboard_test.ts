@@ -34,6 +34,9 @@ async function acts(browser: Browser, url: string): Promise<void> {
   await page.goto(`${url}/#/jobs/broken`);
   const trace = await page.getByRole("link", { name: "Open the trace" }).getAttribute("href");
   assert.equal(trace, `https://traces.example/trace/${TRACE_ID}`);
+  await page.goto(`${url}/#/schedules/nightly/edit`);
+  for (const name of ["JSON", "Form"]) await page.getByRole("button", { name }).click();
+  assert.ok(await page.getByLabel("Repeats").isVisible());
   await page.goto(`${url}/#/schedules/nightly`);
   await page.getByRole("button", { name: "Pause…" }).click();
   await page.getByRole("button", { name: "Pause", exact: true }).click();
@@ -134,9 +137,10 @@ async function triages(browser: Browser, url: string): Promise<void> {
   await page.getByRole("heading", { name: "Dismiss 1 job?" }).waitFor();
   await page.keyboard.press("Enter");
   await page.getByText("No failure waits for you").waitFor();
+  assert.equal(await page.evaluate("document.activeElement.tagName"), "MAIN");
   await page.getByRole("link", { name: "Dismissed" }).click();
   await page.getByRole("link", { name: /^CarrierError/ }).click();
-  await page.getByLabel("Tick broken").check();
+  await page.getByLabel("Tick broken").press("x");
   await page.getByText("Thrown at").waitFor();
   assert.deepEqual(await violations(page), []);
   await page.getByRole("button", { name: "Restore 1…" }).click();

@@ -72,7 +72,9 @@ function* fromTable(text: string): Generator<string> {
       .map((cell) => trimmed(cell.replace(/^"|"$/g, "")));
     const [date, ...others] = new Set(cells.flatMap((cell) => dateOf(cell) ?? []));
     const odd = cells.find((cell) => DATE_LIKE.test(cell) && dateOf(cell) === undefined);
-    if (odd !== undefined) throw new CalendarTextError(`not a date: ${shown(odd)}`, at + 1);
+    if (odd !== undefined) {
+      throw new CalendarTextError(`not a date: ${shown(odd)}; write it like 2027-12-25`, at + 1);
+    }
     if (others.length > 0) throw new CalendarTextError("has several dates: keep one a row", at + 1);
     if (date !== undefined) yield date;
     else if (begun && cells.some((cell) => cell !== "")) {

@@ -41,7 +41,7 @@ Deno.test("readCalendar() takes a table as spreadsheets save it", () => {
   assert.deepEqual(datesOf("de.txt", "1.1.2027 # Neujahr\n06.01.2027"), dates);
   for (
     const [text, problem] of [
-      ["date\n1/6/2027", /^line 2: not a date: 1\/6\/2027$/],
+      ["date\n1/6/2027", /^line 2: not a date: 1\/6\/2027; write it like/],
       ["date\n1 Jan 2027\n2027-01-06", /^line 2: not a date/],
       ["date\n2027-01-01\nEpiphany", /^line 3: has no date: Epiphany$/],
       ["from,to\n2027-01-01,2027-01-06", /^line 2: has several dates/],

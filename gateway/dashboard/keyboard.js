@@ -68,7 +68,7 @@ export function listenToKeys({ toggleTheme }) {
     if (path !== undefined) location.hash = path;
     else if (key === "/") focusSearch(event);
     else if (key === "?") showHelp();
-    else if (key === "x") find("tr.at .tick input")?.click();
+    else if (key === "x") currentRow()?.querySelector(".tick input")?.click();
     else if (key === "a") find(".tick-bar button")?.focus();
     else if (key === "t") toggleTheme();
     else if (key === "j" || key === "k") moveRow(key === "j" ? 1 : -1);
@@ -122,12 +122,17 @@ function focusSearch(event) {
   search.select();
 }
 
+/** The row that has the focus, or else the marked one. */
+function currentRow() {
+  return find("tbody tr:focus-within") ?? find("tbody tr.at");
+}
+
 function moveRow(step) {
   const rows = [...document.querySelectorAll("tbody tr[data-href]")];
-  const at = rows.findIndex((row) => row.classList.contains("at"));
+  const at = rows.indexOf(currentRow());
   const next = rows[Math.min(rows.length - 1, Math.max(0, at + step))];
   if (next === undefined) return;
-  rows[at]?.classList.remove("at");
+  find("tr.at")?.classList.remove("at");
   next.classList.add("at");
   // Enter is for the row now, not for the link that led here.
   find("main").focus({ preventScroll: true });
@@ -135,6 +140,6 @@ function moveRow(step) {
 }
 
 function openRow() {
-  const row = find("tbody tr.at");
-  if (row !== null) location.hash = row.dataset.href;
+  const row = currentRow();
+  if (row?.dataset.href) location.hash = row.dataset.href;
 }

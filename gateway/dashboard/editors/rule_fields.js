@@ -102,7 +102,7 @@ export function ruleFields() {
     ...{ cron: [cron, dialect], every: [every], rrule: [rrule] },
   };
   const reveal = () => {
-    const wanted = shown[readFields(choice).mode];
+    const wanted = shown[mode.querySelector("select").value];
     for (const field of Object.values(shown).flat()) field.hidden = !wanted.includes(field);
   };
   const arrange = (body) => (writeFields(choice, choiceOf(body)), reveal());

@@ -64,6 +64,8 @@ export class Ticks {
 
   /** Unticks all. */
   clear() {
+    // The bar is about to go, and so may the rows.
+    if (this.bar.matches(":focus-within")) this.bar.closest("main").focus({ preventScroll: true });
     this.#set(this.#boxes, false);
   }
 
