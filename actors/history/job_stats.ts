@@ -26,7 +26,11 @@ export class JobStats {
   /** Counts the change of a job from one state to another. */
   observe({ before, after }: Pick<JobEvent, "before" | "after">): void {
     const { state, running, attempts } = after;
-    if (running !== null) return this.lag.observe(running.startedAtMs - after.runAtMs);
+    if (running !== null) {
+      // A job whose attempt was lost or interrupted keeps its due time, but has only waited since.
+      const dueMs = Math.max(after.runAtMs, attempts.at(-1)?.finishedAtMs ?? 0);
+      return this.lag.observe(running.startedAtMs - dueMs);
+    }
     if (state === "completed") this.completed++;
     else if (state === "failed") this.failed++;
     else if (state === "cancelled") this.cancelled++;
