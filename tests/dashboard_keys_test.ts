@@ -72,7 +72,7 @@ async function signsIn(browser: Browser): Promise<void> {
   await enter("wrong");
   await page.getByText("did not take the key").waitFor();
   await enter("reader");
-  await page.getByRole("link", { name: "mail" }).waitFor();
+  await page.getByRole("link", { name: "mail", exact: true }).waitFor();
   await page.getByText("key reader").waitFor();
   await page.goto(`${node.url}/#/jobs`);
   await page.getByText("No jobs yet").waitFor();
