@@ -48,10 +48,13 @@ export async function upgrade(
   const ledger = await Deno.readTextFile(rig.workspace.path("handlers/ledger.ts"));
   await rig.workspace.writeHandler("ledger", ledger.replace(/grace: .*/, ""));
   await rig.workspace.writeHandler("declined", DECLINED_HANDLER);
-  await Promise.all(options.names.map((name) => rig.add(name)));
+  const { client } = await rig.add(options.names[0]!);
+  // Before the others start: a running node learns of a webhook up to two seconds later.
+  const hook = { url: `${receiver.url}/hook`, states: ["completed"], queues: ["hooked*"] };
+  await ask(client, "POST /webhook", { id: "hook", ...hook });
+  await Promise.all(options.names.slice(1).map((name) => rig.add(name)));
   await rig.untilBalanced();
-  const [{ client }] = rig.nodes as [RigNode];
-  await beginLastingWork(client, receiver);
+  await beginLastingWork(client);
   const { jobsPerSecond } = options;
   const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, jobsPerSecond });
   const [submitting, beganMs] = [load.run(), performance.now()];
@@ -129,10 +132,8 @@ async function cross(
   }
 }
 
-async function beginLastingWork(client: Client, receiver: Receiver): Promise<void> {
+async function beginLastingWork(client: Client): Promise<void> {
   const job = { name: "ledger", queue: "lasting" };
-  const hook = { url: `${receiver.url}/hook`, states: ["completed"], queues: ["hooked*"] };
-  await ask(client, "POST /webhook", { id: "hook", ...hook });
   const misfire = { policy: "catch-up", window: "1h" };
   await ask(client, "PUT /schedule/tick", { every: "1s", overlap: "allow", misfire, job });
   const slow = { key: "slow", job: { ...job, timeout: "1h", payload: { until: "end" } } };
