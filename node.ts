@@ -128,7 +128,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
   const ready = becomeReady(parts, { url: served.url, options });
   const endCollecting = collectWhenIdle(parts.clock, {
-    worked: () => parts.system.load().writes,
+    worked: () => parts.system.work,
     collect: exposedCollector(),
   });
   let stopped: Promise<void> | undefined;

@@ -72,6 +72,7 @@ export class NodeSystem implements ActorSystem {
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
   readonly #adopter: Adopter;
+  #notices = 0;
   readonly #wakeMessages: WakeMessages;
   #draining = false;
   #closed = false;
@@ -259,6 +260,11 @@ export class NodeSystem implements ActorSystem {
     };
   }
 
+  /** Grows while the node is busy: its writes, and the actors that others inserted for it. */
+  get work(): number {
+    return this.#commits.counters.writes + this.#notices;
+  }
+
   /** Actors deleted since the start, and the state of the shards: for metrics. */
   tally() {
     const { missing, moves } = this.#ownership;
@@ -297,6 +303,7 @@ export class NodeSystem implements ActorSystem {
 
   /** Another node inserted an actor in a shard of this one. */
   scheduled(entry: InsertNotice): void {
+    this.#notices++;
     this.#inserter.insertedElsewhere(entry, this.shardOf(entry.id));
   }
 

@@ -10,22 +10,15 @@
  */
 import { Packr } from "../../deps.ts";
 
-/** Makes the packer write from the start of its buffer: its previous result is overwritten. */
-const REUSE_BUFFER = 512;
-
-/** In that mode the packer returns its whole buffer, with the range of the result. */
-interface PackedBuffer extends Uint8Array {
-  readonly start?: number;
-  readonly end?: number;
-}
-
 /** Binary data is copied, because the receive buffer is reused. */
 const packer = new Packr({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
 
-/** Packs `body`; throws when it can't be packed. The result is valid until the next call. */
+/**
+ * Packs `body`; throws when it can't be packed. Not in the library's mode that reuses the buffer: that adds properties to
+ * a buffer that all packers share, after which V8 may write each byte by its slowest path, also those for Redis.
+ */
 export function packBody(body: unknown): Uint8Array {
-  const packed: PackedBuffer = packer.pack(body, REUSE_BUFFER);
-  return packed.subarray(packed.start, packed.end);
+  return packer.pack(body);
 }
 
 /** Unpacks the bytes from `start` to `end`; throws when they aren't exactly one body. */
