@@ -107,10 +107,10 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   reserve(entry: DueEntry): AdmissionResult {
     const { slots, remote } = this.#options;
     const room = slots.reserve(entry);
-    if (room === "held" || remote === undefined) return room;
+    if (room === "held") return room;
     if (this.#reservedRemotely.has(entry.id) || !slots.isFull(entry)) return room;
-    const place = remote.pick();
-    if (place === undefined) return room;
+    const place = remote?.pick();
+    if (place === undefined) return "no-slot";
     this.#reservedRemotely.set(entry.id, place);
     return "held";
   }

@@ -155,7 +155,7 @@ Deno.test("reserve() reserves a slot of another node only when this one is full 
   assert.equal(dispatcher.reserve(three), "held");
   assert.equal(dispatcher.executorOf(three.id), place);
   assert.equal(dispatcher.reserve(three), "no-queue", "once");
-  assert.equal(dispatcher.reserve(four), "no-queue", "no node has room");
+  assert.equal(dispatcher.reserve(four), "no-slot", "no node has room");
   dispatcher.wakeEnded(three);
   assert.equal(dispatcher.executorOf(three.id), undefined);
 });

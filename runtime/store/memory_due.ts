@@ -6,7 +6,7 @@
  * @module
  */
 import { hasKey } from "../snapshot.ts";
-import type { LaneQuery, LanesPage, LanesQuery } from "./port.ts";
+import type { LaneQuery, LanesPage, LanesQuery, RangeQuery } from "./port.ts";
 
 /** The index's entry of one actor. */
 export interface DueKey {
@@ -73,9 +73,10 @@ export class DueIndex {
   }
 
   /** The first `limit` of all lanes in `[fromMs, untilMs)` by wake time, then serial. */
-  between(query: { fromMs: number; untilMs: number; limit: number }, mine: IsMine): DueKey[] {
+  between(query: RangeQuery, mine: IsMine): DueKey[] {
     const found: DueKey[] = [];
-    for (const ranks of this.#lanes.values()) {
+    for (const [lane, ranks] of this.#lanes) {
+      if (query.keyed && !hasKey(lane)) continue;
       for (const list of ranks.values()) {
         const start = placeOf(list, { wakeAtMs: query.fromMs, serial: -1 });
         let room = query.limit;

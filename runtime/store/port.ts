@@ -149,6 +149,8 @@ export interface LaneQuery {
 
 /** Selects due actors of all lanes by time. */
 export interface RangeQuery {
+  /** Only lanes with keys, at a cost that doesn't grow with the number of queues. */
+  readonly keyed?: true;
   readonly fromMs: number;
   readonly untilMs: number;
   readonly limit: number;

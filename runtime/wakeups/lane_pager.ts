@@ -1,13 +1,15 @@
 /**
  * LanePager: which page of the store's lanes is to be read next.
  *
- * Intuition: there are few lanes without keys: every rescan reads all of them. There may be very many with keys: a
- * rescan reads one page, and the next one continues; a full round reads all pages at once.
+ * Intuition: there are few lanes without keys: every rescan reads them, those with a backlog in turn. There may be very
+ * many with keys: a rescan reads one page, and the next one continues; a full round reads everything at once.
  *
  * Invariants: wakeups.LR1. One page is read at a time. wakeups.LR2. A requested round starts from the beginning,
- * however far another one is.
+ * however far another one is. wakeups.LR3. A rescan reads at most `BACKLOGS_RESCAN_MAX` lanes without keys that have
+ * entries in memory: those that were left out longest.
  * @module
  */
+import { BACKLOGS_RESCAN_MAX } from "../limits.ts";
 import type { LanesPage } from "../store/port.ts";
 
 /** A read; null: the lanes without keys. */
@@ -25,6 +27,8 @@ export class LanePager {
   /** The page that follows; null: the first. */
   #after: string | null = null;
   #reading = false;
+  /** Lanes with a backlog, in the order of their turns (wakeups.LR3). */
+  #backlogs: readonly string[] = [];
 
   /** True when the store had lanes with keys at the last read. */
   get hasKeys(): boolean {
@@ -57,6 +61,19 @@ export class LanePager {
     }
     this.#page = false;
     return this.#read(this.#after ?? this.#start);
+  }
+
+  /** Which lanes of a page are to be read (wakeups.LR3). Before {@link read}. */
+  choose(
+    { after, lanes }: Pick<LanesPage, "lanes"> & Pick<LanesRead, "after">,
+    hasBacklog: (lane: string) => boolean,
+  ): readonly string[] {
+    if (after !== null || this.#round === "wanted") return lanes;
+    const busy = new Set(lanes.filter(hasBacklog));
+    const turns = [...new Set([...this.#backlogs.filter((lane) => busy.has(lane)), ...busy])];
+    const chosen = turns.splice(0, BACKLOGS_RESCAN_MAX);
+    this.#backlogs = [...turns, ...chosen];
+    return [...lanes.filter((lane) => !busy.has(lane)), ...chosen];
   }
 
   /** A page was read; true when it was the first of all lanes with keys. */

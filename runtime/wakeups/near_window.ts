@@ -266,7 +266,8 @@ export class NearWindow {
   }
 
   #lanesRead(page: LanesPage & { readonly after: string | null }): void {
-    this.#queues.lanesFound(page.lanes, { first: this.#rounds.read(page) });
+    const lanes = this.#rounds.choose(page, (lane) => this.#queues.hasEntries(lane));
+    this.#queues.lanesFound(lanes, { first: this.#rounds.read(page) });
   }
 
   #recentRead({ entries }: AnswerTo<"recent-read">): void {

@@ -50,6 +50,8 @@ class ReadyQueue<Entry extends DueEntry> {
   /** Lanes that may have something to take, in the order of their turns. */
   readonly turns = new Set<ReadyLane<Entry>>();
   readonly shut = new Set<ReadyLane<Entry>>();
+  /** It was refused for lack of the slots that queues share, so it is one of them. */
+  sharesSlots = false;
 
   constructor(private readonly bounds: WindowBounds) {}
 
@@ -102,6 +104,11 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** True when lanes that found no room can be listed again. */
   get hasPlaceForOthers(): boolean {
     return this.#crowded && this.#madePlace && this.#hasPlace;
+  }
+
+  /** True when a lane has an entry that waits for its turn. */
+  hasEntries(name: string): boolean {
+    return this.#lanes.get(name)?.peek() !== undefined;
   }
 
   /** The store has these lanes: each may have entries that were not announced. `first`: the first page of all. */
@@ -179,6 +186,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     const taken: Entry[] = [];
     // Both iterators also reach the queues that go to the back meanwhile; one without capacity keeps its place.
     const [turns, short] = [this.#turns.values(), this.#short.values()];
+    let hasSlots = true;
     while (taken.length < options.count) {
       const extra = this.#hasExtraTurn ? short.next().value : undefined;
       if (extra?.isShort === false) {
@@ -187,8 +195,10 @@ export class ReadyQueues<Entry extends DueEntry> {
       }
       const line = extra ?? turns.next().value;
       if (line === undefined) break;
+      if (!hasSlots && line.sharesSlots) continue;
       const entry = this.#takeFrom(line, options);
-      if (entry === "no-queue") continue;
+      if (entry === "no-slot") [hasSlots, line.sharesSlots] = [false, true];
+      if (entry === "no-slot" || entry === "no-queue") continue;
       this.#turns.delete(line);
       this.#short.delete(line);
       if (entry === undefined) continue;
@@ -223,7 +233,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   #takeFrom(
     line: ReadyQueue<Entry>,
     { best, reserve }: TakeOptions<Entry>,
-  ): Entry | "no-queue" | void {
+  ): Entry | "no-queue" | "no-slot" | void {
     for (let lane = firstOf(line.turns); lane; lane = firstOf(line.turns)) {
       const entry = best(lane);
       if (entry === undefined) {
@@ -232,7 +242,7 @@ export class ReadyQueues<Entry extends DueEntry> {
         continue;
       }
       const room = reserve(entry);
-      if (room === "no-queue") return room;
+      if (room === "no-queue" || room === "no-slot") return room;
       if (room === "no-lane" || line.turns.size > 1) line.turns.delete(lane);
       if (room === "no-lane") {
         line.shut.add(lane);

@@ -209,3 +209,14 @@ Deno.test("a short queue doesn't wait for a round of long ones, which all go on 
   );
   assert.equal(new Set(take(200, room)).size, 200);
 });
+
+Deno.test("while the shared slots are taken, one queue asks for all, and each keeps its place", () => {
+  const { announce, take } = setup();
+  for (const lane of ["job/a", "job/b", "job/c"]) announce(lane);
+  take(9, () => "no-slot");
+  announce("flow/due");
+  const asked: string[] = [];
+  take(9, (lane) => asked.push(lane) && lane === "flow/due" ? "held" : "no-slot");
+  assert.deepEqual(asked, ["job/a", "flow/due"]);
+  assert.deepEqual(take(9), ["job/a", "job/b", "job/c"]);
+});

@@ -5,10 +5,10 @@
 import type { DueEntry } from "../snapshot.ts";
 
 /**
- * The outcome of a reservation: `held`; no capacity in this `lane`, while others of its queue may have some; or none in
- * the whole queue now.
+ * The outcome of a reservation: `held`; no capacity in this `lane`, while others of its queue may have some; none in
+ * the whole queue now; or no slot, neither for this queue nor for any other that has ever got this answer.
  */
-export type AdmissionResult = "held" | "no-lane" | "no-queue";
+export type AdmissionResult = "held" | "no-lane" | "no-queue" | "no-slot";
 
 /** Decides which due actors may be woken now, and learns when their wake-ups end. */
 export interface WakeAdmission {

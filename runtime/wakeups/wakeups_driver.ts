@@ -207,7 +207,7 @@ export class WakeupsDriver {
     }
     if (read.kind === "read-recent") {
       const span = { fromMs: read.fromMs, untilMs: clock.wallMs(), limit: this.#readMax };
-      const { entries } = await store.dueBetween({ ...span, ...ours });
+      const { entries } = await store.dueBetween({ ...span, ...ours, keyed: true });
       return {
         kind: "recent-read",
         entries: entries.filter(({ id }) => !isActive(id) && !this.#unreached.has(id)),

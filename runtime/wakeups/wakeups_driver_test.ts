@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Fault } from "../fault.ts";
 import {
   ARM_AHEAD_MS,
+  BACKLOGS_RESCAN_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_EVERY_MS,
   STORE_RETRY_MIN_MS,
@@ -264,4 +265,27 @@ Deno.test("close() wakes nothing more and leaves no timer", async () => {
   await clock.pass(20_000);
   assert.deepEqual(woken, []);
   assert.equal(clock.timers, 0);
+});
+
+Deno.test("rescans read backlogs in turn, other queues at once, and all for new shards (wakeups.LR3)", async () => {
+  const { clock, model, driver, state } = setup();
+  const lanes = Array.from({ length: 3 * BACKLOGS_RESCAN_MAX }, (_, at) => `job/q${at}`);
+  const putInAll = (id: string) =>
+    model.put(...lanes.map((lane, at) => dueEntry(`${id}${at}`, clock.wallMs() - 5, { lane })));
+  state.room = 0;
+  putInAll("first");
+  driver.start();
+  await settle();
+  putInAll("untold");
+  await clock.pass(WINDOW_RESCAN_MS);
+  assert.equal(driver.size, lanes.length + BACKLOGS_RESCAN_MAX);
+  await clock.pass(2 * WINDOW_RESCAN_MS);
+  assert.equal(driver.size, model.entries.size);
+  model.put(dueEntry("alone", clock.wallMs(), { lane: "job/idle" }));
+  await clock.pass(WINDOW_RESCAN_MS);
+  assert.equal(driver.size, model.entries.size);
+  putInAll("gained");
+  driver.gained();
+  await settle();
+  assert.equal(driver.size, model.entries.size);
 });

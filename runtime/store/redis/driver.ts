@@ -220,7 +220,7 @@ export class RedisStore implements Store {
     return this.#laneReader.first(query, this.#shardParts(query.shards ?? this.#shards));
   }
 
-  async dueBetween({ fromMs, untilMs, limit, shards }: RangeQuery): Promise<DueRange> {
+  async dueBetween({ fromMs, untilMs, limit, shards, keyed }: RangeQuery): Promise<DueRange> {
     // Fewer than asked for is valid: the answer says how far it reaches.
     const most = Math.min(limit, REDIS_DUE_MAX);
     let found: Due[] = [];
@@ -229,7 +229,7 @@ export class RedisStore implements Store {
       for (let left = items; left.length > 0;) {
         // Actors with equal wake times are ordered by age: also those at the end of the range so far.
         const toMs = Math.min(untilMs, completeToMs + 1);
-        const part = await this.#group(group).dueBetween({ fromMs, toMs, most }, left);
+        const part = await this.#group(group).dueBetween({ fromMs, toMs, most, keyed }, left);
         left = left.slice(part.dealtWith);
         found = [...found, ...part.found].sort(byWake);
         completeToMs = Math.min(

@@ -44,6 +44,7 @@ const NAMES_BUCKET = 128;
 
 /** Selects a span of time and a number of entries for one script. */
 export interface DueRequest {
+  readonly keyed: boolean | undefined;
   readonly fromMs: number;
   readonly toMs: number;
   readonly most: number;
@@ -183,10 +184,10 @@ export class StorageGroup implements LaneSource {
 
   /** Due actors of `shards` in `[fromMs, toMs)`, for as many shards as one script reads. */
   async dueBetween(
-    { fromMs, toMs, most }: DueRequest,
+    { fromMs, toMs, most, keyed = false }: DueRequest,
     shards: readonly ShardId[],
   ): Promise<DuePart> {
-    const query = [fromMs, toMs, most, shards, REDIS_PLACES_MAX];
+    const query = [fromMs, toMs, most, shards, REDIS_PLACES_MAX, keyed];
     const answer = await this.#run("dueBetween", "due", [pack(query)]);
     const [dealtWith, completeToMs, ...fields] = answer as [number, number, ...Uint8Array[]];
     return { dealtWith, completeToMs, found: dueOf(fields) };

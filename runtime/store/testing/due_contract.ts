@@ -56,6 +56,8 @@ export function dueContract(check: Check): void {
         ],
         completeToMs: 3,
       });
+      const keyed = await store.dueBetween({ fromMs: 2, untilMs: 9, limit: 9, keyed: true });
+      assert.deepEqual(idsOf(keyed.entries), ["l1", "k2"]);
       await store.apply([move("k1", 1, { lane: "job/a", wakeAtMs: 2 }), move("l1", 1, {})]);
       assert.deepEqual(await inLane("job/a/k/1"), ["k2"]);
       assert.deepEqual(await inLane("job/a"), ["k1", "a1"]);

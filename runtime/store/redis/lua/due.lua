@@ -1,10 +1,10 @@
 -- Due: actors of some shards and of all lanes in the order of their wake times.
--- ARGV[1]: packed {from, until, limit, shards, places}: what wakes in [from, until). `places` bounds how many of the due
+-- ARGV[1]: packed {from, until, limit, shards, places, keyed}: what wakes in [from, until). `places` bounds how many of the due
 -- index are looked at; the caller asks again for the rest. Answers how many of the shards it has dealt with, and the
 -- time up to which that is complete; then id, wake, lane, rank and serial of each.
 -- Cost: O(places + limit × log(places)): places are merged by a heap, and opened when it is their turn.
 local q = cmsgpack.unpack(ARGV[1])
-local from, till, limit, shards, placesMax = q[1], q[2], q[3], q[4], q[5]
+local from, till, limit, shards, placesMax, keyed = unpack(q)
 
 -- Puts `place` in the heap at or below number `at`, which is free. A place stands where its next entry does, or, not
 -- opened yet, at a time before it.
@@ -94,10 +94,17 @@ local function idsOfFound()
   return ids
 end
 
+-- A shard's places that may have something before `till`, each followed by its listed time. Lanes with keys share one.
+local function nearPlaces(shard)
+  if not keyed then return call('ZRANGEBYSCORE', G .. 'v:' .. shard, '-inf', '(' .. till, 'WITHSCORES') end
+  local listed = call('ZSCORE', G .. 'v:' .. shard, '0:')
+  return listed and tonumber(listed) < till and { '0:', listed } or {}
+end
+
 local places, looked, dealtWith = {}, 0, 0
 for _, shard in ipairs(shards) do
   if looked >= placesMax then break end
-  local near = call('ZRANGEBYSCORE', G .. 'v:' .. shard, '-inf', '(' .. till, 'WITHSCORES')
+  local near = nearPlaces(shard)
   for at = 1, #near, 2 do
     local colon = string.find(near[at], ':', 1, true)
     local listed = tonumber(near[at + 1])

@@ -9,7 +9,7 @@
  */
 import type { ActorId } from "../../../ids.ts";
 import type { DueEntry } from "../../../snapshot.ts";
-import type { DueRange, LaneQuery, LanesPage, LanesQuery } from "../../port.ts";
+import type { DueRange, LaneQuery, LanesPage, LanesQuery, RangeQuery } from "../../port.ts";
 import type { Database, Statement } from "./database.ts";
 import { laneColumn, SPACE, type Terms } from "./terms.ts";
 
@@ -105,7 +105,7 @@ export class DueReads {
 
   /** See `Store.dueBetween`. Reads one more than `limit`, to know whether it cuts. */
   between(
-    query: { fromMs: number; untilMs: number; limit: number },
+    query: Omit<RangeQuery, "shards">,
     mine: IsMine | null,
   ): DueRange {
     const wanted = query.limit + 1;
@@ -121,7 +121,7 @@ export class DueReads {
       });
     }
     if (found.length === wanted) untilMs = Math.min(untilMs, (found.at(-1) as Place).wake + 1);
-    for (const lane of this.#lanes(0)) {
+    for (const lane of query.keyed ? [] : this.#lanes(0)) {
       for (const rank of this.#ranks(lane)) {
         for (const [seq, wake] of this.#between.all(lane, rank, query.fromMs, untilMs, rows)) {
           if (mine !== null && !mine(this.#idOf(seq as number))) continue;
