@@ -193,3 +193,18 @@ Deno.test("a node that drains hands over its shards before it ends", async () =>
   await settle();
   assert.deepEqual(Object.keys(await shares(cluster)).sort(), ["a1", "b1"]);
 });
+
+Deno.test("when all nodes drain, every actor can be reached until the last has ended (cluster.PR4)", async () => {
+  const cluster = new TestCluster();
+  const [a, b] = await cluster.settled("a1", "b1") as [TestClusterNode, TestClusterNode];
+  const id = await cluster.idOwnedBy("b1");
+  await passing(cluster, cluster.create(a, id));
+  for (const node of [a, b]) node.cluster.drain();
+  await cluster.clock.pass(3_000);
+  assert.deepEqual(Object.keys(await shares(cluster)).sort(), ["a1", "b1"]);
+  await passing(cluster, b.stop());
+  await cluster.clock.pass(2_000);
+  assert.equal(await passing(cluster, cluster.add(a, id)), 1);
+  await cluster.settled("c1");
+  assert.deepEqual(await shares(cluster), { c1: SHARDS });
+});

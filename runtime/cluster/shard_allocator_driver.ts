@@ -12,7 +12,8 @@
  * session; one that gossip calls alive is left out when its session was seen lapsed for `LAPSE_GRACE_MS`. cluster.PR2.
  * New nodes take no part before the view, with their live sessions, was stable for `VIEW_STILL_MS`. cluster.PR3. A node
  * without the role `worker` owns nothing while there is a worker; otherwise it serves what needs no slot: deadlines,
- * alerts, cancels.
+ * alerts, cancels. cluster.PR4. While no other node takes part, those that drain do: their attempts' steps and ends
+ * need owners.
  * Not here: where a shard belongs (ring/), taking and giving it (shards/).
  * @module
  */
@@ -75,7 +76,9 @@ export class ShardAllocator {
     }
     const settled = ({ boot }: MemberView) => this.#settled.has(boot); // (cluster.PR2)
     // A new worker takes no shards from gateways before it takes part itself.
-    const nodes = (workers.some(settled) ? workers : fit).filter(settled);
+    const staying = (workers.some(settled) ? workers : fit).filter(settled);
+    const drains = ({ state, boot }: MemberView) => state === "draining" && owners.isLive(boot);
+    const nodes = staying.length > 0 ? staying : members().filter(drains); // (cluster.PR4)
     const names = new Set(nodes.map(({ name }) => name));
     const places = placement({
       shards,
