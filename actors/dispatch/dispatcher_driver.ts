@@ -38,6 +38,7 @@ import type {
 import type { JobEvents } from "../job/events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import { LOG_STREAM } from "../job/state.ts";
+import { waitingForOwner } from "./owner_wait.ts";
 import { ProvisionalStarts, type SignalJob } from "./provisional_starts.ts";
 import type { AttemptDispatch, RemoteExecutors } from "./remote_executors.ts";
 import type { Slots } from "./slots.ts";
@@ -73,6 +74,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   #progressTimed = false;
   /** Number of steps stored so far, by token: beyond its bound the journal would drop the oldest. */
   readonly #steps = new Map<string, number>();
+  /** The latest checkpoint, by token: one that is repeated must not overwrite a later one. */
+  readonly #checkpoints = new Map<string, string>();
   /** The run of the job that each attempt belongs to, by token; absent: the first. */
   readonly #runs = new Map<string, number>();
   /** Attempts whose steps are being read, by token: the executor does not have them yet (dispatch.X5). */
@@ -212,25 +215,32 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     this.#steps.set(key.token, stored + 1);
     const lines = [encodeStep({ name, result, turn })];
     const committed = await (this.#provisional.committed(key) ?? true); // (dispatch.X7)
-    const durable = committed && await this.#options.system.append({
-      id: actorId(key.jobId),
-      stream: stepStream(this.#runs.get(key.token)),
-      lines,
-    });
+    const entry = { id: actorId(key.jobId), stream: stepStream(this.#runs.get(key.token)), lines };
+    const durable = committed && await this.#write(key, () => this.#options.system.append(entry));
     if (!durable) {
       throw new Error(`step ${name} could not be stored: this node no longer has the job`);
     }
   }
 
-  checkpoint(key: AttemptKey, value: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const message: JobMessage = { kind: "checkpoint", token: key.token, value };
-      this.#options.signal(actorId(key.jobId), message, (settled) => {
-        const refused = settled.kind !== "handled" || settled.reply?.kind === "refused";
-        if (refused) reject(new Error("the checkpoint could not be stored"));
-        else resolve();
-      });
-    });
+  async checkpoint(key: AttemptKey, value: string): Promise<void> {
+    const { token } = key;
+    if (this.#options.slots.has(token)) this.#checkpoints.set(token, value);
+    let isStored = false;
+    await this.#write(key, () =>
+      new Promise((resolve) => {
+        const latest = this.#checkpoints.get(token) ?? value;
+        const message: JobMessage = { kind: "checkpoint", token, value: latest };
+        this.#options.signal(actorId(key.jobId), message, (settled) => {
+          isStored = settled.kind === "handled" && settled.reply?.kind !== "refused";
+          resolve(settled.kind !== "busy");
+        });
+      }));
+    if (!isStored) throw new Error("the checkpoint could not be stored");
+  }
+
+  #write({ token }: AttemptKey, write: () => Promise<boolean>): Promise<boolean> {
+    const { clock, slots, remote } = this.#options;
+    return remote ? waitingForOwner(write, { clock, mayWait: () => slots.has(token) }) : write();
   }
 
   ended(key: AttemptKey, outcome: AttemptOutcome): void {
@@ -243,6 +253,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     if (isPostponed(outcome)) this.#sendProgress(key.token);
     this.#progress.delete(key.token);
     this.#steps.delete(key.token);
+    this.#checkpoints.delete(key.token);
     this.#runs.delete(key.token);
     this.#provisional.ended(key.token);
     this.#unacknowledged.add(key.token);

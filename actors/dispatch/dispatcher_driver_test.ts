@@ -310,7 +310,8 @@ Deno.test("confirm() reports nothing about an attempt that runs, or whose end is
 });
 
 Deno.test("step() resolves when its line is durable, and rejects when it is not (dispatch.X2)", async () => {
-  const { dispatcher, store, run } = setup();
+  const { dispatcher, store, run, clock } = setup();
+  const late = (name: string) => Promise.all([dispatcher.step(KEY, name, "1"), clock.pass(11_000)]);
   run();
   const seen: unknown[] = [];
   store.append = ({ stream, lines }) => {
@@ -320,9 +321,9 @@ Deno.test("step() resolves when its line is durable, and rejects when it is not 
   await dispatcher.step(KEY, "charge", "7");
   assert.deepEqual(seen, [["step", '["charge",7]']]);
   store.append = () => Promise.resolve(false);
-  await assert.rejects(dispatcher.step(KEY, "b", "1"), /no longer has the job/);
+  await assert.rejects(late("b"), /no longer has the job/);
   store.append = () => Promise.reject(UNAVAILABLE);
-  await assert.rejects(dispatcher.step(KEY, "c", "1"), { code: "unavailable" });
+  await assert.rejects(late("c"), { code: "unavailable" });
   dispatcher.ended(KEY, { kind: "cancelled" });
   await assert.rejects(dispatcher.step(KEY, "d", "1"), /the attempt is over/);
 });
