@@ -148,8 +148,6 @@ export const WINDOW_LANES_MAX = 32_768;
 export const LANE_READS_MAX = 16;
 /** Lanes with keys that one page names: each is read, ~0.2 ms of the store's time. A rescan checks one page. */
 export const LANES_PAGE_MAX = 64;
-/** Queues with a backlog in memory that one rescan reads again, in turn: 1 to 20 ms each. */
-export const BACKLOGS_RESCAN_MAX = 8;
 /** A rescan also checks all lanes with keys for actors that became due within this time, ms: more than two rescans. */
 export const WINDOW_RECENT_MS = 2_500;
 /** How many actors that are being woken a read of one of many lanes may skip. */

@@ -38,7 +38,7 @@ import type {
 import type { JobEvents } from "../job/events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import { LOG_STREAM } from "../job/state.ts";
-import { waitingForOwner } from "./owner_wait.ts";
+import { waitingForOwner } from "./owner_wait_driver.ts";
 import { ProvisionalStarts, type SignalJob } from "./provisional_starts.ts";
 import type { AttemptDispatch, RemoteExecutors } from "./remote_executors.ts";
 import type { Slots } from "./slots.ts";

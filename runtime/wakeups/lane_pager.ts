@@ -9,8 +9,10 @@
  * entries in memory: those that were left out longest.
  * @module
  */
-import { BACKLOGS_RESCAN_MAX } from "../limits.ts";
 import type { LanesPage } from "../store/port.ts";
+
+/** Queues with a backlog in memory that one rescan reads again, in turn: each may have thousands of entries. */
+export const BACKLOGS_RESCAN_MAX = 8;
 
 /** A read; null: the lanes without keys. */
 export interface LanesRead {

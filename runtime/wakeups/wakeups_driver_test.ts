@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { Fault } from "../fault.ts";
 import {
   ARM_AHEAD_MS,
-  BACKLOGS_RESCAN_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_EVERY_MS,
   STORE_RETRY_MIN_MS,
@@ -11,6 +10,7 @@ import {
 import type { DueEntry } from "../snapshot.ts";
 import { dueEntry, DueModel } from "../testing/due_model.ts";
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
+import { BACKLOGS_RESCAN_MAX } from "./lane_pager.ts";
 import type { WakeEnd, WindowRead } from "./window_events.ts";
 import { WakeupsDriver } from "./wakeups_driver.ts";
 

@@ -3,7 +3,7 @@ import { Fault } from "../../runtime/fault.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { Dispatcher } from "./dispatcher_driver.ts";
-import { OWNER_WAIT_MS } from "./owner_wait.ts";
+import { OWNER_WAIT_MS } from "./owner_wait_driver.ts";
 import { Slots } from "./slots.ts";
 
 const KEY = { jobId: "j", token: "t", attempt: 1 };
