@@ -289,6 +289,7 @@ function viewOf(
     peer: meta.peer,
     load: { running, slots: meta.slots },
     shards,
+    version: meta.version,
   };
 }
 

@@ -137,15 +137,16 @@ Deno.test("planCommand() lists the nodes in columns, and drains one", () => {
       load,
       http: "http://127.0.0.1:8080",
       peer: "127.0.0.1:7400",
+      version: "0.2.0",
     },
     { id: "long", state: "draining", roles: ["worker"], shards: 0, load, http: null, peer: null },
   ];
   assert.equal(planned("nodes").path, "/cluster");
   assert.equal(
     planned("nodes").show({ nodes }),
-    "NODE  STATE     ROLES           SHARDS  RUNNING  HTTP                   PEER\n" +
-      "a     alive     gateway,worker  128     3/100    http://127.0.0.1:8080  127.0.0.1:7400\n" +
-      "long  draining  worker          0       3/100    -                      -",
+    "NODE  STATE     ROLES           SHARDS  RUNNING  HTTP                   PEER            VERSION\n" +
+      "a     alive     gateway,worker  128     3/100    http://127.0.0.1:8080  127.0.0.1:7400  0.2.0\n" +
+      "long  draining  worker          0       3/100    -                      -               -",
   );
   const drain = planned("drain", "b/1");
   assert.deepEqual([drain.method, drain.path], ["POST", "/cluster/node/b%2F1/drain"]);

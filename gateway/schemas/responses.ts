@@ -85,6 +85,7 @@ export const clusterResponseSchema = z.strictObject({
     peer: z.string().nullable(),
     load: z.strictObject({ running: z.int(), slots: z.int() }),
     shards: z.int(),
+    version: z.string(),
   })),
   shards: z.array(
     z.strictObject({ shard: z.int(), owner: z.string().nullable(), epoch: z.int() }),

@@ -7,6 +7,7 @@ import type { Executor } from "../../actors/executor/port.ts";
 import type { NodeOptions } from "../../node.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { NodeService, NodeView } from "../../services/jobs/service.ts";
+import { VERSION } from "../../version.ts";
 import type { NodeCluster } from "../cluster.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { forSharedPort } from "./shared_port.ts";
@@ -33,6 +34,7 @@ export function nodeServiceOf(
     peer: null,
     load: load(),
     shards: system.owned().length,
+    version: VERSION,
   });
   const node: NodeService = {
     node: id,

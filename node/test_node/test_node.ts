@@ -21,6 +21,7 @@ import type { InstanceId, NodeName } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
+import { VERSION } from "../../version.ts";
 import { hostActors } from "../actors.ts";
 import { useHandlers } from "../executor/handlers.ts";
 import { submissionsOf } from "../executor/submissions.ts";
@@ -144,7 +145,7 @@ function nodeService(
     shards: () => system.shards(),
     nodes: () =>
       Promise.resolve([
-        { id, state: "alive", roles, http: null, peer: null, load: load(), shards: SHARDS },
+        { id, state: "alive", roles, http: null, peer: null, load: load(), shards: SHARDS, version: VERSION },
       ]),
     handlers: () => executor.status(),
     reloadHandlers: () => executor.reload(),

@@ -277,6 +277,8 @@ export interface NodeView {
   readonly load: { readonly running: number; readonly slots: number };
   /** How many shards it owns. */
   readonly shards: number;
+  /** Of Orrery. */
+  readonly version: string;
 }
 
 /** What health and cluster routes ask of the node. */

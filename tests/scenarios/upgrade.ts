@@ -6,14 +6,17 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { createClient } from "../../gateway/client.ts";
 import { examine } from "../../node/doctor/examine.ts";
+import type { NodeView } from "../../services/jobs/service.ts";
+import { VERSION } from "../../version.ts";
 import { Client } from "../support/client.ts";
 import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
-import { previousRelease } from "../support/previous_release.ts";
+import { PREVIOUS_VERSION, previousRelease } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { ask, DECLINED_HANDLER, mixedTraffic, reach } from "./mixed_traffic.ts";
 
@@ -65,11 +68,15 @@ export async function upgrade(
     );
     if (pair.length === 2) await cross(pair, { rig, receiver, turn });
     const node = rig.nodes.find((one) => one.name === name) as RigNode;
+    const changeLargeJobs = await largeJobs(rig, node, `large${turn}`);
     assert.equal((await node.process.end()).code, 0);
     ended.push({ ...node });
     if (!upgraded.delete(name)) upgraded.add(name);
     await rig.restart(node);
     await rig.untilBalanced();
+    await changeLargeJobs();
+    const counter = rig.nodes.find((one) => upgraded.has(one.name));
+    if (counter !== undefined) await assertLargeJobsCounted(counter.client, `large${turn}`);
   }
   load.stop();
   await submitting;
@@ -130,6 +137,30 @@ async function cross(
   for (const list of ["failures", "history", "queues", "keys"]) {
     await ask(pair[0]!.client, `GET /${list}`);
   }
+  const nodes = (await ask(pair[0]!.client, "GET /cluster"))["nodes"] as NodeView[];
+  const versions = pair.map(({ name }) => nodes.find(({ id }) => id === name)?.version);
+  assert.deepEqual(versions, [VERSION, PREVIOUS_VERSION]);
+}
+
+/** Large jobs of `node`, which the versions count under different tallies. Returns what changes them. */
+async function largeJobs(rig: ClusterRig, node: RigNode, queue: string) {
+  const ids = await rig.idsOf(node, { prefix: queue, count: 3 });
+  const job = { name: "echo", queue, payload: "x".repeat(2_000), delay: "1h" };
+  for (const id of ids) await ask(node.client, "POST /job", { ...job, id });
+  return async () => {
+    await ask(node.client, `DELETE /job/${ids[0]}`);
+    await ask(node.client, `POST /job/${ids[1]}/run`);
+    await reach(node.client, `/job/${ids[1]}`, "completed");
+  };
+}
+
+async function assertLargeJobsCounted(client: Client, queue: string): Promise<void> {
+  let counts: unknown;
+  await eventually(async () => {
+    const states = Object.entries((await client.counts()).queues[queue] ?? {});
+    counts = Object.fromEntries(states.filter(([, count]) => count !== 0));
+    return isDeepStrictEqual(counts, { scheduled: 1, completed: 1, cancelled: 1 }) || undefined;
+  }, { what: () => `the counts of ${queue}: ${JSON.stringify(counts)}` });
 }
 
 async function beginLastingWork(client: Client): Promise<void> {

@@ -3,7 +3,8 @@
  * @module
  */
 
-/** The commit of version 0.1.0. */
+/** Its version, and the commit of that. */
+export const PREVIOUS_VERSION = "0.1.0";
 const COMMIT = "09baf3a";
 const ROOT = new URL("../../", import.meta.url).pathname;
 

@@ -102,7 +102,7 @@ interface HandlerProblemRow {
 }
 
 function nodeTable({ nodes }: Answer): string {
-  const rows = (nodes as NodeRow[]).map(({ id, state, roles, shards, load, http, peer }) => [
+  const rows = (nodes as NodeRow[]).map(({ id, state, roles, shards, load, http, peer, version }) => [
     id,
     state,
     roles.join(","),
@@ -110,8 +110,9 @@ function nodeTable({ nodes }: Answer): string {
     `${load.running}/${load.slots}`,
     http ?? "-",
     peer ?? "-",
+    version ?? "-",
   ]);
-  return table(rows, ["NODE", "STATE", "ROLES", "SHARDS", "RUNNING", "HTTP", "PEER"]);
+  return table(rows, ["NODE", "STATE", "ROLES", "SHARDS", "RUNNING", "HTTP", "PEER", "VERSION"]);
 }
 
 /** What is shown of a node. */
@@ -123,4 +124,6 @@ interface NodeRow {
   readonly load: { readonly running: number; readonly slots: number };
   readonly http: string | null;
   readonly peer: string | null;
+  /** Absent if a node of 0.1.0 answers. */
+  readonly version?: string;
 }

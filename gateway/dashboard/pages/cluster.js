@@ -23,6 +23,7 @@ const EVERY_MS = 3_000;
 const NODE_COLUMNS = [
   { label: "Node", kind: "lead" },
   { label: "State", kind: "bare" },
+  { label: "Version" },
   { label: "Roles" },
   { label: "Jobs running", kind: "full" },
   { label: "Shards", kind: "num" },
@@ -78,6 +79,7 @@ function nodeRow(node, { colour, load }) {
     cells: [
       [el("i", { class: `owner ${colour}`, "aria-hidden": "true" }), node.id],
       badge(node.state),
+      node.version ?? "–",
       node.roles.join(", "),
       el("div", { class: "use" }, use),
       count(node.shards),

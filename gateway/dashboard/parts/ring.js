@@ -11,7 +11,7 @@ const R = { outer: 152, inner: 118, centre: 160 };
  * As `GET /cluster` tells them.
  * @typedef {{shard: number, owner: string | null, epoch: number}} Shard
  * @typedef {{id: string, state: string, roles: string[], http: string | null, peer: string | null,
- *   load: {running: number, slots: number}, shards: number}} Node
+ *   load: {running: number, slots: number}, shards: number, version?: string}} Node
  */
 
 /**
