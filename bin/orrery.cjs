@@ -30,8 +30,10 @@ const NODES = { node: "main.js", dev: "dev.js", doctor: "doctor.js" };
 
 function argumentsOf(words) {
   const run = ["run", "--quiet", "--no-prompt", "--no-config", "--node-modules-dir=manual"];
-  const common = [...run, "--unstable-worker-options", ...ALLOWED];
   const [verb, ...rest] = words;
+  // SQLite's VACUUM attaches a second file, which Deno allows only with all permissions.
+  const allowed = verb === "vacuum" ? ["--allow-all"] : ALLOWED;
+  const common = [...run, "--unstable-worker-options", ...allowed];
   return Object.hasOwn(NODES, verb ?? "")
     ? [...common, ...ALLOWED_NODE, join(DIST, NODES[verb]), ...rest]
     : [...common, join(DIST, "gateway/cli.js"), ...words];

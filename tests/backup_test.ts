@@ -73,6 +73,17 @@ Deno.test("a backup ends before its log fills the disk (sqlite.K2)", async () =>
   await store.close();
 });
 
+Deno.test("a backup onto a full disk leaves nothing, and the next one can begin (sqlite.K4)", async () => {
+  await using disk = await Tmpfs.mount(1e6);
+  if (disk === undefined) return console.log("skipped: this user may not mount");
+  await using workspace = await Workspace.create();
+  const store = await filled(workspace.path("a.db"));
+  await assert.rejects(saveStoreFile(`${disk.dir}/b.db`, () => begin(store)), /No space/);
+  assert.deepEqual([...Deno.readDirSync(disk.dir)], []);
+  await (await begin(store)).cancel();
+  await store.close();
+});
+
 Deno.test("a download that nobody reads doesn't keep the server from stopping", async () => {
   const endless = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1e6)) });
   const gateway = { fetch: () => new Response(endless), stop: () => Promise.resolve() };
@@ -97,6 +108,7 @@ Deno.test("restore refuses damaged files and replaces nothing (sqlite.K4); vacuu
     assert.deepEqual([...Deno.readDirSync(workspace.path("new"))], []);
   }
   assert.match((await runCli("restore", good, bad)).err, /b exists/);
+  assert.match((await runCli("restore", good, `${to}/`)).err, /name a file/);
   await Deno.writeTextFile(`${to}-wal`, "");
   assert.match((await runCli("restore", good, to)).err, /c-wal exists/);
   assert.match((await runCli("vacuum", `sqlite:${good}`)).out, /1 job in 0.2 MB, down from 2.1/);

@@ -100,6 +100,9 @@ Deno.test("doctor names what is wrong with Redis, and writes nothing", {
     [/WRONGPASS/, { store: { url: url.replace("//", "//weak:no@") } }],
     [/NOPERM/, { store: { url: url.replace("//", "//weak:pw@") } }],
     [/node.peer: no other/, { node: {} }],
+    [new RegExp(`node.peer: 127.0.0.1:${redis.port} is in use`), {
+      node: { ...node, processes: 2, peer: `127.0.0.1:${redis.port - 1}` },
+    }],
     [/error node.advertise/, { node: { ...node, advertise: "0.0.0.0:7400" } }],
   ]);
   assert.equal(await redis.send("DBSIZE"), ":0");

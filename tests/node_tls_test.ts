@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createClient } from "../gateway/client.ts";
 import { isInstalled } from "../tools/programs.ts";
 import { Authority } from "./support/authority.ts";
+import { runCli } from "./support/cli.ts";
 import { Workspace } from "./support/workspace.ts";
 
 const READER = `import { readFile } from "node:fs/promises";
@@ -28,6 +29,7 @@ Deno.test(
     await mount(first, "one");
     const node = await workspace.start();
     assert.match(node.url, /^https:/);
+    assert.match((await runCli("nodes", "--url", node.url)).err, /certificate.*\nDENO_CERT=/);
     using stack = new DisposableStack();
     const trusting = ({ caFile }: Authority, http2 = true) => {
       const caCerts = [Deno.readTextFileSync(caFile)];

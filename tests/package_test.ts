@@ -85,6 +85,10 @@ Deno.test({
           body: JSON.stringify({ content: btoa("name,to\ngreet,all") }),
         });
         assert.match(await read.text(), /"payload":\{"to":"all"\}/);
+        await run(dir, orrery, "--url", url, "backup", "backup.db");
+      });
+      await test.step("its backup is shrunk, with the permissions that the program has", async () => {
+        assert.match(await run(dir, orrery, "vacuum", "backup.db"), /2 jobs .* down from/);
       });
       await test.step("init writes a test that passes", async () => {
         await run(dir, orrery, "init");

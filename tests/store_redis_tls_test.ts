@@ -17,6 +17,7 @@ import {
 import { systemClock } from "../runtime/system/system_clock.ts";
 import { isInstalled } from "../tools/programs.ts";
 import { Authority } from "./support/authority.ts";
+import { runCli } from "./support/cli.ts";
 import { eventually } from "./support/eventually.ts";
 import { RedisCluster } from "./support/redis_cluster.ts";
 import { RedisProcess } from "./support/redis_process.ts";
@@ -121,6 +122,14 @@ for (const [kind, start] of Object.entries(KINDS)) {
         [{ tls: { ...tls, certFile: null, keyFile: null } }, /store\.tls\.certFile/],
         [{ tls: { ...tls, keyFile: server.keyFile } }, /is not the key of/],
       ] as const).map(([changes, message]) => refused(changes, message)));
+
+      if (kind === "one server") {
+        // An import by address gets as far as the certificate, which it doesn't trust.
+        assert.match(
+          (await runCli("import", url, "--url", "http://127.0.0.1:0")).err,
+          /certificate/,
+        );
+      }
 
       await setPasswords("two");
       // A Sentinel can't change its certificates while it runs.

@@ -81,7 +81,7 @@ async function guarded(
       return [429, 502, 503, 504].includes(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {
-      const why = error.cause instanceof Error ? error.cause.message : String(error.cause);
+      const why = reasonOf(error.cause);
       const hint = /UnknownIssuer|self.signed/i.test(why)
         ? "DENO_CERT=FILE names the authority behind its certificate, as PEM."
         : "Is a node running there? --url or ORRERY_URL names another.";
@@ -93,6 +93,14 @@ async function guarded(
   } finally {
     world.status?.("");
   }
+}
+
+/** `fetch` says only "fetch failed": why is in its cause, behind the URL. */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause instanceof Error
+    ? reasonOf(error.cause)
+    : error.message.replace(/^error sending request.*?client error \(\w+\): /, "");
 }
 
 /** Of a value in the query that is none of those that the refusal lists. */

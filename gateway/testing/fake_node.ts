@@ -36,7 +36,14 @@ export class FakeNode implements NodeService {
   nodes(): Promise<readonly NodeView[]> {
     const common = { roles: ["gateway", "worker"], peer: null, load: { running: 3, slots: 100 } };
     return Promise.resolve([
-      { id: "a", state: "alive", http: "http://127.0.0.1:8080", shards: 2, version: "0.2.0", ...common },
+      {
+        id: "a",
+        state: "alive",
+        http: "http://127.0.0.1:8080",
+        shards: 2,
+        version: "0.2.0",
+        ...common,
+      },
       { id: "b", state: "dead", http: null, shards: 0, version: "0.1.0", ...common },
     ]);
   }

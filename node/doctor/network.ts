@@ -4,9 +4,11 @@
  */
 import { type Endpoint, formatEndpoint, isLoopback } from "../../config/endpoint.ts";
 import { requiresAuthentication } from "../../config/relations.ts";
+import { processCount } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 import { GATEWAY_LIMITS } from "../../gateway/limits.ts";
 import { readKeys } from "../../runtime/transport/zmq/keys.ts";
+import { nodesOf } from "../processes/layout.ts";
 import { error, type Finding, type Findings, ok, reasonOf, warning } from "./finding.ts";
 
 /** How long the public address may take to answer, and a stream to begin, ms. */
@@ -34,7 +36,9 @@ export async function* checkPeer({ node, store, security: { curve } }: Config): 
     }
     return;
   }
-  yield checkPort("node.peer", node.peer);
+  for (const { peer } of nodesOf(node, { count: processCount(node), freePort: () => 0 })) {
+    yield checkPort("node.peer", peer);
+  }
   const { host } = node.advertise ?? node.peer;
   const hasRemoteSeeds = node.seeds.some((seed) => !isLoopback(seed.host));
   if (host === "0.0.0.0" || host === "::" || isLoopback(host) && hasRemoteSeeds) {
@@ -88,11 +92,9 @@ export async function* checkProxy(url: string, key: string | undefined): Finding
   try {
     const stream = await ask("/events", { headers: key ? { authorization: `Bearer ${key}` } : {} });
     for await (const _ of stream.body ?? []) break;
-    if (stream.ok) yield ok("proxy", "event streams pass");
-    else {yield warning(
-        "proxy",
-        `streams were not checked (status ${stream.status}): set ORRERY_KEY`,
-      );}
+    yield stream.ok
+      ? ok("proxy", "event streams pass")
+      : warning("proxy", `streams were not checked (status ${stream.status}): set ORRERY_KEY`);
   } catch {
     yield warning("proxy", "it holds back event streams: turn off its buffering and compression");
   }

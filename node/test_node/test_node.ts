@@ -145,7 +145,16 @@ function nodeService(
     shards: () => system.shards(),
     nodes: () =>
       Promise.resolve([
-        { id, state: "alive", roles, http: null, peer: null, load: load(), shards: SHARDS, version: VERSION },
+        {
+          id,
+          state: "alive",
+          roles,
+          http: null,
+          peer: null,
+          load: load(),
+          shards: SHARDS,
+          version: VERSION,
+        },
       ]),
     handlers: () => executor.status(),
     reloadHandlers: () => executor.reload(),

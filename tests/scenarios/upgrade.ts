@@ -138,7 +138,10 @@ async function cross(
     await ask(pair[0]!.client, `GET /${list}`);
   }
   const nodes = (await ask(pair[0]!.client, "GET /cluster"))["nodes"] as NodeView[];
-  const versions = pair.map(({ name }) => nodes.find(({ id }) => id === name)?.version);
+  // A process that has left stays listed for a while.
+  const versions = pair.map(({ name }) =>
+    nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
+  );
   assert.deepEqual(versions, [VERSION, PREVIOUS_VERSION]);
 }
 

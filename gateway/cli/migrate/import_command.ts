@@ -28,6 +28,10 @@ const run: RunProgram = async (plan, world) => {
   if (operand.includes("://") && source !== sourceOf(operand)) {
     throw new Error(`that is no URL of --source ${source}`);
   }
+  // It would be taken for a file, and printed as one that is missing.
+  if (!operand.includes("://") && /:.*@.*:\d|\bpassword=/.test(operand)) {
+    throw new Error("write a store as a URL that begins with redis://, rediss:// or postgres://");
+  }
   if (source === "jobs") return await importJobs(plan, world);
   const { migrate } = await import("./migrate.ts");
   return await migrate(source, plan, world);

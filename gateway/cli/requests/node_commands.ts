@@ -102,7 +102,9 @@ interface HandlerProblemRow {
 }
 
 function nodeTable({ nodes }: Answer): string {
-  const rows = (nodes as NodeRow[]).map(({ id, state, roles, shards, load, http, peer, version }) => [
+  const rows = (nodes as NodeRow[]).map((
+    { id, state, roles, shards, load, http, peer, version },
+  ) => [
     id,
     state,
     roles.join(","),

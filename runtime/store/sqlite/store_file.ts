@@ -15,6 +15,8 @@ import { isLocked } from "./faults.ts";
 
 /** Written between syncs, bytes: one sync of everything would hold up the commits of a node on the same disk. */
 const SYNC_BYTES = 4 * 1024 * 1024;
+const VACUUM_DENIED = "this needs all of Deno's permissions: put `vacuum` right after `orrery`, " +
+  "or in a clone run: deno run -A gateway/cli.ts vacuum STORE";
 
 /** What a store's file holds. */
 export interface StoreSummary {
@@ -45,7 +47,11 @@ export async function restoreBackup(
 export function vacuum(path: string): Readonly<Record<"before" | "after", StoreSummary>> {
   return withStore(path, (db) => {
     const before = summaryOf(db);
-    db.prepare("VACUUM").run();
+    try {
+      db.prepare("VACUUM").run();
+    } catch (error) {
+      throw /too many attached/.test(String(error)) ? new Error(VACUUM_DENIED) : error;
+    }
     return { before, after: summaryOf(db) };
   });
 }
@@ -60,6 +66,7 @@ export async function saveStoreFile(
   path: string,
   source: () => Promise<AsyncIterable<Uint8Array>>,
 ): Promise<StoreSummary> {
+  if (path.endsWith("/")) throw new Error(`name a file, such as ${path}orrery.db`);
   refuseTaken(path);
   makeFolder(path);
   const partial = `${path}.${crypto.randomUUID().slice(0, 8)}.partial`;

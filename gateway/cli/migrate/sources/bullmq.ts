@@ -8,6 +8,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { isIP } from "node:net";
 import { type Redis, redisClient } from "../deps.ts";
 import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
 import { ranked } from "../fields.ts";
@@ -30,9 +31,11 @@ const DELAY_SCALE = 0x1000;
 /** The entries of all queues. Rejects with {@link SourceUnreachable}, or with what is wrong with the options. */
 export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGenerator<Entry> {
   const { Redis } = await redisClient();
+  // TLS refuses an address as a server's name.
+  const tls = isIP(url.hostname.replace(/[[\]]/g, "")) ? {} : { servername: url.hostname };
   const redis = new Redis(url.href, {
     ...{ lazyConnect: true, retryStrategy: () => null, commandTimeout: ANSWER_MS_MAX },
-    ...(url.protocol === "rediss:" && { tls: { servername: url.hostname } }),
+    ...(url.protocol === "rediss:" && { tls }),
   });
   let failure: Error | undefined;
   redis.on("error", (error: Error) => failure ??= error);

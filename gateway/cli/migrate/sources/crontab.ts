@@ -28,7 +28,9 @@ type Variables = Readonly<Record<string, string | undefined>>;
 const VARIABLE = /^([A-Za-z_]\w*)[ \t]*=[ \t]*(.*)$/;
 const TASK = /^(@\w+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$/;
 const INVISIBLE = /[^\S \t]|[\u200b\u200e\u200f\u2060]/;
-const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)$/i;
+const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)(\d|_|$)/i;
+/** Such a variable only says where a secret is. */
+const PLACE_NAME = /_(FILE|PATH|DIR)$/i;
 const URL_WITH_PASSWORD = /:\/\/[^/@:\s]*:[^/@\s]+@/;
 
 /** The entries of `text`. Throws {@link FileError} when it is no crontab, or another kind than was said. */
@@ -130,7 +132,8 @@ function environmentOf(variables: Variables, notes: string[]) {
   const words: string[] = [];
   const secrets: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(variables)) {
-    if (value && (SECRET_NAME.test(name) || URL_WITH_PASSWORD.test(value))) {
+    const isSecret = SECRET_NAME.test(name) && !PLACE_NAME.test(name);
+    if (value && (isSecret || URL_WITH_PASSWORD.test(value))) {
       notes.push(`the value of ${name} is not imported: configure secrets.${name} on the nodes`);
       secrets[name] = { secret: name };
     } else if (value !== undefined) words.push(`${name}='${value.replaceAll("'", "'\\''")}'`);

@@ -29,6 +29,10 @@ Deno.test("crontabEntries() applies variables to the lines below them, and keeps
   assert.deepEqual(read(text), ["@daily|UTC|a", "@daily|Asia/Tokyo|b"]);
   const written = JSON.stringify(crontabEntries(text, OPTIONS));
   assert.ok(written.includes('{"secret":"PGPASSWORD"}') && !written.includes("hunter2"));
+  const isCopied = (name: string) =>
+    JSON.stringify(crontabEntries(`${name}=hunter2\n@daily a`, OPTIONS)).includes("hunter2");
+  const names = ["SECRET_KEY_BASE", "API_TOKEN_PROD", "PASSWORD2", "TOKEN_FILE", "KEYBOARD"];
+  assert.deepEqual(names.filter(isCopied), ["TOKEN_FILE", "KEYBOARD"]);
 });
 
 Deno.test("crontabEntries() guesses no user, zone, home or sixth field", () => {
