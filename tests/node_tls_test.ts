@@ -29,7 +29,9 @@ Deno.test(
     await mount(first, "one");
     const node = await workspace.start();
     assert.match(node.url, /^https:/);
-    assert.match((await runCli("nodes", "--url", node.url)).err, /certificate.*\nDENO_CERT=/);
+    const { err } = await runCli("nodes", "--url", node.url.replace("//", "//a:hunter2@"));
+    assert.match(err, /certificate.*\nDENO_CERT=/);
+    assert.doesNotMatch(err, /hunter2/);
     using stack = new DisposableStack();
     const trusting = ({ caFile }: Authority, http2 = true) => {
       const caCerts = [Deno.readTextFileSync(caFile)];

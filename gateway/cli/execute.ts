@@ -6,6 +6,7 @@
  * @module
  */
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client.ts";
+import { withoutPassword } from "../client/failures.ts";
 import { problemOf } from "../client/failures.ts";
 import { didYouMean } from "./arguments/suggestions.ts";
 import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./command.ts";
@@ -85,7 +86,7 @@ async function guarded(
       const hint = /UnknownIssuer|self.signed/i.test(why)
         ? "DENO_CERT=FILE names the authority behind its certificate, as PEM."
         : "Is a node running there? --url or ORRERY_URL names another.";
-      world.complain(`cannot reach ${url}: ${why}\n${hint}`);
+      world.complain(withoutPassword(`cannot reach ${url}: ${why}\n${hint}`));
       return EXIT.unreachable;
     }
     world.complain(error instanceof Error ? error.message : String(error));

@@ -74,7 +74,7 @@ export function errorText({ name, message, cause }: ErrorReport): string {
 }
 
 /** `text` with its addresses as they may be shown. */
-function withoutPassword(text: string): string {
+export function withoutPassword(text: string): string {
   return text.replace(/\/\/[^/?#@\s]*@/g, "//");
 }
 
