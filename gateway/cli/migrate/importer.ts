@@ -85,6 +85,7 @@ export class Importer {
   }
 
   async #schedule({ from, id, timing, job, paused = false, notes }: ScheduleEntry): Promise<void> {
+    if (this.#createdAtMs.has(id)) return this.#skip({ from }, `an earlier one has its id, ${id}`);
     const request = { ...timing, job };
     const before = await storedSchedule(this.client, id);
     const exists = before !== undefined && before["startAt"] !== HELD_UNTIL;

@@ -70,6 +70,7 @@ function scheduleOf(line: string, context: LineContext): Entry {
   const id = `${programOf(command)}-${hashOf([cron, options.user, rest].join("\n"))}`;
   const copy = (ids.get(id) ?? 0) + 1;
   ids.set(id, copy);
+  if (SHELL.endsWith("csh")) throw new Unsupported(`needs a POSIX shell, not ${SHELL}`);
   if (!HOME) throw new Unsupported("runs in its user's home folder: name that with --home");
   const notes = [
     `runs as the node's user in ${HOME}, if executors.command.allow has ${SHELL}`,

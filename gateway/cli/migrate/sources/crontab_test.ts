@@ -41,6 +41,7 @@ Deno.test("crontabEntries() guesses no user, zone, home or sixth field", () => {
   assert.deepEqual(read(system, { user: "app" }), ["is not of the user app", "@daily|UTC|b"]);
   assert.match(read("@daily a", { timezone: undefined })[0]!, /--timezone/);
   assert.match(read("@daily a", { home: undefined })[0]!, /--home/);
+  assert.match(read("SHELL=/bin/tcsh\n@daily a")[0]!, /POSIX/);
   assert.match(read("0 0 3 * * MON-FRI a")[0]!, /more than five/);
   assert.throws(() => read("export A=1\n@daily a"), /line 1 is neither/);
 });
