@@ -58,7 +58,8 @@ async function measure(count: number, jobs: number): Promise<Run> {
   const node = await startNodeProcess(`redis://127.0.0.1:${redis.port}`, { more });
   stack.defer(() => node.stop("SIGTERM"));
   await owning(node, count);
-  await drainRate(node, "warm-up", jobs);
+  // Each process compiles its own code, so each gets as many jobs for that.
+  for (let round = 0; round < count; round++) await drainRate(node, `warm-up-${round}`, jobs);
   const [nodesMs, redisMs] = [processorMs(node.pid), processorMs(redis.pid)];
   const rate = await drainRate(node, "backlog", jobs);
   return {
