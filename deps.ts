@@ -10,6 +10,7 @@ export { Hono } from "hono";
 export type { Context } from "hono";
 export { TrieRouter } from "hono/router/trie-router";
 export { parse as parseCookie, serialize as cookieText } from "hono/utils/cookie";
+export { PbfWriter } from "pbf";
 export { z } from "zod";
 export { configureSync, getLogger } from "@logtape/logtape";
 export type { LogRecord } from "@logtape/logtape";

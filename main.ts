@@ -112,7 +112,7 @@ export function runNode(
 ): Promise<RunningNode> {
   catchTheRest();
   const service = { version: VERSION, node: config.node.id };
-  const traces = tracesOf(Deno.env.get("OTEL_DENO"), config.node.id);
+  const traces = tracesOf(Deno.env.toObject(), config.node.id, log);
   const span = traces && (() => traces.tracer.active());
   configureLog({ level: config.log.level, service, span, ...(write !== undefined && { write }) });
   takeConsole();

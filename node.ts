@@ -308,7 +308,7 @@ async function becomeReady(
 /** Stops the node, in the order that the header gives. */
 async function stop(
   parts: Parts & { served: ServedGateway; store: Store; gateway: Gateway },
-  { config, log }: NodeOptions,
+  { config, log, traces }: NodeOptions,
 ): Promise<void> {
   const { clock, system, slots, permits, dispatcher, executor, served, store, gateway, others } =
     parts;
@@ -339,6 +339,7 @@ async function stop(
   await store.close();
   // What could not be reported any more is found by the next start: the store has it.
   clock.end();
+  await traces?.tracer.flush?.();
   log("info", "node stopped", { event: "node.stopped" });
 }
 

@@ -8,6 +8,7 @@ import { Workspace } from "./support/workspace.ts";
 const CLIENT_SPAN = "b7ad6b7169203331";
 /** The protocol's number for the status of an error. */
 const ERROR = 2;
+const EXPORTERS = { itself: {}, Deno: { OTEL_EXPORTER_OTLP_TIMEOUT: "60000" } };
 
 /** A job that the API shows with its trace. */
 type Traced = JobView & { readonly traceId: string | null };
@@ -182,20 +183,22 @@ Deno.test("a node's spans show the course of each request", async (test) => {
   assert.equal((await first.client.send("/schedule/often", { method: "DELETE" })).status, 200);
   await first.node.end();
 
-  await test.step("a node that is drained exports its remaining spans", async () => {
-    const never = "3600000";
-    const env = { ...collector.env("a"), OTEL_BSP_SCHEDULE_DELAY: never };
-    const { client, node } = await workspace.serve({ args, env });
-    const trace = newTrace();
-    const { id } = await post<Traced>({ client, trace }, "/job", { body: { name: "noop" } });
-    await client.finish(id);
-    assert.deepEqual(collector.spans.filter(isIn(trace)), []);
-    await node.end("SIGTERM");
-    const spans = await collector.until(3, isIn(trace));
-    assert.deepEqual(treeOf(spans), [
-      "POST /job @a",
-      "  submit default @a",
-      "    process default @a",
-    ]);
-  });
+  for (const [by, more] of Object.entries(EXPORTERS)) {
+    await test.step(`a node that is drained exports its remaining spans, by ${by}`, async () => {
+      const never = "3600000";
+      const env = { ...collector.env("a"), ...more, OTEL_BSP_SCHEDULE_DELAY: never };
+      const { client, node } = await workspace.serve({ args, env });
+      const trace = newTrace();
+      const { id } = await post<Traced>({ client, trace }, "/job", { body: { name: "noop" } });
+      await client.finish(id);
+      assert.deepEqual(collector.spans.filter(isIn(trace)), []);
+      await node.end("SIGTERM");
+      const spans = await collector.until(3, isIn(trace));
+      assert.deepEqual(treeOf(spans), [
+        "POST /job @a",
+        "  submit default @a",
+        "    process default @a",
+      ]);
+    });
+  }
 });

@@ -21,6 +21,8 @@ import { median, ratios } from "../stats.ts";
 const SETTINGS = [
   { title: "off", env: {} },
   { title: "on, every trace", env: { OTEL_TRACES_SAMPLER: "parentbased_always_on" } },
+  // A variable that only Deno's exporter implements, at its default.
+  { title: "on, every trace, exported by Deno", env: { OTEL_EXPORTER_OTLP_TIMEOUT: "10000" } },
   {
     title: "on, a tenth of the traces",
     env: { OTEL_TRACES_SAMPLER: "parentbased_traceidratio", OTEL_TRACES_SAMPLER_ARG: "0.1" },

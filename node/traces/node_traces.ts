@@ -26,6 +26,10 @@ import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/trac
 import type { Clock } from "../../runtime/clock.ts";
 import { context, ROOT_CONTEXT, SpanStatusCode, trace } from "../../deps.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
+import { SpanExporter } from "../../runtime/telemetry/otlp/exporter.ts";
+import { recordingTracer } from "../../runtime/telemetry/otlp/recording_tracer.ts";
+import { exportSettingsOf, type Variables } from "../../runtime/telemetry/otlp/settings.ts";
 import {
   type Attributes,
   nativeTracer,
@@ -162,10 +166,13 @@ export class NodeTraces {
   };
 }
 
-/** The traces of the node of that name; undefined unless `setting`, the variable OTEL_DENO, enables them. */
-export function tracesOf(setting: string | undefined, node: string): NodeTraces | undefined {
-  const tracer = nativeTracer(setting);
-  return tracer && new NodeTraces({ tracer, node, clock: systemClock });
+/** The traces of the node of that name; undefined unless the variable OTEL_DENO enables them. */
+export function tracesOf(env: Variables, node: string, log: Log): NodeTraces | undefined {
+  const native = nativeTracer(env.OTEL_DENO);
+  if (native === undefined) return undefined;
+  const settings = exportSettingsOf(env);
+  const tracer = settings ? recordingTracer(native, new SpanExporter(settings, log)) : native;
+  return new NodeTraces({ tracer, node, clock: systemClock });
 }
 
 const FAILED: SpanError = { name: "JobFailed", message: "the job failed" };

@@ -64,6 +64,8 @@ export interface Tracer {
   active(): ActiveSpan | undefined;
   /** Calls `run` with the span that `traceparent` names as the active one; undefined: without one. */
   runInSpan<Result>(traceparent: string | undefined, run: () => Result): Result;
+  /** Sends the spans that the platform does not send at the exit. */
+  flush?(): Promise<void>;
 }
 
 const KINDS = {
