@@ -225,6 +225,85 @@ async function browses(browser: Browser, url: string): Promise<void> {
   await page.context().close();
 }
 
+/** By keyboard: a typed query, a preview with folded JSON, other columns; then a copy with the same deadlines. */
+async function readsInPlace(
+  browser: Browser,
+  { url, client }: { url: string; client: Client },
+): Promise<void> {
+  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
+  const payload = { to: { lines: ["inner {", {}] }, last: [1] };
+  const times = { delay: "1h", expires: "2h", sla: { startWithin: "5m" } };
+  await send(client, "POST /job", { id: "nested", name: "echo", queue: "deep", payload, ...times });
+  await page.goto(`${url}/#/jobs`);
+  await page.getByLabel("Search").fill("state:faild");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector("[data-search]:invalid");
+  await page.getByLabel("Search").fill("state:failed carrier queue:orders since:2h");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector("mark");
+  assert.ok(page.url().endsWith("?state=failed&queue=orders&since=7200&search=carrier"));
+  for (const key of "je") await page.keyboard.press(key);
+  await page.getByRole("log").waitFor();
+  await page.getByRole("button", { name: "Columns…" }).press("Enter");
+  for (const name of ["Tags", "Due"]) await page.getByRole("checkbox", { name }).press("Space");
+  await picture(page, "jobs-columns");
+  await page.keyboard.press("Enter");
+  await page.getByRole("cell", { name: "eu", exact: true }).waitFor();
+  await page.getByRole("region", { name: "Stack" }).getByText("CarrierError").waitFor();
+  await picture(page, "jobs-preview");
+  await page.goto(`${url}/#/jobs?queue=deep`);
+  await page.getByLabel("Preview of nested").click();
+  assert.match(await page.locator("thead").innerText(), /Tags\s+Attempt\s+Took\s+Created/i);
+  const json = page.getByRole("region", { name: "Payload" });
+  assert.equal(await json.innerText(), JSON.stringify(payload, null, 2));
+  await json.press("ArrowRight");
+  await page.keyboard.press("Enter");
+  assert.deepEqual(JSON.parse(await json.innerText()), { to: {}, last: [1] });
+  await page.setViewportSize({ width: 400, height: 1100 });
+  await picture(page, "jobs-preview-narrow");
+  assert.deepEqual(await violations(page), []);
+  await page.keyboard.press("e");
+  assert.equal(await json.count(), 0);
+  await page.goto(`${url}/#/jobs/nested`);
+  await page.getByRole("button", { name: "Fold" }).press("Enter");
+  await send(client, "POST /job/nested/run", {});
+  await page.waitForSelector(".page-head .badge.completed");
+  assert.deepEqual(JSON.parse(await json.innerText()), { to: {}, last: [] });
+  assert.equal(await page.locator(":focus").textContent(), "Unfold");
+  await send(client, "POST /job", { id: "timed", name: "echo", queue: "deep", ...times });
+  await page.goto(`${url}/#/new/job?from=timed`);
+  await page.getByRole("button", { name: "Submit the job" }).click();
+  await page.waitForURL(/#\/jobs\//);
+  const copy = await (await fetch(page.url().replace("#/jobs", "job"))).json();
+  const minutes = (iso: string) => (Date.parse(iso) - Date.parse(copy.runAt)) / 60_000;
+  assert.deepEqual([copy.expiresAt, copy.sla.startBy].map(minutes), [120, 5]);
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+}
+
+/** A drag that begins on a job pans; a click opens it. */
+async function zooms(browser: Browser, url: string): Promise<void> {
+  const { page, complaints } = await openPage(browser, { theme: "dark", width: 500 });
+  await page.goto(`${url}/#/flows/order-7`);
+  const [view, job] = [page.locator(".flow-graph"), page.locator(".flow-graph a").first()];
+  const small = (await job.boundingBox())!;
+  await view.press("+");
+  await job.hover();
+  const { x, y, width } = (await job.boundingBox())!;
+  assert.ok(width > small.width * 1.2);
+  await page.mouse.down();
+  await page.mouse.move(x + width / 2 - 50, y + 25, { steps: 3 });
+  await page.mouse.up();
+  assert.ok((await job.boundingBox())!.x < x - 20);
+  await picture(page, "flow-zoomed");
+  await page.getByRole("button", { name: "Fit" }).click();
+  assert.ok((await view.locator("svg").boundingBox())!.width < 500);
+  await job.click();
+  await page.waitForURL(/#\/jobs\//);
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+}
+
 /** A file that failed to load is requested again. */
 async function loadsAgain(browser: Browser, url: string): Promise<void> {
   const { page } = await openPage(browser, { theme: "light", width: 1400 });
@@ -288,6 +367,8 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
     () => isLive(browser, { url, client }),
   );
   await test.step("views are saved, found and downloaded", () => browses(browser, url));
+  await test.step("jobs are read in the list", () => readsInPlace(browser, { url, client }));
+  await test.step("a graph is zoomed and panned", () => zooms(browser, url));
   await test.step("a partly loaded page is loaded again", () => loadsAgain(browser, url));
   await test.step("failures are dismissed and restored", () => triages(browser, url));
   await test.step("texts of users stay texts", () => staysInert(browser, url));

@@ -43,9 +43,12 @@ const HELP = [
   ["/", "Search"],
   ["j k", "Next, previous row"],
   ["Enter", "Open the row"],
+  ["e", "Preview the row's job"],
   ["x", "Tick the row"],
   ["a", "Go to the actions for ticked rows"],
   ["n p", "Next, previous page"],
+  ["← →", "In JSON: previous, next fold"],
+  ["+ - 0", "In a graph: zoom"],
   ["t", "Theme"],
   ["?", "This help"],
 ];
@@ -69,6 +72,7 @@ export function listenToKeys({ toggleTheme }) {
     else if (key === "/") focusSearch(event);
     else if (key === "?") showHelp();
     else if (key === "x") currentRow()?.querySelector(".tick input")?.click();
+    else if (key === "e") togglePreview();
     else if (key === "a") find(".tick-bar button")?.focus();
     else if (key === "t") toggleTheme();
     else if (key === "j" || key === "k") moveRow(key === "j" ? 1 : -1);
@@ -124,7 +128,8 @@ function focusSearch(event) {
 
 /** The row that has the focus, or else the marked one. */
 function currentRow() {
-  return find("tbody tr:focus-within") ?? find("tbody tr.at");
+  return find("tr:has(+ .job-preview:focus-within)") ?? find("tbody tr:focus-within") ??
+    find("tbody tr.at");
 }
 
 function moveRow(step) {
@@ -137,6 +142,12 @@ function moveRow(step) {
   // Enter is for the row now, not for the link that led here.
   find("main").focus({ preventScroll: true });
   next.scrollIntoView({ block: "nearest" });
+}
+
+function togglePreview() {
+  const toggle = currentRow()?.querySelector(".opener button");
+  toggle?.focus();
+  toggle?.click();
 }
 
 function openRow() {

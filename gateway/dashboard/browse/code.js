@@ -3,7 +3,10 @@
  * @module
  */
 import { button, copyButton, el, show } from "../parts/dom.js";
+import { foldable, foldControls } from "./folds.js";
 
+/** Later lines have no colours, which take several elements each. */
+const COLOURED_LINES = 3_000;
 const SHOWN_CHARS = 20_000;
 /** The classes of a pattern's groups. A string may be cut off at the end. */
 const JSON_TOKENS = {
@@ -25,9 +28,13 @@ export function code(value, label = "JSON") {
   const isText = typeof value === "string";
   const text = isText ? value : JSON.stringify(value, null, 2) ?? "";
   const pre = el("pre", { tabindex: "0", role: "region", "aria-label": label });
-  show(pre, coloured(text.slice(0, SHOWN_CHARS), isText ? STACK_TOKENS : JSON_TOKENS));
+  const paint = (line, at) => at < COLOURED_LINES ? coloured(line, JSON_TOKENS) : line;
+  const draw = (shown) =>
+    show(pre, isText ? coloured(shown, STACK_TOKENS) : foldable(shown, paint));
+  draw(text.slice(0, SHOWN_CHARS));
   const whole = button(`Show all ${text.length.toLocaleString("en")} characters`, () => {
-    pre.append(text.slice(SHOWN_CHARS));
+    draw(text);
+    pre.focus();
     whole.remove();
   });
   return el(
@@ -36,7 +43,21 @@ export function code(value, label = "JSON") {
     pre,
     text.length > SHOWN_CHARS && whole,
     copyButton(text, "this text"),
+    !isText && /.[[{]\n/.test(text) && foldControls(pre),
   );
+}
+
+/**
+ * {@link code} for a page that is drawn again and again: an unchanged value stays folded as it was.
+ * @returns {typeof code}
+ */
+export function keptCode() {
+  const kept = new Map();
+  return (value, label) => {
+    const text = JSON.stringify(value);
+    if (kept.get(label)?.text !== text) kept.set(label, { text, node: code(value, label) });
+    return kept.get(label).node;
+  };
 }
 
 function coloured(text, { pattern, kinds }) {

@@ -6,7 +6,8 @@ import { get } from "../api.js";
 import { paced } from "../history/pace.js";
 import { badge, el, link } from "../parts/dom.js";
 import { short } from "../parts/format.js";
-import { conditions, STATES } from "../parts/job_filter.js";
+import { conditions } from "../parts/job_filter.js";
+import { STATES } from "./job_query.js";
 
 const EVERY_MS = 5_000;
 

@@ -58,16 +58,29 @@ export function newJobPage(page) {
   });
 }
 
-/** A job tells these as moments, which would be wrong for its copy. */
-function notCopied({ expiresAt, sla: { startBy, finishBy, succeedBy } }) {
-  return (expiresAt ?? startBy ?? finishBy ?? succeedBy) !== null &&
+/** Deadlines count from the time that was asked for. `runAt` is another after a retry or an early run. */
+function isDueAsAsked({ state, attempts, runAt, createdAt }) {
+  return runAt === createdAt || (state === "scheduled" && attempts.length === 0);
+}
+
+function notCopied(job) {
+  const { startBy, finishBy, succeedBy } = job.sla;
+  return (job.expiresAt ?? startBy ?? finishBy ?? succeedBy) !== null && !isDueAsAsked(job) &&
     el("p", { class: "note" }, "Deadlines and expiry are not copied: set them under More options.");
 }
 
 function copyOf(job) {
-  return Object.fromEntries(
+  const copy = Object.fromEntries(
     COPIED.filter((name) => job[name] !== null).map((name) => [name, job[name]]),
   );
+  if (!isDueAsAsked(job)) return copy;
+  const after = (iso) => Date.parse(iso) - Date.parse(job.runAt);
+  if (job.expiresAt !== null) copy.expires = after(job.expiresAt);
+  for (const what of ["start", "finish", "succeed"]) {
+    const by = job.sla[`${what}By`];
+    if (by !== null) copy.sla = { ...copy.sla, [`${what}Within`]: after(by) };
+  }
+  return copy;
 }
 
 function requestPreview() {

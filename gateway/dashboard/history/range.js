@@ -4,7 +4,7 @@
  */
 import { get } from "../api.js";
 import { pausedUntil } from "./pace.js";
-import { button, el, failure, show } from "../parts/dom.js";
+import { button, el, failure, isSelecting, show } from "../parts/dom.js";
 
 /** @typedef {import("../../client/api_types.ts").JobHistory} JobHistory */
 
@@ -37,11 +37,12 @@ export function followHistory(page, { query, live = false, draw }) {
     buttons.forEach((one, at) => one.setAttribute("aria-pressed", offered[at][0] === asked));
     try {
       const found = await get("/history", { ...query, range: storedRange(asked) }, page.signal);
+      if (asked !== range) return;
       nextMs = Math.max(nextMs, pausedUntil(beganMs));
-      if (asked === range) await draw(found, asked);
+      await draw(found, asked);
       show(problem);
     } catch (error) {
-      if (!page.signal.aborted) show(problem, failure(error, load));
+      if (!page.signal.aborted && asked === range) show(problem, failure(error, load));
     }
   };
   const choose = (name) => {
@@ -52,7 +53,7 @@ export function followHistory(page, { query, live = false, draw }) {
     return load();
   };
   const buttons = offered.map(([name, { label }]) => button(label, () => choose(name)));
-  page.every(1_000, () => Date.now() >= nextMs && load());
+  page.every(1_000, () => Date.now() >= nextMs && !isSelecting() && load());
   const picker = el(
     "div",
     { class: "segments", role: "group", "aria-label": "Time range" },

@@ -16,6 +16,7 @@ import {
   facts,
   failure,
   field,
+  keepingFocus,
   link,
   loading,
   pagerOf,
@@ -28,6 +29,7 @@ import { graph, legend } from "../parts/flow_graph.js";
 import { count, fullMoment, many, moment, span } from "../parts/format.js";
 import { readTimedJobs, TIMED_MAX, timelineCells } from "../browse/flow_timeline.js";
 import { errorText, excerpt } from "../parts/job_list.js";
+import { Zoom } from "../browse/zoom.js";
 import { paced } from "../history/pace.js";
 
 const LIMIT = 50;
@@ -109,6 +111,7 @@ function flowsTable(flows) {
 
 export function flowPage(page) {
   const [id] = page.params;
+  const zoom = new Zoom();
   let drawn = null;
   let timed = new Map();
   const readTimes = async () => timed = await readTimedJobs(id, page.signal);
@@ -121,9 +124,9 @@ export function flowPage(page) {
       const versions = [flow, ...timed.values()].map(({ version }) => version);
       if (versions.join() === drawn?.join()) return;
       drawn = versions;
-      const { scrollLeft = 0, scrollTop = 0 } = page.view.querySelector(".flow-graph") ?? {};
-      draw(page, flow, { timed, load });
-      page.view.querySelector(".flow-graph")?.scrollTo(scrollLeft, scrollTop);
+      const { scrollLeft, scrollTop } = zoom.node;
+      draw(page, flow, { timed, load, zoom });
+      zoom.node.scrollTo(scrollLeft, scrollTop);
     } catch (error) {
       drawn = null;
       if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
@@ -133,7 +136,7 @@ export function flowPage(page) {
   page.live(EVERY_MS, load);
 }
 
-function draw(page, flow, { timed, load }) {
+function draw(page, flow, { timed, load, zoom }) {
   const head = page.head(flow.id, actions(flow, load));
   head.firstChild.after(badge(flow.state));
   head.prepend(crumb("/flows", "Flows"));
@@ -154,25 +157,22 @@ function draw(page, flow, { timed, load }) {
       flow.callbackJobId && link(`/jobs/${part(flow.callbackJobId)}`, flow.callbackJobId),
     ],
   ]);
-  const checked = page.view.querySelector(".fit:checked") !== null;
-  const fit = el("input", { type: "checkbox", class: "fit", tabindex: "0", checked });
-  const aside = el(
-    "div",
-    { class: "row" },
-    legend(flow.jobs),
-    el("label", { class: "key keys muted" }, fit, "Fit to view"),
-  );
-  refresh(
-    page.view,
-    head,
+  const body = () =>
     el(
       "div",
       { class: "stack" },
       card("Details", { aside: link(`/jobs?flowId=${part(flow.id)}`, "Its jobs") }, details),
-      card("Graph", { aside }, graph(flow.jobs)),
+      graphCard(flow, zoom),
       jobsCard(flow, timed),
-    ),
-  );
+    );
+  keepingFocus(page.view, () => show(page.view, head, body()));
+}
+
+function graphCard({ jobs }, zoom) {
+  const drawing = graph(jobs);
+  if (!(drawing instanceof SVGSVGElement)) return card("Graph", {}, drawing);
+  const aside = el("div", { class: "row" }, legend(jobs), zoom.controls);
+  return card("Graph", { aside }, zoom.draw(drawing));
 }
 
 function jobsCard(flow, timed) {

@@ -17,6 +17,7 @@ import {
   empty,
   facts,
   failure,
+  isSelecting,
   link,
   loading,
   refresh,
@@ -80,7 +81,8 @@ export function handlerPage(page) {
   const head = page.head(name, reloadButton(load), queueSelect(page), picker, create);
   head.prepend(crumb("/handlers", "Handlers"));
   show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
-  page.every(EVERY_MS, paced(load));
+  const loadAtPace = paced(load);
+  page.every(EVERY_MS, () => isSelecting() || loadAtPace());
 }
 
 /** @param {import("../history/stats_table.js").JobStats} total */

@@ -12,9 +12,9 @@ import {
   empty,
   facts,
   failure,
+  keepingFocus,
   link,
   loading,
-  refresh,
   show,
 } from "../parts/dom.js";
 import { clock, fullMoment, span } from "../parts/format.js";
@@ -22,7 +22,8 @@ import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
 import { logCard, stepsCard } from "../parts/journals.js";
 import { traceAddress } from "../settings.js";
-import { code } from "../browse/code.js";
+import { errorOf } from "../parts/job_error.js";
+import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
 
 const AGAIN_MS = 300;
@@ -41,13 +42,14 @@ const PLACED = [
 export function jobPage(page) {
   const [id] = page.params;
   const body = el("div", { class: "stack" }, loading(8));
+  const code = keptCode();
   const journals = [stepsCard(id, page.signal), logCard(id, page.signal)];
   /** @type {{job: any, timer: number | undefined}} */
   const at = { job: null, timer: undefined };
   const load = async () => {
     try {
       at.job = await get(`/job/${part(id)}`, {}, page.signal);
-      draw(page, { job: at.job, body, journals, load });
+      keepingFocus(page.view, () => draw(page, { job: at.job, body, journals, code, load }));
       await Promise.all(journals.map((one) => one.more()));
     } catch (error) {
       if (page.signal.aborted) return;
@@ -66,11 +68,11 @@ export function jobPage(page) {
   followOne(`/job/${part(id)}/events`, { signal: page.signal, onEvents: soon });
 }
 
-function draw(page, { job, body, journals, load }) {
+function draw(page, { job, body, journals, code, load }) {
   const head = page.head(job.name, jobCommands(job, load));
   head.firstChild.after(badge(job.state));
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
-  refresh(page.view, head, body);
+  show(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
   const group = job.failure && link(`/failures/${part(job.failure)}`, "All jobs with this error");
   show(
@@ -208,29 +210,4 @@ function others(ids, signal) {
       return line;
     }),
   );
-}
-
-/** An error with its fields, and below it what led to it and what it gathers. */
-function errorOf({ name, message, stack, code: known, details, cause, errors = [] }) {
-  const below = [
-    ...(cause ? [["Caused by", cause]] : []),
-    ...errors.map((one) => ["One of them", one]),
-  ];
-  const fields = Object.entries({ code: known, ...details });
-  return el(
-    "div",
-    { class: "stack" },
-    stack ? code(stack, "Stack") : el("p", {}, el("b", {}, name), ` ${message}`),
-    fields.some(([, value]) => value !== undefined)
-      ? facts(fields.map(([field, value]) => [field, factOf(field, value)]))
-      : null,
-    below.map(([title, one]) => el("div", { class: "stack" }, el("b", {}, title), errorOf(one))),
-  );
-}
-
-/** What a program printed is shown as it stood. */
-function factOf(field, value) {
-  if (value === undefined) return null;
-  const text = String(value);
-  return text.includes("\n") ? code(text, field) : text;
 }

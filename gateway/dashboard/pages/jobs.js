@@ -3,24 +3,13 @@
  * @module
  */
 import { part } from "../api.js";
-import { badge, button, editorLink, el, empty, link, show } from "../parts/dom.js";
-import { moment, span } from "../parts/format.js";
+import { button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
 import { errorText, excerpt, JobList } from "../parts/job_list.js";
 import { savedViewsBar } from "../browse/saved_views.js";
 import { stateTabs } from "../browse/state_tabs.js";
-
-const COLUMNS = [
-  { label: "Job", kind: "lead full fill" },
-  { label: "State", kind: "bare" },
-  { label: "Queue", kind: "brief" },
-  { label: "Id", kind: "mono bare brief" },
-  { label: "Attempt", kind: "num minor" },
-  { label: "Took", kind: "num minor" },
-  { label: "Due", kind: "minor" },
-  { label: "Created", kind: "full" },
-];
+import { chooseColumns, chosenColumns } from "../browse/job_columns.js";
 
 /** @param {import("../app.js").Page} page */
 export function jobsPage(page) {
@@ -28,8 +17,7 @@ export function jobsPage(page) {
   const tabs = stateTabs(page);
   const list = new JobList(page, {
     filter,
-    columns: COLUMNS,
-    cells: (job) => cellsOf(job, page.query.search),
+    ...layout(page.query),
     none: () => none(page),
     changed: tabs.load,
   });
@@ -42,6 +30,10 @@ export function jobsPage(page) {
     button("Retry matching…", act("retry"), { needs: "write" }),
     button("Cancel matching…", act("cancel"), { kind: "danger", needs: "write" }),
   ];
+  const columns = button("Columns…", async () => {
+    await chooseColumns();
+    list.setColumns(layout(page.query));
+  });
   show(
     page.view,
     page.head(
@@ -51,7 +43,12 @@ export function jobsPage(page) {
       editorLink("/new/job", "New job", "primary"),
     ),
     filterBar(page),
-    el("div", { class: "row list-bar" }, tabs.node, savedViewsBar(page)),
+    el(
+      "div",
+      { class: "row list-bar" },
+      tabs.node,
+      el("div", { class: "row" }, savedViewsBar(page), columns),
+    ),
     list.node,
   );
 }
@@ -69,24 +66,20 @@ function none({ query }) {
     );
 }
 
-function cellsOf(job, search) {
-  const end = job.finishedAt ?? (job.state === "running" ? new Date().toISOString() : null);
-  const took = job.startedAt !== null && end !== null
-    ? span(new Date(end).getTime() - new Date(job.startedAt).getTime())
-    : "–";
+/** @param {Record<string, string>} query */
+function layout({ search }) {
+  const chosen = chosenColumns();
+  return {
+    columns: [{ label: "Job", kind: "lead full fill" }, ...chosen],
+    cells: (job) => [leadOf(job, search), ...chosen.map(({ of }) => of(job) ?? "–")],
+  };
+}
+
+function leadOf(job, search) {
   return [
-    [
-      link(`/jobs/${part(job.id)}`, job.name),
-      job.error && excerpt(errorText(job.error), { search, kind: "error" }),
-      (search || job.error === null) && job.payload !== null &&
-      excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
-    ],
-    badge(job.state),
-    job.queue,
-    job.id,
-    `${job.attempt} of ${job.maxAttempts}`,
-    took,
-    moment(job.runAt),
-    moment(job.createdAt),
+    link(`/jobs/${part(job.id)}`, job.name),
+    job.error && excerpt(errorText(job.error), { search, kind: "error" }),
+    (search || job.error === null) && job.payload !== null &&
+    excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
   ];
 }

@@ -146,18 +146,32 @@ export function select(options, value, attributes = {}) {
  * @param {...Child} children
  */
 export function refresh(node, ...children) {
+  keepingFocus(node, () => show(node, ...children));
+}
+
+/**
+ * The same for a `draw` that moves elements of `node` into new ones, which takes the focus from them.
+ * @param {HTMLElement} node
+ * @param {() => unknown} draw
+ */
+export function keepingFocus(node, draw) {
   /** @returns {any[]} */
   const places = () => [...node.querySelectorAll("a[href], button, [tabindex]")];
   const before = places();
   const at = before.findIndex((one) => one === document.activeElement);
   const marked = node.querySelector("tr.at")?.getAttribute("data-href");
-  show(node, ...children);
+  draw();
   if (marked) node.querySelector(`tr[data-href="${CSS.escape(marked)}"]`)?.classList.add("at");
   const after = places();
   if (at === -1) return;
-  (after.length === before.length ? after[at] : node.querySelector("h1"))?.focus({
-    preventScroll: true,
-  });
+  const heir = after.length === before.length ? after[at] : node.querySelector("h1");
+  (before[at].isConnected ? before[at] : heir)?.focus({ preventScroll: true });
+}
+
+/** Text of the page is selected, which a new drawing would undo. */
+export function isSelecting() {
+  const selection = getSelection();
+  return selection?.isCollapsed === false && find("main").contains(selection.anchorNode);
 }
 
 /**

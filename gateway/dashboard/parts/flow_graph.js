@@ -43,7 +43,7 @@ export function graph(jobs) {
     markerHeight: 7,
     orient: "auto",
   }, svg("path", { d: "M0,0L8,4L0,8Z" }));
-  const drawing = svg(
+  return svg(
     "svg",
     {
       width,
@@ -55,11 +55,6 @@ export function graph(jobs) {
     svg("defs", {}, head),
     edges,
     places.map((place) => place.job && box(place.job, place)),
-  );
-  return el(
-    "div",
-    { class: "flow-graph", tabindex: "0", role: "region", "aria-label": "Graph" },
-    drawing,
   );
 }
 

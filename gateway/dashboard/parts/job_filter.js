@@ -4,18 +4,9 @@
  */
 import { get, part } from "../api.js";
 import { ask, el, field, link, select } from "./dom.js";
-import { clock } from "./format.js";
+import { clock, span } from "./format.js";
+import { parseQuery } from "../browse/job_query.js";
 
-/** The states of a job, in the order of its life. */
-export const STATES = [
-  "scheduled",
-  "pending",
-  "running",
-  "retrying",
-  "completed",
-  "failed",
-  "cancelled",
-];
 const SPANS = {
   "": "Any time",
   "900": "Last 15 minutes",
@@ -24,7 +15,7 @@ const SPANS = {
   "604800": "Last week",
   own: "From … to …",
 };
-const ORDERS = [["", "Newest first"], ["oldest", "Oldest first"]];
+const ORDERS = [["newest", "Newest first"], ["oldest", "Oldest first"]];
 const FILTERS = ["state", "name", "queue", "tag", "scheduleId", "flowId", "from", "to", "search"];
 /** @type {Record<string, [name: string, shown: (value: string) => string]>} */
 const CHIPS = {
@@ -55,32 +46,34 @@ export function conditions(query) {
 export function filterBar(page) {
   const { query } = page;
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
-  const search = searchInput(query, "Id, payload or error");
+  const search = searchInput(query, "Id, text, or state:failed queue:mail");
+  search.addEventListener("input", () => search.setCustomValidity(""));
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
   const name = text("name", { list: "job-names" });
   const queue = text("queue", { list: "queue-names" });
   const tag = text("tag");
   const own = query.since === undefined && (query.from || query.to);
-  const since = select(Object.entries(SPANS), query.since ?? (own ? "own" : ""));
-  const order = select(ORDERS, query.order ?? "");
+  const since = select(spansWith(query.since), query.since ?? (own ? "own" : ""));
+  const order = select(ORDERS, query.order ?? "newest");
   const apply = async (event) => {
     event.preventDefault();
     const sought = search.value.trim();
     if (sought !== query.search && await isId(sought)) {
       return void (location.hash = `/jobs/${part(sought)}`);
     }
-    const times = since.value === "own" ? await askTimes(query) : { since: since.value };
+    const terms = sought === query.search ? { search: sought } : termsOf(search);
+    if (terms === null) return;
+    const isTimed = ["since", "from", "to"].some((key) => key in terms);
+    const times = isTimed
+      ? {}
+      : since.value === "own"
+      ? await askTimes(query)
+      : { since: since.value };
     if (times === null) return;
     const typed = { name: name.value.trim(), queue: queue.value.trim(), tag: tag.value.trim() };
-    const kept = { scheduleId: query.scheduleId, flowId: query.flowId };
-    page.filter({
-      ...kept,
-      search: sought,
-      state: query.state,
-      ...typed,
-      ...times,
-      order: order.value,
-    });
+    const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state: query.state };
+    const next = { ...kept, ...typed, ...times, order: order.value, ...terms };
+    page.filter({ ...next, order: next.order === "newest" ? "" : next.order });
   };
   const buttons = el("div", { class: "row" }, el("button", { class: "button primary" }, "Filter"));
   if (Object.keys(query).length > 0) buttons.append(link("/jobs", "Clear"));
@@ -100,6 +93,22 @@ export function filterBar(page) {
   }
   form.addEventListener("focusin", () => suggest(form, page.signal), { once: true });
   return el("div", {}, form, chips(page));
+}
+
+function spansWith(seconds) {
+  const typed = Number(seconds) > 0 && { [seconds]: `Last ${span(seconds * 1_000)}` };
+  return Object.entries({ ...typed, ...SPANS });
+}
+
+/** Null: the box says what is wrong. */
+function termsOf(input) {
+  try {
+    return parseQuery(input.value);
+  } catch (error) {
+    input.setCustomValidity(error.message);
+    input.reportValidity();
+    return null;
+  }
 }
 
 /**

@@ -8,11 +8,12 @@
 import { get, part } from "../api.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { listen } from "../live.js";
-import { button, el, empty, failure, loading, refresh, show } from "./dom.js";
+import { button, el, empty, failure, keepingFocus, loading, show } from "./dom.js";
 import { clock, count, many } from "./format.js";
 import { actOn, COMMANDS } from "./job_actions.js";
 import { Ticks } from "./ticks.js";
 import { downloadButton } from "../browse/download.js";
+import { Previews } from "../browse/previews.js";
 
 const LIMIT = 50;
 const LIVE_MS = 2_000;
@@ -37,6 +38,7 @@ export class JobList {
     button("Stop", () => this.#reading.abort()),
   );
   #ticks = new Ticks("job", (ids) => this.#actions(ids));
+  #previews;
   #reading = new AbortController();
   /** @type {any[]} */
   #jobs = [];
@@ -51,6 +53,7 @@ export class JobList {
   constructor(page, options) {
     this.page = page;
     this.options = options;
+    this.#previews = new Previews(page.signal);
     this.#load();
     const { cursor, before, order } = page.query;
     if (cursor !== undefined || before !== undefined || order === "oldest") return;
@@ -70,7 +73,17 @@ export class JobList {
   async after(work) {
     if (!await work) return;
     this.#ticks.clear();
+    this.#previews.clear();
     await Promise.all([this.#load(), this.options.changed?.()]);
+  }
+
+  /**
+   * Shows the same jobs with other columns.
+   * @param {Pick<Options, "columns" | "cells">} layout
+   */
+  setColumns(layout) {
+    Object.assign(this.options, layout);
+    if (this.#rows.querySelector("table") !== null) this.#draw(this.#jobs);
   }
 
   #actions(ids) {
@@ -120,9 +133,10 @@ export class JobList {
     const rows = jobs.map((job) => ({
       href: `/jobs/${part(job.id)}`,
       key: job.id,
-      cells: cells(job),
+      cells: [null, ...cells(job)],
     }));
-    refresh(this.#rows, this.#ticks.table("Jobs", columns, rows));
+    const table = this.#ticks.table("Jobs", [{ label: "", kind: "opener bare" }, ...columns], rows);
+    keepingFocus(this.#rows, () => show(this.#rows, this.#previews.attach(table)));
   }
 
   async #finish(found, filter) {
@@ -150,11 +164,11 @@ export class JobList {
 }
 
 /**
- * Somebody ticks rows, walks through them, or marks text: they stay where they are.
+ * Somebody ticks rows, walks through them, reads a preview, or marks text: they stay where they are.
  * @param {Element} node
  */
 export function isInUse(node) {
-  return document.querySelector("tr.at, dialog[open], .tick :checked") !== null ||
+  return document.querySelector("tr.at, .job-preview, dialog[open], .tick :checked") !== null ||
     String(getSelection()) !== "" || node.querySelector(":focus-visible") !== null;
 }
 

@@ -1,0 +1,54 @@
+/**
+ * JobColumns: what the list of jobs shows beside their names. This browser keeps the choice.
+ * @module
+ */
+import { part } from "../api.js";
+import { ask, badge, el, link } from "../parts/dom.js";
+import { moment, span } from "../parts/format.js";
+
+const KEPT = "orrery.columns";
+const USUAL = "State,Queue,Id,Attempt,Took,Due,Created";
+
+const linked = (path, id) => id && link(`${path}/${part(id)}`, id);
+
+/** @type {(import("../parts/dom.js").Column & {of: (job: any) => import("../parts/dom.js").Child})[]} */
+const COLUMNS = [
+  { label: "State", kind: "bare", of: (job) => badge(job.state) },
+  { label: "Queue", kind: "brief", of: (job) => job.queue },
+  { label: "Id", kind: "mono bare brief", of: (job) => job.id },
+  { label: "Priority", kind: "num", of: (job) => job.priority },
+  { label: "Tags", kind: "brief", of: (job) => job.tags.join(", ") || null },
+  { label: "Concurrency key", kind: "brief", of: (job) => job.concurrencyKey },
+  { label: "Schedule", kind: "brief", of: (job) => linked("/schedules", job.scheduleId) },
+  { label: "Flow", kind: "brief", of: (job) => linked("/flows", job.flowId) },
+  { label: "Node", kind: "brief", of: (job) => job.node ?? job.attempts.at(-1)?.node },
+  { label: "Attempt", kind: "num minor", of: (job) => `${job.attempt} of ${job.maxAttempts}` },
+  { label: "Took", kind: "num minor", of: took },
+  { label: "Due", kind: "minor", of: (job) => moment(job.runAt) },
+  { label: "Created", kind: "full", of: (job) => moment(job.createdAt) },
+  { label: "Started", of: (job) => moment(job.startedAt) },
+  { label: "Finished", of: (job) => moment(job.finishedAt) },
+];
+
+function took({ state, startedAt, finishedAt }) {
+  if (startedAt === null || (finishedAt === null && state !== "running")) return null;
+  return span((finishedAt === null ? Date.now() : Date.parse(finishedAt)) - Date.parse(startedAt));
+}
+
+/** Those to show. */
+export function chosenColumns() {
+  const labels = (localStorage.getItem(KEPT) ?? USUAL).split(",");
+  return COLUMNS.filter(({ label }) => labels.includes(label));
+}
+
+/** Asks which to show, and keeps the answer. */
+export async function chooseColumns() {
+  const chosen = chosenColumns();
+  const boxes = COLUMNS.map((one) => {
+    const box = el("input", { type: "checkbox", name: one.label, checked: chosen.includes(one) });
+    return el("label", { class: "row" }, box, one.label);
+  });
+  const fields = [el("div", { class: "column-choice" }, boxes)];
+  const ticked = await ask("Columns", { fields, confirm: "Show these" });
+  if (ticked !== null) localStorage.setItem(KEPT, Object.keys(ticked).join());
+}

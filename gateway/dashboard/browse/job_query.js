@@ -1,0 +1,68 @@
+/**
+ * JobQuery: a filter of jobs, typed in one line: `state:failed queue:mail some text`.
+ *
+ * Whatever is no term is searched for as it stands, with its quotes and colons: payloads and errors are full of them.
+ * @module
+ */
+
+/** The states of a job, in the order of its life. */
+export const STATES = [
+  "scheduled",
+  "pending",
+  "running",
+  "retrying",
+  "completed",
+  "failed",
+  "cancelled",
+];
+const TERM =
+  /(?:^|\s)(state|name|queue|tag|schedule|flow|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
+/** Terms that have another name in the address. */
+const RENAMED = { schedule: "scheduleId", flow: "flowId" };
+const SECONDS = { m: 60, h: 3_600, d: 86_400 };
+const DATE = { wanted: "a date such as 2026-03-31 or 2026-03-31T14:00", read: readDate };
+const VALUES = {
+  state: oneOf(STATES),
+  order: oneOf(["newest", "oldest"]),
+  since: {
+    wanted: "a span such as 15m, 2h or 7d",
+    read: (text) =>
+      /^[1-9]\d{0,3}[mhd]$/.test(text) && String(parseInt(text) * SECONDS[text.at(-1)]),
+  },
+  from: DATE,
+  to: DATE,
+};
+
+/**
+ * The filters as the address has them; throws a SyntaxError that says what to type instead.
+ * @param {string} line
+ * @returns {Record<string, string>}
+ */
+export function parseQuery(line) {
+  const terms = {};
+  const rest = line.replace(TERM, (_, name, written) => {
+    if (/^"[^"]*$/.test(written)) throw new SyntaxError(`Close the quotes after ${name}:`);
+    const text = written.replace(/^"(.+)"$/, "$1");
+    if (name === "text") return ` ${text}`;
+    const key = RENAMED[name] ?? name;
+    if (key in terms) throw new SyntaxError(`Give ${name}: only once.`);
+    terms[key] = VALUES[name]?.read(text) ?? text;
+    if (terms[key] !== false) return "";
+    throw new SyntaxError(
+      `${name}: takes ${VALUES[name].wanted}. To search for it, type text:${name}:${text}`,
+    );
+  });
+  if ("since" in terms && "from" in terms) throw new SyntaxError("Give since: or from:, not both.");
+  return { ...terms, search: rest.trim() };
+}
+
+function oneOf(words) {
+  return { wanted: `one of ${words.join(", ")}`, read: (text) => words.includes(text) && text };
+}
+
+/** In local time. `Date` would take 30 February for a day in March. */
+function readDate(text) {
+  const [, month, day, time = "T00:00"] = /^(\d{4}-\d\d)-(\d\d)(T\d\d:\d\d)?$/.exec(text) ?? [];
+  const date = new Date(`${month}-${day}${time}`);
+  return date.getDate() === Number(day) && date.toISOString();
+}

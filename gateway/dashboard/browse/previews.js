@@ -1,0 +1,96 @@
+/**
+ * Previews: a job's error, payload, result and log, below its row of a list.
+ * @module
+ */
+import { get, part } from "../api.js";
+import { badge, card, el, failure, keepingFocus, link, loading, show } from "../parts/dom.js";
+import { errorOf } from "../parts/job_error.js";
+import { logCard } from "../parts/journals.js";
+import { keptCode } from "./code.js";
+
+/** Not by events: a browser has too few connections for a stream per row. */
+const EVERY_MS = 2_000;
+
+/** The previews of one list; they outlast a new drawing of its rows. */
+export class Previews {
+  /** @type {Map<string, {node: HTMLElement, reading: AbortController}>} */
+  #open = new Map();
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    signal.addEventListener("abort", () => this.clear());
+  }
+
+  /**
+   * Puts a button in each row of `table`, in its cell of the class `opener`.
+   * @param {any} table
+   */
+  attach(table) {
+    for (const row of table.querySelectorAll("tr[data-key]")) {
+      const id = row.dataset.key;
+      const draw = () => {
+        const { node } = this.#open.get(id) ?? {};
+        toggle.ariaExpanded = String(node !== undefined);
+        if (node === undefined) return;
+        node.firstElementChild?.setAttribute("colspan", row.cells.length);
+        row.after(node);
+      };
+      const onclick = () => {
+        this.#toggle(id);
+        draw();
+      };
+      const toggle = el("button", { type: "button", "aria-label": `Preview of ${id}`, onclick });
+      show(row.querySelector(".opener"), toggle);
+      draw();
+    }
+    show(table.querySelector("th.opener"), el("span", { class: "unseen" }, "Preview"));
+    return table;
+  }
+
+  /** Closes all, before the rows are drawn again. */
+  clear() {
+    for (const id of this.#open.keys()) this.#toggle(id);
+  }
+
+  #toggle(id) {
+    const open = this.#open.get(id);
+    open?.reading.abort();
+    open?.node.remove();
+    if (this.#open.delete(id)) return;
+    const reading = new AbortController();
+    const cell = el("td", { class: "full bare wrap" }, preview(id, reading.signal));
+    this.#open.set(id, { node: el("tr", { class: "job-preview" }, cell), reading });
+  }
+}
+
+/** It follows the job until that has finished. */
+function preview(id, signal) {
+  const node = el("div", { class: "columns even" }, loading(3));
+  const [log, code] = [logCard(id, signal), keptCode()];
+  let drawn = null;
+  const draw = ({ state, waiting, error, payload, result }) =>
+    show(
+      node,
+      el("p", { class: "row wide" }, badge(state), waiting?.detail, link(`/jobs/${part(id)}`, id)),
+      error !== null && card("Error", { wide: true }, errorOf(error)),
+      card("Payload", {}, code(payload, "Payload")),
+      result !== null && card("Result", {}, code(result, "Result")),
+      log.node,
+    );
+  const load = async () => {
+    try {
+      const job = await get(`/job/${part(id)}`, {}, signal);
+      await log.more();
+      log.node.classList.toggle("wide", job.result !== null);
+      const shown = JSON.stringify([job.state, job.waiting, job.error, job.payload]);
+      if (shown !== drawn) keepingFocus(node, () => draw(job));
+      drawn = shown;
+      if (job.finishedAt === null) setTimeout(load, EVERY_MS);
+    } catch (error) {
+      drawn = null;
+      if (!signal.aborted) show(node, failure(error, load));
+    }
+  };
+  load();
+  return node;
+}

@@ -1,0 +1,31 @@
+/**
+ * JobError: all that is known of an error.
+ * @module
+ */
+import { code } from "../browse/code.js";
+import { el, facts } from "./dom.js";
+
+/** An error with its fields, and below it what led to it and what it gathers. */
+export function errorOf({ name, message, stack, code: known, details, cause, errors = [] }) {
+  const below = [
+    ...(cause ? [["Caused by", cause]] : []),
+    ...errors.map((one) => ["One of them", one]),
+  ];
+  const fields = Object.entries({ code: known, ...details });
+  return el(
+    "div",
+    { class: "stack" },
+    stack ? code(stack, "Stack") : el("p", {}, el("b", {}, name), ` ${message}`),
+    fields.some(([, value]) => value !== undefined)
+      ? facts(fields.map(([field, value]) => [field, factOf(field, value)]))
+      : null,
+    below.map(([title, one]) => el("div", { class: "stack" }, el("b", {}, title), errorOf(one))),
+  );
+}
+
+/** What a program printed is shown as it stood. */
+function factOf(field, value) {
+  if (value === undefined) return null;
+  const text = String(value);
+  return text.includes("\n") ? code(text, field) : text;
+}
