@@ -8,7 +8,6 @@ import { groupField, repeatedField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, empty, show } from "../parts/dom.js";
 import { graph, legend, WAYS } from "../parts/flow_graph.js";
-import { Zoom } from "../browse/zoom.js";
 import { editorPage, randomKey, section } from "./editor.js";
 
 /** @param {import("../app.js").Page} page */
@@ -81,6 +80,6 @@ export function planGraph({ jobs = [], onFailure = "fail" }) {
   if (twice !== undefined) return empty(`Two jobs are called ${twice}`, "Give one another key.");
   const unknown = planned.flatMap((job) => job.dependsOn).find(({ key }) => !keys.includes(key));
   if (unknown !== undefined) return empty(`No job has the key ${unknown.key}`);
-  const drawing = graph(planned);
-  return drawing instanceof SVGSVGElement ? [new Zoom().draw(drawing), legend(planned)] : drawing;
+  const view = { class: "flow-graph", tabindex: "0", role: "region", "aria-label": "Graph" };
+  return [el("div", view, graph(planned)), legend(planned)];
 }

@@ -91,7 +91,7 @@ function row(name, { states, settings, activity, load }) {
   return {
     key: name,
     cells: [
-      link(`/jobs?queue=${part(name)}`, name),
+      link(`/jobs?queue=${part(name)}`, name, { class: "queue-name" }),
       badge(settings.paused ? "paused" : "active"),
       activity(name),
       at("running", states.running),
