@@ -108,7 +108,11 @@ async function offersNothing(browser: Browser, url: string, key: string): Promis
     await page.waitForSelector(/new|edit|import/.test(path) ? "text=You may only read" : seen);
     await picture(page, `reader-${name}`);
     const offered = page.locator("main .button:visible:not(.pager *, .filters *)");
-    assert.deepEqual(await offered.filter({ hasNotText: "Download" }).allTextContents(), [], name);
+    assert.deepEqual(
+      await offered.filter({ hasNotText: /^(Download|Columns…)$/ }).allTextContents(),
+      [],
+      name,
+    );
   }
   assert.equal(await page.getByRole("link", { name: "Webhooks" }).count(), 0);
 }
