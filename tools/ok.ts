@@ -1,6 +1,6 @@
 /**
- * The gate: `deno task ok`. Checks everything that must hold before a change is committed, in under two minutes,
- * without network, Redis or browser. Exits 1 when anything fails.
+ * The gate: `deno task ok`. Checks everything that must hold before a change is committed, without
+ * network, Redis or browser. Exits 1 when anything fails.
  *
  * `--without NAME,…` leaves steps out (CI runs the tests by themselves).
  * @module

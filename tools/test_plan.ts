@@ -14,6 +14,7 @@ const LONG_ONES: readonly string[] = [
   "tests/dashboard_looks_test.ts",
   "tests/dashboard_test.ts",
   "tests/cluster_test.ts",
+  "tests/executor_test.ts",
   "tests/handler_packages_test.ts",
   "tests/package_test.ts",
   "tests/dashboard_keys_test.ts",
@@ -24,6 +25,9 @@ const LONG_ONES: readonly string[] = [
   "tests/schedule_test.ts",
   "tests/cluster_kill_test.ts",
   "tests/limits_test.ts",
+  "tests/store_redis_cluster_test.ts",
+  "tests/sla_test.ts",
+  "tests/webhooks_test.ts",
 ];
 
 /** One process of Deno's test runner. */

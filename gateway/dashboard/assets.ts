@@ -34,7 +34,7 @@ const PAGE = "index.html";
 
 let read: Dashboard | undefined;
 
-/** The dashboard. The first call reads ~20 small files; throws when one is missing. */
+/** The dashboard. The first call reads its files; throws when one is missing. */
 export function dashboardAssets(): Dashboard {
   return read ??= readDashboard(new URL(".", import.meta.url));
 }

@@ -10,8 +10,8 @@ import { Workspace } from "../support/workspace.ts";
 /** Every hostile handler, and the required end of its attempt. */
 const HOSTILE: Readonly<Record<string, { readonly outcome: string; readonly error: RegExp }>> = {
   spin: { outcome: "timeout", error: /^TimeoutError: .*1000 ms/ },
-  hoard: { outcome: "error", error: /^MemoryLimitExceeded: .*256 MiB/ },
-  hoard_slowly: { outcome: "error", error: /^MemoryLimitExceeded: .*256 MiB/ },
+  hoard: { outcome: "error", error: /^MemoryLimitExceeded: .*96 MiB/ },
+  hoard_slowly: { outcome: "error", error: /^MemoryLimitExceeded: .*96 MiB/ },
   quit: { outcome: "error", error: /^ForbiddenError: .*exit/ },
   reject: { outcome: "error", error: /^RangeError: unhandled rejection: nobody catches this/ },
   giant: { outcome: "error", error: /^UnserializableError: the result is longer than/ },
@@ -30,7 +30,7 @@ const TICK_DELAY_MS = 300;
 export async function hostile(rounds: number, { tickEveryMs = 50 } = {}): Promise<Lags> {
   await using workspace = await Workspace.create({
     handlers: ["tick"],
-    config: { executors: { workers: 2, heapMiB: 256 } },
+    config: { executors: { workers: 2, heapMiB: 96 } },
   });
   for (const name of Object.keys(HOSTILE)) await workspace.addHandler(`hostile/${name}`);
   const { node, client } = await workspace.serve();

@@ -8,7 +8,7 @@ import { HANGS_AFTER_MS } from "./eventually.ts";
 import { LONG } from "./test_length.ts";
 import { type Browser, chromium, type Page } from "../browser/deps.ts";
 
-const AXE = new URL(import.meta.resolve("axe-core")).pathname;
+const AXE = new URL("./axe.min.js", import.meta.resolve("axe-core")).pathname;
 
 /** The folder for screenshots, in long tests, to be viewed. */
 const PICTURES = new URL("../../artefacts/dashboard/", import.meta.url).pathname;
@@ -62,9 +62,10 @@ export async function picture(page: Page, name: string): Promise<void> {
 
 /** Serious violations of WCAG 2 A and AA on the page, as axe finds them, one line each. */
 export async function violations(page: Page): Promise<string[]> {
-  const source = await Deno.readTextFile(AXE);
   // Through the debugger, because the page's policy only allows its own scripts.
-  await page.evaluate(source);
+  if (!await page.evaluate(`"axe" in globalThis`)) {
+    await page.evaluate(await Deno.readTextFile(AXE));
+  }
   return await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { axe: { run(options: unknown): Promise<Found> } };
     interface Found {
@@ -75,7 +76,10 @@ export async function violations(page: Page): Promise<string[]> {
       }[];
     }
     const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-    const found = await axe.run({ runOnly: { type: "tag", values: tags } });
+    const found = await axe.run({
+      runOnly: { type: "tag", values: tags },
+      resultTypes: ["violations"],
+    });
     return found.violations.filter(({ impact }) => ["serious", "critical"].includes(impact))
       .flatMap(({ id, nodes }) =>
         nodes.slice(0, 3).map(({ html, failureSummary }) =>

@@ -2,6 +2,7 @@
 export default {
   name: "spin",
   timeout: "1s",
+  grace: "200ms",
   run() {
     while (true);
   },
