@@ -187,7 +187,8 @@ Deno.test("the origin of a policy is stored, except where its values show it", (
     [handlerPolicy({}), undefined],
     [jobPolicy({ attempts: 5 }), '"y":{"a":5}'],
     [jobPolicy({ attempts: 3 }), '"y":{}'],
-    [handlerPolicy({ attempts: 5 }), '"y":{"a":5,"h":1}'],
+    [handlerPolicy({ attempts: 5 }), '"y":{"a":5}'],
+    [handlerPolicy({ attempts: 5 }), '{"n":{"h":1},'],
   ];
   for (const [retry, text] of cases) {
     const job = jobIn("pending", { spec: specOf({ retry }) });
