@@ -87,7 +87,7 @@ export function inContainer(
     ...binds.flatMap(([to, from]) => [
       Deno.statSync(from).isDirectory
         ? `mkdir -p ${root}${to}`
-        : `[ -e ${root}${to} ] || install -D /dev/null ${root}${to}`,
+        : `mkdir -p $(dirname ${root}${to}); touch ${root}${to}`,
       `mount --bind ${from} ${root}${to}`,
     ]),
     `mount -t proc proc ${root}/proc`,
