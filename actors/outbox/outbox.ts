@@ -23,7 +23,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import type { OutboxTimes, OutboxTiming } from "./timing.ts";
 
-/** How long after a moment its recipient may still come into being, ms: longer than any insert takes. */
+/** How long after a moment, and after the entry's creation, its recipient may still come, ms: longer than any insert. */
 export const ORPHAN_AFTER_MS = 10_000;
 
 /** How entries of one kind are stored. `Content` is JSON, and never changes. */
@@ -38,6 +38,7 @@ export interface Outbox {
 /** An entry: what is to be told, and when. */
 export interface OutboxEntry<Content> extends OutboxTimes {
   readonly content: Content;
+  readonly createdAtMs: number;
 }
 
 /** What an entry receives. */
@@ -144,7 +145,7 @@ function acknowledged<Content>(
   { atMs = Infinity, gone = false }: Extract<OutboxMessage, { readonly kind: "told" }>,
   nowMs: number,
 ): OutboxEntry<Content> {
-  if (gone && nowMs - atMs < ORPHAN_AFTER_MS) return entry;
+  if (gone && nowMs - Math.max(atMs, entry.createdAtMs) < ORPHAN_AFTER_MS) return entry;
   const momentsMs = gone ? [] : entry.momentsMs.filter((ms) => ms > atMs);
   if (momentsMs.length === entry.momentsMs.length) return entry;
   return { ...entry, momentsMs, overAtMs: momentsMs.length === 0 ? nowMs : null };
@@ -170,7 +171,8 @@ function decode<Content>(
   snapshot: Snapshot,
 ): OutboxEntry<Content> {
   try {
-    return { ...timing.read(snapshot), content: JSON.parse(snapshot.body) as Content };
+    const { body, createdAtMs } = snapshot;
+    return { ...timing.read(snapshot), createdAtMs, content: JSON.parse(body) as Content };
   } catch {
     const message = `${snapshot.id} does not hold ${title}`;
     throw new Fault(`${kind}.decode`, "corrupt", { message });

@@ -40,7 +40,12 @@ for (const outbox of [DEADLINES, ALERT_OUTBOX, WEBHOOK_OUTBOX]) {
 
   Deno.test(`${kind}: an entry asks to be told until it is, and is over and swept then (outbox.OB2, outbox.OB4)`, () => {
     const { behaviour, draft, entry, tell } = begin(outbox);
-    assert.deepEqual(entry, { content: CONTENT, momentsMs: [NOW_MS], overAtMs: null });
+    assert.deepEqual(entry, {
+      content: CONTENT,
+      createdAtMs: NOW_MS,
+      momentsMs: [NOW_MS],
+      overAtMs: null,
+    });
     assert.deepEqual([draft.kind, draft.index.lane], [kind, `${kind}/due`]);
     assert.equal(isTold(outbox, stored(draft)), false);
     for (let times = 0; times < 2; times++) {
@@ -99,6 +104,13 @@ Deno.test("an entry waits for a recipient that has not come yet, and ends when n
   assert.equal(tell(entry, gone, 10 + ORPHAN_AFTER_MS - 1).state, entry);
   const ended = tell(entry, gone, 10 + ORPHAN_AFTER_MS).state;
   assert.deepEqual([ended.momentsMs, ended.overAtMs], [[], NOW_MS + 10 + ORPHAN_AFTER_MS]);
+});
+
+Deno.test("an entry whose moment was long past at its creation waits for its recipient, too (outbox.OB4)", () => {
+  const { entry, tell } = begin(DEADLINES, [-60_000, 90_000]);
+  const gone = { kind: "told", atMs: NOW_MS - 60_000, gone: true } as const;
+  assert.equal(tell(entry, gone, ORPHAN_AFTER_MS - 1).state, entry);
+  assert.deepEqual(tell(entry, gone, ORPHAN_AFTER_MS).state.momentsMs, []);
 });
 
 Deno.test("what was told twice, or too early, changes nothing; every moment is told in the end (outbox.OB2)", () => {

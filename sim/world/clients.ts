@@ -44,7 +44,9 @@ export class Clients {
     const { next, observe } = this.options;
     const machine = next();
     const draft = this.#requestOf(job, machine);
-    const deadline = this.#deadlines.get(job.id);
+    const planned = this.#deadlines.get(job.id);
+    // As in a node, each try makes the deadline anew.
+    const deadline = planned && { ...planned, createdAtMs: machine.wall.nowMs() };
     const { process } = machine;
     if (!process) return;
     process.life.enter(async () => {
