@@ -134,7 +134,7 @@ Deno.test("an entry has the one before it woken that is at work nowhere, and wai
   tell("2", { text: "y", to: ["a"], after: "1" });
   await settled();
   assert.deepEqual(heard.splice(0), ["wake 1"]);
-  const over = { content: "x", momentsMs: [], overAtMs: NOW_MS };
+  const over = { content: "x", createdAtMs: first.createdAtMs, momentsMs: [], overAtMs: NOW_MS };
   known.set(first.id, { ...first, ...outboxBehaviour(LETTERS).encode(over) });
   clock.advance(50);
   await settled();
