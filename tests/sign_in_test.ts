@@ -1,8 +1,9 @@
 /** Users sign in to the dashboard of a cluster behind a load balancer: a real provider, a real browser. */
 import assert from "node:assert/strict";
+import { createHash, X509Certificate } from "node:crypto";
 import { hashOfKey } from "../services/keys/key_ring.ts";
-import type { Browser, Page } from "./browser/deps.ts";
-import { findBrowser, openPage, startBrowser, violations } from "./support/browser.ts";
+import type { Page } from "./browser/deps.ts";
+import { findBrowser, openPage, startBrowser, THRIFTY, violations } from "./support/browser.ts";
 import { newCertificate } from "./support/certificate.ts";
 import { ClusterRig } from "./support/cluster_rig.ts";
 import { eventually } from "./support/eventually.ts";
@@ -14,7 +15,12 @@ const PROGRAM = await findBrowser();
 const KEY = "orrery_for-programs";
 
 interface Setting {
-  readonly browser: Browser;
+  /** The tab of all steps, so that the dashboard's files come from its cache. */
+  readonly page: Page;
+  /** A second tab of the same user. */
+  readonly other: Page;
+  /** The addresses at which the provider has sent `page` back. */
+  readonly answers: readonly string[];
   readonly provider: IdentityProvider;
   readonly rig: ClusterRig;
   /** The dashboard's address: each connection leads to another node. */
@@ -33,49 +39,52 @@ const ask = (page: Page, path: string, init = {}): Promise<{ status: number; tex
 
 const offer = (page: Page) => page.getByRole("button", { name: "Sign in with your account" });
 
-async function newPage({ browser }: Setting): Promise<Page> {
-  return (await openPage(browser, { theme: "light", width: 1_400 })).page;
+/** The flag to trust a certificate. Chromium caches nothing from a server whose certificate it only tolerates. */
+function trusting(cert: string): string {
+  const key = new X509Certificate(cert).publicKey.export({ type: "spki", format: "der" });
+  return `--ignore-certificate-errors-spki-list=${
+    createHash("sha256").update(key).digest("base64")
+  }`;
 }
 
-/** A page of a user who has just signed in. */
-async function signedIn(setting: Setting, login: string, path = "/jobs"): Promise<Page> {
-  const page = await newPage(setting);
-  await page.goto(`${setting.url}/#${path}`);
-  await offer(page).click();
+/** Signs in from a browser that neither the nodes nor the provider know. */
+async function signInAnew({ page, url }: Setting, login: string): Promise<void> {
+  await page.context().clearCookies();
+  await page.goto(`${url}/sign-in`);
   await signInAs(page, login);
-  await page.waitForURL(`${setting.url}/#${path}`);
-  await page.getByText(`${login}@example.com`).waitFor();
-  return page;
 }
 
 /**
- * A page of a user whose access token is about to expire, and cannot be renewed. Each try doubles its life, because on
+ * Signs in a user whose access token is about to expire, and cannot be renewed. Each try doubles its life, because on
  * a busy machine a session may end before its page is loaded.
  */
-async function shortSession(setting: Setting, accessS = 4): Promise<Page> {
+async function shortSession(setting: Setting, accessS = 4): Promise<void> {
   Object.assign(setting.provider, { refreshes: false, accessS });
-  const page = await newPage(setting);
-  await page.goto(`${setting.url}/sign-in`);
-  await signInAs(page, "alice");
+  const { page } = setting;
+  await signInAnew(setting, "alice");
   await page.waitForURL(`${setting.url}/#/`);
   const { status, text } = await ask(page, "/me");
   if (status === 200) {
     assert.ok(Date.parse(JSON.parse(text).person.until) <= Date.now() + accessS * 1_000);
-    return page;
+    return;
   }
-  await page.context().close();
-  return await shortSession(setting, 2 * accessS);
+  await shortSession(setting, 2 * accessS);
 }
 
+/** In this order: a step that does not sign in goes on with the session of the one before it. */
 const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   async "who signs in comes back to the page, is known on every node, and is written down"(
     setting,
   ) {
-    const { rig, provider } = setting;
+    const { page, rig, provider, url } = setting;
     provider.people.set("alice", ["ops"]);
-    const page = await signedIn(setting, "alice", "/queues");
+    await page.goto(`${url}/#/queues`);
+    await offer(page).click();
+    await signInAs(page, "alice");
+    await page.waitForURL(`${url}/#/queues`);
+    await page.getByText("alice@example.com").waitFor();
     for (const { process } of rig.nodes) {
-      await page.goto(`${process.url}/#/jobs`);
+      await page.goto(`${process.url}/dashboard/settings`);
       await page.getByText("alice@example.com").waitFor();
       const made = await ask(page, "/job", {
         method: "POST",
@@ -97,14 +106,13 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
       sameSite: "Strict",
       secure: true,
     });
-    await page.context().close();
   },
 
   async "a page of another origin can neither read nor write with somebody's session"(setting) {
-    const page = await signedIn(setting, "alice");
+    const { page, other } = setting;
     const { url } = setting.rig.nodes[0]!.process;
-    await page.goto(url);
-    const other = await page.context().newPage();
+    await page.goto(`${url}/#/jobs`);
+    await page.getByText("alice@example.com").waitFor();
     // The same host and scheme, so the browser sends the cookies.
     await other.goto(`${setting.provider.url}/.well-known/openid-configuration`);
     const outcome = await other.evaluate(async (url) => {
@@ -114,15 +122,13 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     }, url);
     assert.equal(outcome, "not");
     assert.equal((await ask(page, "/me")).status, 200);
-    await page.context().close();
   },
 
   async "a sign-out ends the session on all nodes, its event streams, and that at the provider"(
     setting,
   ) {
-    const page = await signedIn(setting, "alice");
+    const { page, other } = setting;
     const [first, second] = setting.rig.nodes;
-    const other = await page.context().newPage();
     await other.goto(`${second!.process.url}/healthz`);
     // It is open before the sign-out.
     await other.evaluate(async () => {
@@ -138,13 +144,13 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     await page.waitForURL(`${setting.url}/`);
     await offer(page).click();
     await page.locator('input[name="login"]').waitFor();
-    await page.context().close();
   },
 
   async "a group that was taken away takes its rights along"(setting) {
-    const { provider } = setting;
+    const { page, provider } = setting;
     provider.people.set("carol", ["billing", "ops"]);
-    const page = await signedIn(setting, "carol");
+    await signInAnew(setting, "carol");
+    await page.getByText("carol@example.com").waitFor();
     assert.equal((await ask(page, "/cluster")).status, 200);
     provider.people.set("carol", ["billing"]);
     await eventually(async () => (await ask(page, "/cluster")).status === 403 || undefined, {
@@ -152,18 +158,14 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     });
     assert.equal((await ask(page, "/jobs")).status, 200);
     provider.people.set("carol", []);
-    await page.goto(`${setting.url}/#/queues`);
     await offer(page).waitFor();
     assert.equal((await ask(page, "/jobs")).status, 401);
-    await page.context().close();
   },
 
   async "who may do nothing is told which groups he has, and whom to ask"(setting) {
-    const { provider, url } = setting;
+    const { page, provider, url } = setting;
     provider.people.set("bob", ["guests", "<b>bold</b>"]);
-    const page = await newPage(setting);
-    await page.goto(`${url}/sign-in`);
-    await signInAs(page, "bob");
+    await signInAnew(setting, "bob");
     await page.getByText("You signed in as bob@example.com").waitFor();
     assert.deepEqual(await page.locator("li").allTextContents(), ["guests", "<b>bold</b>"]);
     await page.getByText("Ask the platform team").waitFor();
@@ -171,47 +173,36 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     await page.getByRole("link", { name: "Sign in as somebody else" }).click();
     await signInAs(page, "alice");
     await page.waitForURL(`${url}/#/`);
-    await page.context().close();
   },
 
   async "an answer of the provider is good once, in the browser that asked for it"(setting) {
-    const { url } = setting;
-    const page = await newPage(setting);
-    const answers: string[] = [];
-    page.on("request", (request) => {
-      if (request.url().includes("/sign-in/callback")) answers.push(request.url());
-    });
-    await page.goto(`${url}/sign-in`);
-    await signInAs(page, "alice");
-    await page.waitForURL(`${url}/#/`);
-    const [answer] = answers;
-    const stranger = await newPage(setting);
-    for (const used of [page, stranger]) {
+    const { page, answers, url } = setting;
+    const answer = answers.at(-1);
+    for (const isStranger of [false, true]) {
+      if (isStranger) await page.context().clearCookies();
       for (const address of [answer!, `${url}/sign-in/callback?code=a&state=b`]) {
-        assert.equal((await used.goto(address))?.status(), 400);
-        await used.getByText("was not begun in this browser").waitFor();
+        assert.equal((await page.goto(address))?.status(), 400);
+        await page.getByText("was not begun in this browser").waitFor();
       }
     }
-    assert.equal((await stranger.goto(`${url}/me`))?.status(), 401);
-    await page.context().close();
-    await stranger.context().close();
+    assert.equal((await page.goto(`${url}/me`))?.status(), 401);
   },
 
   async "without a refresh token the session ends with the access token"(setting) {
-    const page = await shortSession(setting);
+    const { page } = setting;
+    await shortSession(setting);
     await eventually(async () => (await ask(page, "/me")).status === 401 || undefined, {
       what: "the session's end",
     });
     await page.reload();
     await offer(page).waitFor();
-    await page.context().close();
   },
 
   async "while the provider is away, its sign-in says so, and keys are good"(setting) {
-    const { provider, url, rig } = setting;
+    const { page, provider, url, rig } = setting;
     provider.hangUp();
-    const page = await newPage(setting);
-    await page.goto(`${url}/#/jobs`);
+    await page.context().clearCookies();
+    await page.reload();
     await offer(page).waitFor();
     // The provider's metadata is cached for some seconds.
     await eventually(async () => {
@@ -234,7 +225,6 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
       const printed = process.texts.join() + process.errors;
       assert.ok(!printed.includes(CLIENT.secret) && !printed.includes(KEY));
     }
-    await page.context().close();
   },
 };
 
@@ -247,7 +237,8 @@ Deno.test({
       const { process } = rig.nodes[connections++ % rig.nodes.length]!;
       return Number(new URL(process.url).port);
     };
-    await using balancer = new TcpProxy(portOf, await newCertificate());
+    const certificate = await newCertificate();
+    await using balancer = new TcpProxy(portOf, certificate);
     // Below a path, as behind a proxy with other programs.
     const url = `https://127.0.0.1:${balancer.port}/ops`;
     await using provider = await IdentityProvider.start([url]);
@@ -265,9 +256,14 @@ Deno.test({
       config: { node: { hosts: [url] }, security: { oidc, keys } },
       envOf: () => ({ ORRERY_OIDC_SECRET: CLIENT.secret }),
     });
-    const browser = await startBrowser(PROGRAM!);
+    const browser = await startBrowser(PROGRAM!, [...THRIFTY, trusting(certificate.cert)]);
     try {
-      const setting = { browser, provider, rig, url };
+      const { page } = await openPage(browser, { theme: "light", width: 1_400 });
+      const answers: string[] = [];
+      page.on("request", (request) => {
+        if (request.url().includes("/sign-in/callback")) answers.push(request.url());
+      });
+      const setting = { page, other: await page.context().newPage(), answers, provider, rig, url };
       for (const [step, run] of Object.entries(STEPS)) await test.step(step, () => run(setting));
     } finally {
       await browser.close();

@@ -11,13 +11,11 @@ import { REAL_TESTS } from "./test_files.ts";
 /** Long files of {@link REAL_TESTS}, the longest first; the others follow by name. */
 const LONG_ONES: readonly string[] = [
   "tests/sign_in_test.ts",
-  "tests/dashboard_looks_test.ts",
   "tests/dashboard_test.ts",
   "tests/cluster_test.ts",
   "tests/executor_test.ts",
   "tests/handler_packages_test.ts",
   "tests/package_test.ts",
-  "tests/dashboard_keys_test.ts",
   "tests/node_hostile_handlers_test.ts",
   "tests/cluster_events_test.ts",
   "tests/cluster_moves_test.ts",

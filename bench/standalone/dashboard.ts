@@ -68,7 +68,7 @@ export async function measureDashboard({ jobs }: { readonly jobs: number }): Pro
   if (program === undefined) return [];
   const dir = await Deno.makeTempDir({ prefix: "orrery-bench-" });
   const node = await startNodeProcess(`sqlite:${dir}/orrery.db`);
-  const browser = await startBrowser(program);
+  const browser = await startBrowser(program, []);
   try {
     await fill(node.url, jobs);
     return [

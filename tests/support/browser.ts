@@ -6,12 +6,15 @@
 import { BROWSER, findProgram } from "../../tools/programs.ts";
 import { HANGS_AFTER_MS } from "./eventually.ts";
 import { LONG } from "./test_length.ts";
-import { type Browser, chromium, type Page } from "../browser/deps.ts";
+import type { Browser, Page } from "../browser/deps.ts";
 
 const AXE = new URL("./axe.min.js", import.meta.resolve("axe-core")).pathname;
 
 /** The folder for screenshots, in long tests, to be viewed. */
 const PICTURES = new URL("../../artefacts/dashboard/", import.meta.url).pathname;
+
+/** Of every window, pixels. */
+const HEIGHT = 900;
 
 /** A theme and a width. */
 export interface Look {
@@ -29,9 +32,24 @@ export function findBrowser(): Promise<string | undefined> {
   return Promise.resolve(path);
 }
 
+/** Flags that save processor time in a browser that lives for a minute, and change nothing that a page can see. */
+export const THRIFTY: readonly string[] = [
+  // Fewer processes, and fewer messages between them.
+  "--disable-gpu",
+  "--disable-software-rasterizer",
+  "--in-process-gpu",
+  "--enable-features=NetworkServiceInProcess2,CDPScreenshotNewSurface",
+  "--disable-site-isolation-trials",
+  "--renderer-process-limit=1",
+  // Optimised code would not run long enough to pay for its compilation.
+  "--js-flags=--no-turbofan,--no-maglev,--min-semi-space-size=32",
+];
+
 /** Starts it. Its own sandbox needs permissions that CI machines don't give. */
-export async function startBrowser(executablePath: string): Promise<Browser> {
-  return await chromium.launch({ executablePath, args: ["--no-sandbox"] });
+export async function startBrowser(executablePath: string, flags = THRIFTY): Promise<Browser> {
+  // Not before, so that skipped tests don't pay for it.
+  const { chromium } = await import("../browser/deps.ts");
+  return await chromium.launch({ executablePath, args: ["--no-sandbox", ...flags] });
 }
 
 /** A new page in a context of its own, with a list of its errors. */
@@ -40,7 +58,7 @@ export async function openPage(
   { theme, width }: Look,
 ): Promise<{ page: Page; complaints: string[] }> {
   const context = await browser.newContext({
-    viewport: { width, height: 900 },
+    viewport: { width, height: HEIGHT },
     colorScheme: theme,
     reducedMotion: "reduce",
     ignoreHTTPSErrors: true,
@@ -55,19 +73,30 @@ export async function openPage(
   return { page, complaints };
 }
 
+/** Changes the theme and the width of an open page. */
+export async function setLook(page: Page, { theme, width }: Look): Promise<void> {
+  await page.emulateMedia({ colorScheme: theme });
+  await page.setViewportSize({ width, height: HEIGHT });
+}
+
 /** Saves a screenshot of the page, in long tests. */
 export async function picture(page: Page, name: string): Promise<void> {
   if (LONG) await page.screenshot({ path: `${PICTURES}${name}.png` });
 }
 
-/** Serious violations of WCAG 2 A and AA on the page, as axe finds them, one line each. */
+/**
+ * Serious violations of WCAG 2 A and AA on the page, as axe finds them, one line each. Of a table's rows that differ
+ * only in digits it checks the first and the last; in long tests, all.
+ */
 export async function violations(page: Page): Promise<string[]> {
   // Through the debugger, because the page's policy only allows its own scripts.
   if (!await page.evaluate(`"axe" in globalThis`)) {
     await page.evaluate(await Deno.readTextFile(AXE));
   }
-  return await page.evaluate(async () => {
-    const { axe } = globalThis as unknown as { axe: { run(options: unknown): Promise<Found> } };
+  return await page.locator("tbody tr").evaluateAll(async (rows, checksAll) => {
+    const { axe } = globalThis as unknown as {
+      axe: { run(context: unknown, options: unknown): Promise<Found> };
+    };
     interface Found {
       violations: {
         id: string;
@@ -76,7 +105,10 @@ export async function violations(page: Page): Promise<string[]> {
       }[];
     }
     const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-    const found = await axe.run({
+    const alike = Map.groupBy(rows, (row) => row.outerHTML.replace(/\d+/g, "0"));
+    const exclude = checksAll ? [] : [...alike.values()].flatMap((same) => same.slice(1, -1));
+    const found = await axe.run({ exclude }, {
+      selectors: false,
       runOnly: { type: "tag", values: tags },
       resultTypes: ["violations"],
     });
@@ -86,5 +118,5 @@ export async function violations(page: Page): Promise<string[]> {
           `${id}: ${html.slice(0, 160)} ${failureSummary.slice(0, 200)}`
         )
       );
-  });
+  }, LONG);
 }

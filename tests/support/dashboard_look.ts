@@ -3,12 +3,49 @@
  *
  * @module
  */
+import assert from "node:assert/strict";
 import type { Browser, Page } from "../browser/deps.ts";
-import { findBrowser, startBrowser, violations } from "./browser.ts";
+import { findBrowser, setLook, startBrowser, violations } from "./browser.ts";
+import type { Client } from "./client.ts";
 
 const PROGRAM = await findBrowser();
 /** Colours depend on the theme, space on the width: two combinations cover both of each. */
 export const LOOKS = [{ theme: "light", width: 400 }, { theme: "dark", width: 1400 }] as const;
+/** Where the look does not matter. */
+export const USUAL_LOOK = { theme: "light", width: 1400 } as const;
+
+/** A tab, and the node that it shows. */
+export interface Visit {
+  readonly page: Page;
+  /** The tab's errors and warnings. A step takes out those that it expects. */
+  readonly complaints: string[];
+  readonly url: string;
+  readonly client: Client;
+}
+
+/** A part of a test. */
+export type Step = (visit: Visit, test: Deno.TestContext) => Promise<void>;
+
+/** Runs steps in one tab; a complaint fails its step. None finds the page, toasts or look of the one before it. */
+export async function runSteps(
+  test: Deno.TestContext,
+  visit: Visit,
+  steps: Readonly<Record<string, Step>>,
+): Promise<void> {
+  const { page, complaints, url } = visit;
+  for (const [name, run] of Object.entries(steps)) {
+    await test.step(name, async (step) => {
+      await run(visit, step);
+      assert.deepEqual(complaints.splice(0), []);
+    });
+    await page.goto(`${url}/#/nowhere`);
+    await page.getByText("No such page").waitFor();
+    await page.evaluate(
+      "localStorage.clear(); document.querySelector('.toasts')?.replaceChildren()",
+    );
+    await setLook(page, USUAL_LOOK);
+  }
+}
 
 /** Registers a test with a browser; without one it is skipped. */
 export function browserTest(

@@ -60,11 +60,11 @@ export async function send(
   assert.ok(status < 300, `${request}: ${status} ${JSON.stringify(answer)}`);
 }
 
-/** Starts it. `config`: further sections. */
-export async function startDashboardNode(
-  config: Readonly<Record<string, unknown>> = {},
-): Promise<{ workspace: Workspace; node: NodeProcess; client: Client }> {
-  const workspace = await Workspace.create({ config: { ...CONFIG, ...config } });
+/** Starts it. */
+export async function startDashboardNode(): Promise<
+  { workspace: Workspace; node: NodeProcess; client: Client }
+> {
+  const workspace = await Workspace.create({ config: CONFIG });
   await workspace.writeHandler("order", ORDER);
   await workspace.writeHandler("broken", `throw new Error(${JSON.stringify(HOSTILE)});`);
   return { workspace, ...await workspace.serve() };

@@ -65,6 +65,10 @@ export class IdentityProvider implements AsyncDisposable {
       ttl: { AccessToken: () => provider.accessS },
       cookies: { keys: ["only for tests"] },
     });
+    // Its pages would load a font from the internet.
+    server.on("request", (_, response) => {
+      response.setHeader("content-security-policy", "style-src 'unsafe-inline'");
+    });
     server.on("request", answers.callback());
     return provider;
   }

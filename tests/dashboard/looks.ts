@@ -1,9 +1,8 @@
 /** Every page of the dashboard in a real browser, in both themes, wide and narrow. */
 import assert from "node:assert/strict";
-import type { Browser, Page } from "./browser/deps.ts";
-import { openPage, picture } from "./support/browser.ts";
-import { browserTest, faults, LOOKS } from "./support/dashboard_look.ts";
-import { fill, startDashboardNode } from "./support/dashboard_node.ts";
+import type { Page } from "../browser/deps.ts";
+import { picture, setLook } from "../support/browser.ts";
+import { faults, LOOKS, type Visit } from "../support/dashboard_look.ts";
 
 /** Each page, and a text that is visible when it is complete. */
 const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
@@ -34,10 +33,11 @@ async function complete(page: Page, seen: string): Promise<void> {
   await page.waitForSelector(".loading", { state: "detached" });
 }
 
-async function looksRight(browser: Browser, url: string): Promise<void> {
+/** No page of a filled node has an error or a violation, or sticks out. */
+export async function looksRight({ page, complaints, url }: Visit): Promise<void> {
   const wrong: string[] = [];
   for (const look of LOOKS) {
-    const { page, complaints } = await openPage(browser, look);
+    await setLook(page, look);
     for (const [name, [path, seen]] of Object.entries(PAGES)) {
       await page.goto(`${url}/#${path}`);
       await complete(page, seen).catch((error: Error) => {
@@ -49,17 +49,6 @@ async function looksRight(browser: Browser, url: string): Promise<void> {
       const where = `${name}, ${look.theme}, ${look.width} px`;
       for (const fault of await faults(page, complaints, name)) wrong.push(`${where}: ${fault}`);
     }
-    await page.context().close();
   }
   assert.deepEqual(wrong, []);
 }
-
-browserTest(
-  "every page of the dashboard, both themes, wide and narrow: no error, no violation",
-  async (_test, browser) => {
-    const { workspace, node: { url }, client } = await startDashboardNode();
-    await using _ = workspace;
-    await fill(client);
-    await looksRight(browser, url);
-  },
-);

@@ -1,17 +1,17 @@
 /** A week's ordinary tasks, done in the dashboard alone, on one node that is never restarted. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { Page } from "./browser/deps.ts";
-import { openPage, picture } from "./support/browser.ts";
-import type { Client } from "./support/client.ts";
-import { browserTest } from "./support/dashboard_look.ts";
-import { LONG_NUMBER } from "./support/dashboard_node.ts";
-import { eventually } from "./support/eventually.ts";
-import { Receiver } from "./support/receiver.ts";
-import { LONG } from "./support/test_length.ts";
-import { Workspace } from "./support/workspace.ts";
+import type { Page } from "../browser/deps.ts";
+import { picture } from "../support/browser.ts";
+import type { Client } from "../support/client.ts";
+import type { Visit } from "../support/dashboard_look.ts";
+import { LONG_NUMBER } from "../support/dashboard_node.ts";
+import { eventually } from "../support/eventually.ts";
+import { Receiver } from "../support/receiver.ts";
+import { LONG } from "../support/test_length.ts";
 
-const BILL = `export default { name: "bill", run(_, { customer, iban }) {
+/** The handler "bill", which the tasks need. */
+export const BILL = `export default { name: "bill", run(_, { customer, iban }) {
   if (!iban) throw new Error("customer " + customer + " has no IBAN");
 } };`;
 const ROWS = LONG ? 5_000 : 600;
@@ -243,18 +243,16 @@ const TASKS = {
   }),
 };
 
-browserTest("ordinary tasks are done on the page alone", async (test, browser) => {
+/** On a node without jobs, with a queue "mail", that may send to private addresses. */
+export async function doesTasks(
+  { page, complaints, url, client }: Visit,
+  test: Deno.TestContext,
+): Promise<void> {
   await using receiver = Receiver.start();
-  await using workspace = await Workspace.create({
-    config: { queues: { mail: {} }, webhooks: { allowPrivate: true } },
-  });
-  await workspace.writeHandler("bill", BILL);
-  const { node, client } = await workspace.serve();
-  const { page, complaints } = await openPage(browser, { theme: "light", width: 1400 });
-  await page.goto(node.url);
+  await page.goto(`${url}/#/`);
   const user = new User(page, client, receiver);
   for (const [name, task] of Object.entries(TASKS)) {
     if (!await test.step(name, () => task(user))) break;
   }
-  assert.deepEqual(complaints.filter((text) => !text.includes("status of 400")), []);
-});
+  assert.deepEqual(complaints.splice(0).filter((text) => !text.includes("status of 400")), []);
+}
