@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { isInstalled } from "../tools/programs.ts";
 import { eventually } from "./support/eventually.ts";
+import { ROOT } from "./support/node_process.ts";
 import { RedisProcess } from "./support/redis_process.ts";
 import { Workspace } from "./support/workspace.ts";
 
@@ -8,7 +9,11 @@ Deno.test("--processes: nodes on one port", { ignore: !isInstalled("redis-server
   await using redis = await RedisProcess.start();
   await using workspace = await Workspace.create();
   const store = `redis://127.0.0.1:${redis.port}`;
-  const { node, client } = await workspace.serve({ store, args: ["--processes", "2"] });
+  const { node, client } = await workspace.serve({
+    store,
+    args: ["--processes", "2"],
+    source: ROOT,
+  });
   const lines = (event: string) => node.lines.filter((line) => line.event === event);
   const untilReady = (count: number) =>
     eventually(() => lines("node.ready")[count - 1], { what: `${count} ready lines` });

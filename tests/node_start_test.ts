@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Client } from "./support/client.ts";
-import { NodeProcess } from "./support/node_process.ts";
+import { NodeProcess, ROOT } from "./support/node_process.ts";
 import { Workspace } from "./support/workspace.ts";
 
 /** Runs the program until it ends by itself, in an empty folder. */
@@ -10,14 +10,18 @@ async function run(args: readonly string[], config?: unknown) {
   if (config !== undefined) {
     await Deno.writeTextFile(workspace.path("cluster.json"), JSON.stringify(config));
   }
-  await using node = NodeProcess.launch({ cwd: workspace.dir, args });
+  await using node = NodeProcess.launch({ cwd: workspace.dir, args, source: ROOT });
   const { code } = await node.exit();
   return { code, errors: node.errors, lines: node.lines };
 }
 
 Deno.test("a node prints one ready line with its address, and its name by flag, variable or file", async () => {
   await using workspace = await Workspace.create({ config: { node: { id: "from-file" } } });
-  const node = workspace.launch({ args: ["--id", "alpha"], env: { ORRERY_ID: "from-variable" } });
+  const node = workspace.launch({
+    args: ["--id", "alpha"],
+    env: { ORRERY_ID: "from-variable" },
+    source: ROOT,
+  });
   const ready = await node.ready();
   assert.equal(ready.event, "node.ready");
   assert.equal(ready.node, "alpha");

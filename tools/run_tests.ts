@@ -5,6 +5,7 @@
  * a test failed, or when there was none to run; 2 when a word matches nothing.
  * @module
  */
+import { bundleNode } from "./bundle/node_bundle.ts";
 import { provideRedis } from "./redis.ts";
 import { skippedParts } from "./programs.ts";
 import { parseAsked, planAll, planAsked, type TestRun } from "./test_plan.ts";
@@ -15,6 +16,7 @@ import { addTotals, judgeRun, type TestTotals } from "./test_totals.ts";
 
 /** Tests with real processes mostly wait. */
 const RUNS_PER_CORE = 3;
+const BUNDLE_FROM_RUNS = 10;
 /** Ends tests that hang: many times what the longest takes on a busy machine, ms. */
 const RUN_MS_MAX = 1_800_000;
 /** After this time without output, the running files are printed, ms. */
@@ -92,6 +94,10 @@ const runs = plan();
 await provideRedis();
 for (const line of skippedParts()) console.log(line);
 const startedMs = performance.now();
+// A few files gain nothing by a bundle, and their stack traces should name the source.
+if (runs.length >= BUNDLE_FROM_RUNS) {
+  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(".cache/node"));
+}
 const [only, ...others] = runs;
 const totals = only !== undefined && others.length === 0
   ? [await run(only, true)]

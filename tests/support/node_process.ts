@@ -30,11 +30,12 @@ export interface LaunchOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** A program that becomes the node, such as one that enters a network namespace, with its arguments. */
   readonly through?: readonly string[];
-  /** The folder of another version's source, with a slash at its end; absent: this one. */
+  /** The folder of the source to run, with a slash at its end; absent: this one, or the test command's bundle of it. */
   readonly source?: string | undefined;
 }
 
-const ROOT = new URL("../../", import.meta.url).pathname;
+/** The folder of this source. */
+export const ROOT = new URL("../../", import.meta.url).pathname;
 const LINES_SHOWN = 20;
 
 /** A running or ended node. */
@@ -57,7 +58,7 @@ export class NodeProcess implements AsyncDisposable {
   #url: string | undefined;
   #over = false;
 
-  private constructor({ cwd, args, env, through = [], source = ROOT }: LaunchOptions) {
+  private constructor({ cwd, args, env, through = [], source }: LaunchOptions) {
     const words = [...through, Deno.execPath(), ...nodeArguments(source), ...args];
     this.#child = new Deno.Command(words[0] as string, {
       args: words.slice(1),
@@ -204,14 +205,16 @@ export class NodeProcess implements AsyncDisposable {
 }
 
 /** The command of `deno task node`, with its permissions and flags, so that tests run what users start. */
-function nodeArguments(source: string): string[] {
+function nodeArguments(asked: string | undefined): string[] {
+  const source = asked ?? ROOT;
+  const bundle = asked === undefined ? Deno.env.get("TEST_NODE_BUNDLE") : undefined;
   const manifest = Deno.readTextFileSync(`${source}deno.json`);
   const { tasks } = JSON.parse(manifest) as { readonly tasks: { readonly node: string } };
   const [program, command, ...flags] = tasks.node.split(" ");
   if (program !== "deno" || command !== "run" || flags.pop() !== "main.ts") {
     throw new Error(`the task "node" is not as expected: ${tasks.node}`);
   }
-  return ["run", ...flags, `--config=${source}deno.json`, `${source}main.ts`];
+  return ["run", ...flags, `--config=${source}deno.json`, bundle ?? `${source}main.ts`];
 }
 
 function parse(text: string): LogRecord {

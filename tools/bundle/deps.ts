@@ -1,0 +1,5 @@
+/**
+ * The bundler of the test command.
+ * @module
+ */
+export * as esbuild from "esbuild";
