@@ -6,13 +6,12 @@ import { Client } from "./support/client.ts";
 import { ClusterRig, type RigNode } from "./support/cluster_rig.ts";
 import { eventually, pause } from "./support/eventually.ts";
 import { assertAtMostOnce, assertDelivered, deliveryText, ledgerJob } from "./support/delivery.ts";
-import { LONG, NODE_NAMES } from "./support/test_length.ts";
+import { LONG, NODE_NAMES, PACE } from "./support/test_length.ts";
 import { PersistentLoad } from "./support/persistent_load.ts";
 import { TcpProxy } from "./support/tcp_proxy.ts";
 import { hasTestNetwork } from "./support/test_network.ts";
 import { lagText, StartLagProbe } from "./support/start_lag_probe.ts";
 
-const PACE_MS = LONG ? 80 : 2_000;
 const CUT_MS = LONG ? 60_000 : 8_000;
 /** Owners check for missing shards less often than this. */
 const OWNER_LOOK_MS = 250;
@@ -31,11 +30,11 @@ Deno.test(
   { ignore: ignore || !await hasTestNetwork() },
   async () => {
     const names = [...NODE_NAMES, "d"];
-    await using rig = await ClusterRig.start(names, { handlers: ["ledger"], apart: true });
+    await using rig = await ClusterRig.start(names, { inline: ["ledger"], apart: true });
     await rig.untilBalanced();
     const [one] = rig.nodes as [RigNode];
     const owners = new OwnerWatch(rig, one);
-    const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, paceMs: PACE_MS });
+    const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, ...PACE });
     const submitting = load.run();
     const once = new StartLagProbe({ delivery: "at-most-once", ms: SLOW_JOB_MS });
     const span = { fromMs: Date.now() - SLOW_JOB_MS, forMs: CUT_MS, everyMs: CUT_MS / 100 };
@@ -83,13 +82,17 @@ Deno.test(
     await rig.untilBalanced();
     const [one, two, cut] = rig.nodes as [RigNode, RigNode, RigNode];
     const client = new Client(() => (Math.random() < 0.5 ? one : two).process.url);
-    const load = new PersistentLoad({ client, job: ledgerJob, paceMs: PACE_MS });
+    const load = new PersistentLoad({ client, job: ledgerJob, ...PACE });
     const submitting = load.run();
     const slow = new StartLagProbe({ ms: SLOW_JOB_MS });
     const once = new StartLagProbe({ delivery: "at-most-once", ms: SLOW_JOB_MS });
-    const span = { fromMs: Date.now() - SLOW_JOB_MS, forMs: STORE_CUT_MS, everyMs: 100 };
-    await slow.submit(one.client, { prefix: "slow", ...span });
-    await once.submit(one.client, { prefix: "once", ...span });
+    const span = {
+      fromMs: Date.now() - SLOW_JOB_MS,
+      forMs: STORE_CUT_MS,
+      everyMs: LONG ? 100 : 500,
+    };
+    await slow.submitTo(rig, cut, { prefix: "slow", ...span });
+    await once.submitTo(rig, cut, { prefix: "once", ...span });
     await running(rig, { on: cut, jobs: [slow, once] });
     proxy.cut();
     const cutMs = Date.now();

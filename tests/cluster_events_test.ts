@@ -54,7 +54,7 @@ function follow(
   return readEvents(`${node.process.url}/job/${id}/events`, options);
 }
 
-clusterSuite("events on three nodes", { names: NAMES, handlers: ["ledger"] }, {
+clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
   "GET /events on one node tells the changes of all": async (rig) => {
     const c = rig.nodes[2] as RigNode;
     const jobs = 60;

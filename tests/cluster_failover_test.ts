@@ -14,7 +14,7 @@ Deno.test("jobs go on when the slot of a Redis Cluster that holds them has moved
   ignore,
 }, async () => {
   const redis = await RedisCluster.start(2);
-  await using rig = await ClusterRig.on(redis, NAMES, { handlers: ["ledger"] });
+  await using rig = await ClusterRig.on(redis, NAMES, { inline: ["ledger"] });
   await rig.untilAgreed();
   const jobs = await RunningJobs.start(rig, "slot");
   const move = await redis.beginMove(slotOf("o0"));
@@ -33,7 +33,7 @@ Deno.test(
   async () => {
     const redis = await RedisWithSentinel.start();
     const config = { store: { durability: "replicated" } };
-    await using rig = await ClusterRig.on(redis, NAMES, { handlers: ["ledger"], config });
+    await using rig = await ClusterRig.on(redis, NAMES, { inline: ["ledger"], config });
     await rig.untilAgreed();
     const jobs = await RunningJobs.start(rig, "sentinel");
     redis.primary.signal("SIGSTOP");

@@ -7,7 +7,7 @@ import { LONG, NODE_NAMES } from "./support/test_length.ts";
 import { PersistentLoad } from "./support/persistent_load.ts";
 import { RedisCluster } from "./support/redis_cluster.ts";
 
-const JOBS = LONG ? 10_000 : 400;
+const JOBS = LONG ? 10_000 : 160;
 /** The jobs are submitted over about 12 s. */
 const PACE_MS = LONG ? 40 : 1_000;
 /** Without a Redis there is no cluster to test; the test command explains how to install one. */
@@ -17,7 +17,7 @@ Deno.test(
   "a Redis Cluster of three primaries: a node killed and a primary restarted under load lose nothing",
   { ignore },
   async () => {
-    const options = { handlers: ["ledger"], config: { store: { groups: 3 } } };
+    const options = { inline: ["ledger"], config: { store: { groups: 3 } } };
     await using rig = await ClusterRig.on(await RedisCluster.start(3), NODE_NAMES, options);
     await rig.untilAgreed();
     const load = new PersistentLoad({
@@ -25,6 +25,7 @@ Deno.test(
       jobs: JOBS,
       job: ledgerJob,
       paceMs: PACE_MS,
+      bulkJobs: LONG ? 40 : 10,
     });
     const submitting = load.run();
     await pause(1_000);

@@ -5,7 +5,7 @@ import { LONG } from "./support/test_length.ts";
 
 const SIZE = LONG
   ? { kills: 20, backlog: 36_000, backlogJobMs: 250, doomed: 100 }
-  : { kills: 1, backlog: 500, backlogJobMs: 150, doomed: 30 };
+  : { kills: 1, backlog: 150, backlogJobMs: 600, doomed: 30, sparse: true };
 
 Deno.test(
   `a node killed ${SIZE.kills} times with ${SIZE.doomed} running jobs and its share of ${SIZE.backlog} pending ones`,

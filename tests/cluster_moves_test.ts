@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { hasRedis } from "../tools/redis.ts";
 import { moves } from "./scenarios/moves.ts";
-import { LONG } from "./support/test_length.ts";
+import { LONG, PACE } from "./support/test_length.ts";
 
-const SIZE = LONG ? { rounds: 5, paceMs: 80 } : { rounds: 1, paceMs: 3_000 };
+const SIZE = { rounds: LONG ? 5 : 1, ...PACE };
 
 Deno.test(
   "a node joins and leaves, and all are restarted in turn, under load: few shards move, no attempt fails",

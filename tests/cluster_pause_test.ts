@@ -4,14 +4,13 @@ import { type LedgerLine, readLedger } from "./support/reconciliation.ts";
 import { ClusterRig, type RigNode } from "./support/cluster_rig.ts";
 import { eventually, pause } from "./support/eventually.ts";
 import { assertAtMostOnce, assertDelivered, deliveryText, ledgerJob } from "./support/delivery.ts";
-import { LONG, NODE_NAMES } from "./support/test_length.ts";
+import { LONG, NODE_NAMES, PACE } from "./support/test_length.ts";
 import { PersistentLoad } from "./support/persistent_load.ts";
 import { StartLagProbe } from "./support/start_lag_probe.ts";
 
 const PAUSES = LONG ? 5 : 1;
 /** Longer than a session, plus the time to notice its end and to take over. */
 const PAUSE_MS = LONG ? 10_000 : 6_000;
-const PACE_MS = LONG ? 80 : 2_000;
 /** Jobs running on the node when it is stopped; they end meanwhile. */
 const LATE_JOBS = 30;
 const LATE_JOB_MS = 3_000;
@@ -26,7 +25,7 @@ Deno.test(
     await rig.untilBalanced();
     const [witness, stopped] = rig.nodes as [RigNode, RigNode, RigNode];
     // Requests to a stopped node would not be answered.
-    const load = new PersistentLoad({ client: witness.client, job: ledgerJob, paceMs: PACE_MS });
+    const load = new PersistentLoad({ client: witness.client, job: ledgerJob, ...PACE });
     const once = new StartLagProbe({ delivery: "at-most-once", ms: LATE_JOB_MS });
     const submitting = load.run();
     const late = { accepted: new Map<string, number>(), queue: "late" };
@@ -34,8 +33,8 @@ Deno.test(
     for (let round = 0; round < PAUSES; round++) {
       const ids = await lateJobs(rig, { owner: stopped, prefix: `late-${round}` });
       for (const id of ids) late.accepted.set(id, 0);
-      const already = { fromMs: Date.now() - 1_000, forMs: PAUSE_MS, everyMs: 100 };
-      await once.submit(witness.client, { prefix: `once-${round}`, ...already });
+      const already = { fromMs: Date.now() - 1_000, forMs: PAUSE_MS, everyMs: LONG ? 100 : 750 };
+      await once.submitTo(rig, stopped, { prefix: `once-${round}`, ...already });
       await begun(rig, { ids, on: stopped });
       stopped.process.signal("SIGSTOP");
       await pause(PAUSE_MS);

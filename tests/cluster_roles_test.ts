@@ -95,7 +95,7 @@ clusterSuite("a gateway, and two workers of which one weighs twice as much", {
     const jobs = Array.from({ length: 14 }, () => ({ name: "ledger", payload: { ms: 1_000 } }));
     const { body } = await gate.client.bulk(jobs);
     assert.equal(body.accepted, jobs.length);
-    const ended = await Promise.all(body.jobs.map(({ id }) => gate.client.finish(id)));
+    const ended = await Array.fromAsync(body.jobs, ({ id }) => gate.client.finish(id));
     assert.ok(ended.every(({ state }) => state === "completed"));
     const most = mostAtOnce(ended, readLedger(await rig.workspace.ledger()));
     assert.deepEqual([...most].sort(), [["heavy", SLOTS["heavy"]], ["light", SLOTS["light"]]]);

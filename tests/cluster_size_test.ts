@@ -15,7 +15,7 @@ Deno.test(
   { ignore: !await hasRedis() },
   async () => {
     const names = Array.from({ length: NODES }, (_, at) => `n${at + 1}`);
-    await using rig = await ClusterRig.start(names, { handlers: ["ledger"] });
+    await using rig = await ClusterRig.start(names, { inline: ["ledger"] });
     await rig.untilBalanced();
     const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, paceMs: 1_200 });
     const submitting = load.run();

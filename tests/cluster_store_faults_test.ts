@@ -1,11 +1,13 @@
 /** Faults of Redis under load: accepted jobs end, and the nodes recover by themselves. */
 import assert from "node:assert/strict";
 import { Redis } from "../runtime/deps.ts";
+import { outage } from "./scenarios/outage.ts";
 import type { ClusterRig, RigNode } from "./support/cluster_rig.ts";
 import { pause } from "./support/eventually.ts";
 import { assertRecovers, FAULT_MS, RunningJobs } from "./support/running_jobs.ts";
 import { snapshotRedis } from "./support/redis_snapshot.ts";
 import { clusterSuite } from "./support/suite.ts";
+import { LONG } from "./support/test_length.ts";
 
 /** Applies an operator's action to the rig's Redis. */
 async function operate({ redis }: ClusterRig, act: (client: Redis) => Promise<unknown>) {
@@ -18,6 +20,10 @@ async function operate({ redis }: ClusterRig, act: (client: Redis) => Promise<un
 }
 
 clusterSuite("two nodes on a Redis with faults", { names: ["a", "b"], handlers: ["ledger"] }, {
+  "killed under load: 503 meanwhile, and nothing accepted is lost": async (rig) => {
+    const size = LONG ? { kills: 5, awayMs: 5_000 } : { kills: 1, awayMs: 1_000 };
+    assert.equal((await outage(rig, size)).length, size.kills);
+  },
   "without replicas it takes no writes: ends are kept until it does": async (rig) => {
     const jobs = await RunningJobs.start(rig, "replicas");
     await operate(rig, (client) => client.config("SET", "min-replicas-to-write", "1"));

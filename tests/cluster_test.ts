@@ -14,7 +14,7 @@ const SLOTS = 5;
 
 clusterSuite("three nodes form one cluster", {
   names: NODE_NAMES,
-  handlers: ["ledger"],
+  inline: ["ledger"],
   config: { node: { slots: SLOTS }, webhooks: { allowPrivate: true } },
 }, {
   "a job submitted on any is seen, run and cancelled on all": async (rig) => {

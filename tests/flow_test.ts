@@ -100,7 +100,7 @@ async function killAlong(
 }
 
 Deno.test(`a flow of ${NODES_MIN} nodes over ${KILLS} kills -9: order respected, each job completed once, the end as its policies say`, async () => {
-  await using workspace = await Workspace.create({ handlers: ["errand"] });
+  await using workspace = await Workspace.create({ inline: ["errand"] });
   const cluster = { node: await workspace.start() };
   const client = new Client(() => cluster.node.url);
   const one = largeCase();

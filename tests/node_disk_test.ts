@@ -89,15 +89,15 @@ Deno.test({
   fn: async () => {
     await using tmpfs = await Tmpfs.mount(DISK_BYTES);
     assert.ok(tmpfs);
-    await using workspace = await Workspace.create({ handlers: ["ledger"] });
+    await using workspace = await Workspace.create();
     const store = `sqlite:${tmpfs.dir}/orrery.db`;
     const first = await workspace.serve({ store });
     const accepted: string[] = [];
     await tmpfs.fill();
     await eventually(async () => {
       const { status, body } = await first.client.post({
-        name: "ledger",
-        payload: { ms: 1, fill: "x".repeat(2_000) },
+        name: "noop",
+        payload: { fill: "x".repeat(2_000) },
       });
       if (status === 202) accepted.push(body.id);
       return status === 503 || undefined;
@@ -116,10 +116,10 @@ Deno.test({
   fn: async () => {
     await using tmpfs = await Tmpfs.mount(DISK_BYTES);
     assert.ok(tmpfs);
-    await using workspace = await Workspace.create({ handlers: ["ledger"] });
+    await using workspace = await Workspace.create();
     const store = `sqlite:${tmpfs.dir}/orrery.db`;
     const first = await workspace.serve({ store });
-    const { id } = await first.client.submit({ name: "ledger", delay: "2s" });
+    const { id } = await first.client.submit({ name: "noop", delay: "2s" });
     await first.node.end("SIGKILL");
     assert.ok(await tmpfs.remount("ro"));
     const second = workspace.launch({ store });

@@ -27,7 +27,7 @@ async function parallelism({ workspace }: ClusterRig, ids: ReadonlySet<string>) 
 
 clusterSuite("namespaces have quotas", {
   names: ["a", "b"],
-  handlers: ["ledger"],
+  inline: ["ledger"],
   config: { namespaces: { billing: { slots: SLOTS }, archive: { storageMiB: 1 } } },
 }, {
   "jobs of all queues of a namespace share its slots, on all nodes together": async (rig) => {

@@ -32,7 +32,7 @@ async function jobsOf(client: Client, id: string): Promise<JobView[]> {
 }
 
 Deno.test(`a schedule fires every nominal time once while its node is killed ${KILLS} times`, async () => {
-  await using workspace = await Workspace.create({ handlers: ["ledger"] });
+  await using workspace = await Workspace.create({ inline: ["ledger"] });
   const cluster: { node: NodeProcess } = { node: await workspace.start() };
   const client = new Client(() => cluster.node.url);
   // On a busy machine a node may take longer to start than a fire may be late.
@@ -71,12 +71,12 @@ Deno.test(`a schedule fires every nominal time once while its node is killed ${K
 });
 
 Deno.test("fires missed while the node was down are made up for by the policy", async () => {
-  await using workspace = await Workspace.create({ handlers: ["ledger"] });
+  await using workspace = await Workspace.create();
   const cluster: { node: NodeProcess } = { node: await workspace.start() };
   const client = new Client(() => cluster.node.url);
   const make = async (policy: string, bound?: { readonly max: number }) => {
     const misfire = { policy, ...bound };
-    const json = { every: EVERY_MS, overlap: "allow", misfire, job: { name: "ledger" } };
+    const json = { every: EVERY_MS, overlap: "allow", misfire, job: { name: "noop" } };
     assert.equal((await client.send(`/schedule/${policy}`, { method: "PUT", json })).status, 201);
   };
   for (const policy of ["skip", "fire-once"]) await make(policy);
@@ -101,7 +101,7 @@ Deno.test("fires missed while the node was down are made up for by the policy", 
 });
 
 Deno.test("a run that takes longer than the interval prevents the next start, and is followed by one run", async () => {
-  await using workspace = await Workspace.create({ handlers: ["ledger"] });
+  await using workspace = await Workspace.create();
   const node = await workspace.start();
   const client = new Client(() => node.url);
   const make = (overlap: string) =>

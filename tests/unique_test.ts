@@ -32,7 +32,7 @@ async function ran({ workspace }: SuiteContext, ids: readonly string[]): Promise
     .map(({ jobId }) => jobId);
 }
 
-nodeSuite("a shared key", { handlers: ["ledger"] }, {
+nodeSuite("a shared key", { inline: ["ledger"] }, {
   "takes exactly one of a crowd's jobs, and names it to all others": async (context) => {
     const { client } = context;
     const job = { name: "ledger", delay: "1h", unique: { key: "invoice-7" } };

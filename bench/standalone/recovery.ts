@@ -6,13 +6,15 @@
  */
 import type { NodeName } from "../../runtime/ids.ts";
 import { placement } from "../../runtime/ring/placement.ts";
-import { concurrency, limitedCluster, rates } from "../../tests/scenarios/limits.ts";
+import { concurrency, rates } from "../../tests/scenarios/limits.ts";
 import { failover } from "../../tests/scenarios/failover.ts";
 import { hostile } from "../../tests/scenarios/hostile.ts";
 import { moves } from "../../tests/scenarios/moves.ts";
 import { outage } from "../../tests/scenarios/outage.ts";
-import { revoked } from "../../tests/scenarios/revoked.ts";
+import { keyedCluster, revoked } from "../../tests/scenarios/revoked.ts";
 import { startTimes } from "../../tests/scenarios/start.ts";
+import { ClusterRig } from "../../tests/support/cluster_rig.ts";
+import { NODE_NAMES } from "../../tests/support/test_length.ts";
 import { lagText, percentile } from "../../tests/support/start_lag_probe.ts";
 
 /** Runs all scenarios, with `pairs` faults each; returns the lines of a Markdown table. */
@@ -43,10 +45,10 @@ export async function measureRecovery(
   row("shards that each join or drain moves", `at most ${Math.max(...moved)} of 256`, "≤ 70");
   row(
     "Redis killed for 5 s: jobs accepted again",
-    times(await outage({ kills: pairs, awayMs: 5_000 })),
+    times(await outageTimes(pairs)),
     "≤ 5 s",
   );
-  await using limited = await limitedCluster();
+  await using limited = await ledgerCluster();
   row(
     "a node killed: as many of a key run as may",
     times(await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs })),
@@ -63,7 +65,7 @@ export async function measureRecovery(
   row("4,096 shards are placed on 50 nodes", `${placementMs().toFixed(0)} ms`, "≤ 100 ms");
   row(
     "a key revoked under load: refused by all of three nodes",
-    times(await revoked(pairs)),
+    times(await revocationTimes(pairs)),
     "≤ 1 s",
   );
   const { ticks } = await hostile(pairs);
@@ -85,4 +87,20 @@ function placementMs(): number {
     return performance.now() - startMs;
   });
   return runs.sort((one, other) => one - other)[4]!;
+}
+
+async function ledgerCluster(): Promise<ClusterRig> {
+  const rig = await ClusterRig.start(NODE_NAMES, { handlers: ["ledger"] });
+  await rig.untilAgreed();
+  return rig;
+}
+
+async function outageTimes(kills: number): Promise<readonly number[]> {
+  await using rig = await ledgerCluster();
+  return await outage(rig, { kills, awayMs: 5_000 });
+}
+
+async function revocationTimes(keys: number): Promise<readonly number[]> {
+  await using rig = await keyedCluster();
+  return await revoked(rig, keys);
 }

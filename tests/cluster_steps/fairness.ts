@@ -19,7 +19,7 @@ export async function runBehindBacklog(client: Client): Promise<void> {
   const { body } = await client.bulk(
     Array.from({ length: 10 }, () => ({ ...JOB, concurrencyKey: "rare" })),
   );
-  const rare = await Promise.all(body.jobs.map(({ id }) => client.reach(id, "completed")));
+  const rare = await client.complete(body.jobs);
   await client.queue("shared", { paused: true });
   const ids = new Set(rare.map(({ id }) => id));
   const fromAt = rare.map(({ createdAt }) => createdAt).sort()[0]!;

@@ -15,7 +15,7 @@ async function runAll(
   const job = { name: "ledger", payload: { ms }, queue };
   const { body } = await client.bulk(Array.from({ length: count }, () => job));
   assert.equal(body.accepted, count);
-  return await Promise.all(body.jobs.map(({ id }) => client.reach(id, "completed")));
+  return await client.complete(body.jobs);
 }
 
 /** The most handlers of these jobs that ran at the same time, by their ledger. */
@@ -37,7 +37,7 @@ function settingsOf(queue: unknown) {
   return { name, paused, concurrency };
 }
 
-const options = { handlers: ["ledger"], config: { queues: { narrow: { concurrency: 3 } } } };
+const options = { inline: ["ledger"], config: { queues: { narrow: { concurrency: 3 } } } };
 
 nodeSuite("a queue", options, {
   "runs at most as many jobs at once as its configuration says": async (context) => {
@@ -140,7 +140,7 @@ nodeSuite("a queue", options, {
     const { body } = await client.bulk(
       Array.from({ length: JOBS }, (_, at) => ({ ...job, concurrencyKey: `k${at % 3}` })),
     );
-    const jobs = await Promise.all(body.jobs.map(({ id }) => client.reach(id, "completed")));
+    const jobs = await client.complete(body.jobs);
     for (const key of [0, 1, 2]) {
       const some = jobs.filter((_, at) => at % 3 === key);
       assert.equal(await parallelism(context, some), 2);
@@ -164,7 +164,7 @@ nodeSuite("a queue", options, {
     const { body } = await client.bulk(
       Array.from({ length: 60 }, () => ({ name: "ledger", queue: "paced" })),
     );
-    const jobs = await Promise.all(body.jobs.map(({ id }) => client.reach(id, "completed")));
+    const jobs = await client.complete(body.jobs);
     const starts = jobs.map(({ startedAt }) => Date.parse(startedAt ?? "")).sort((a, b) => a - b);
     const tookMs = starts.at(-1)! - starts[0]!;
     // Two spans are used up when the last one begins.

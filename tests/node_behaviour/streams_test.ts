@@ -69,7 +69,9 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     assert.deepEqual(states(missed), ["running", "completed"]);
   },
 
-  "of the node resume after an id, and say when they can't": async ({ client, node, restart }) => {
+  "of the node resume after an id, end with a bye at its stop, and are reset after it": async (
+    { client, node, restart },
+  ) => {
     const url = () => `${node().url}/events`;
     const following = readEvents(url(), { enough: ended });
     const hello = await readEvents(url(), { enough: (events) => events.length > 0 });
@@ -80,18 +82,17 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     const lastEventId = hello[0]?.id ?? "";
     const resumed = await readEvents(url(), { lastEventId, enough: ended });
     assert.deepEqual(resumed.map(({ data }) => data.jobId), Array(3).fill(first.id));
-    await restart("SIGTERM");
+    let stopping: Promise<void> | undefined;
+    const last = await readEvents(url(), {
+      enough: (events) => {
+        if (events.length > 0) stopping ??= restart("SIGTERM");
+        return events.some(({ event }) => event === "bye");
+      },
+    });
+    assert.equal(last.at(-1)?.event, "bye");
+    await stopping;
     const reset = await readEvents(url(), { lastEventId, enough: (events) => events.length > 0 });
     assert.equal(reset[0]?.event, "reset");
-  },
-
-  "end with a bye when the node stops": async ({ node, restart }) => {
-    const following = readEvents(`${node().url}/events`, {
-      enough: (events) => events.some(({ event }) => event === "bye"),
-    });
-    await readEvents(`${node().url}/events`, { enough: (events) => events.length > 0 });
-    await restart("SIGTERM");
-    assert.equal((await following).at(-1)?.event, "bye");
   },
 
   "progress and log lines of a running job can be read": async ({ client, workspace }) => {

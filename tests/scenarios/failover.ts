@@ -21,6 +21,8 @@ export interface FailoverSize {
   readonly backlogJobMs: number;
   /** Running jobs on the killed node. */
   readonly doomed: number;
+  /** Only as many probes as it takes to check the promises, which are too few to measure. */
+  readonly sparse?: boolean;
 }
 
 /** The measured times, ms. */
@@ -67,7 +69,7 @@ export async function failover(size: FailoverSize): Promise<FailoverTimes> {
   const once = new StartLagProbe({ delivery: "at-most-once", ms: ONCE_JOB_MS });
   const deaths: Death[] = [];
   for (let kill = 0; kill < size.kills; kill++) {
-    deaths.push(await killed(rig, { kill, doomed: size.doomed, timely, once }));
+    deaths.push(await killed(rig, { ...size, kill, timely, once }));
   }
   await drain(rig);
   await assertDelivered(rig, backlog);
@@ -79,9 +81,8 @@ export async function failover(size: FailoverSize): Promise<FailoverTimes> {
 /** Kills a node with `doomed` running jobs, waits until they run elsewhere, and starts it again. */
 async function killed(
   rig: ClusterRig,
-  { kill, doomed, timely, once }: {
+  { kill, doomed, sparse, timely, once }: FailoverSize & {
     readonly kill: number;
-    readonly doomed: number;
     readonly timely: StartLagProbe;
     readonly once: StartLagProbe;
   },
@@ -104,10 +105,15 @@ async function killed(
     },
   );
   const { shards } = await rig.view(witness);
-  const span = { fromMs: Date.now() + 500, forMs: WATCHED_MS + SESSION_RENEW_MS, everyMs: 20 };
+  const span = {
+    fromMs: Date.now() + 500,
+    forMs: WATCHED_MS + SESSION_RENEW_MS,
+    everyMs: sparse ? 80 : 20,
+  };
   await timely.submit(witness.client, { prefix: `timely-${kill}`, ...span });
-  const already = { ...span, fromMs: span.fromMs - ONCE_JOB_MS, everyMs: 100 };
-  await once.submit(witness.client, { prefix: `once-${kill}`, ...already });
+  const already = { ...span, prefix: `once-${kill}`, fromMs: span.fromMs - ONCE_JOB_MS };
+  if (sparse) await once.submitTo(rig, victim, { ...already, everyMs: 500 });
+  else await once.submit(witness.client, { ...already, everyMs: 100 });
   // At any time between two renewals of its session.
   await pause(Math.random() * SESSION_RENEW_MS);
   await victim.process.end("SIGKILL");

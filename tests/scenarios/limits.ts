@@ -4,13 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { type LedgerLine, readLedger } from "../support/reconciliation.ts";
-import { ClusterRig } from "../support/cluster_rig.ts";
+import type { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { NODE_NAMES } from "../support/test_length.ts";
 
 /** Concurrency limit of one key. */
 const LIMIT = 10;
-const STARTS_PER_SECOND = 50;
 
 /** A change in the number of running attempts. */
 interface Change {
@@ -48,13 +46,6 @@ function runOf(changes: readonly Change[], killsMs: readonly number[]) {
     });
   }
   return { most, back };
-}
-
-/** Three nodes that agree on the cluster. */
-export async function limitedCluster(): Promise<ClusterRig> {
-  const rig = await ClusterRig.start(NODE_NAMES, { handlers: ["ledger"] });
-  await rig.untilAgreed();
-  return rig;
 }
 
 /** While shards move, a queue may have no owner. */
@@ -101,10 +92,14 @@ async function startsOf(rig: ClusterRig, prefix: string): Promise<number[]> {
  */
 export async function concurrency(
   rig: ClusterRig,
-  { kills, jobs }: { readonly kills: number; readonly jobs: number },
+  { kills, jobs, jobMs = 100 }: {
+    readonly kills: number;
+    readonly jobs: number;
+    readonly jobMs?: number;
+  },
 ): Promise<readonly number[]> {
   await setQueue(rig, "shared", { perKey: { concurrency: LIMIT } });
-  const job = { name: "ledger", payload: { ms: 100 }, queue: "shared", concurrencyKey: "tenant" };
+  const job = { name: "ledger", payload: { ms: jobMs }, queue: "shared", concurrencyKey: "tenant" };
   await submit(rig, jobs, job);
   await pause(1_000);
   const killsMs: number[] = [];
@@ -139,18 +134,22 @@ export interface RateSeen {
 }
 
 /** Three nodes together respect a rate, counted per second and per minute, for that long. */
-export async function rates(rig: ClusterRig, seconds: number): Promise<readonly RateSeen[]> {
+export async function rates(
+  rig: ClusterRig,
+  seconds: number,
+  perSecond = 50,
+): Promise<readonly RateSeen[]> {
   return await Promise.all(([["second", 1_000], ["minute", 60_000]] as const).map(
     async ([per, spanMs]) => {
-      await setQueue(rig, per, { rate: { limit: STARTS_PER_SECOND * spanMs / 1_000, per } });
-      const jobs = STARTS_PER_SECOND * (seconds + 3);
+      await setQueue(rig, per, { rate: { limit: perSecond * spanMs / 1_000, per } });
+      const jobs = perSecond * (seconds + 3);
       const fromMs = Date.now();
       await submit(rig, jobs, { name: "ledger", payload: { ms: 0 }, queue: per });
       const starts = await eventually(async () => {
         const all = await startsOf(rig, per);
         return all.length >= jobs ? all : undefined;
       }, { what: () => `${jobs} starts by the ${per}`, everyMs: 250 });
-      return judgeRate(starts, { per, seconds, fromMs });
+      return judgeRate(starts, { per, perSecond, seconds, fromMs });
     },
   ));
 }
@@ -158,20 +157,21 @@ export async function rates(rig: ClusterRig, seconds: number): Promise<readonly 
 /** Asserts that there were never more starts than the rate allowed by then. */
 function judgeRate(
   starts: readonly number[],
-  { per, seconds, fromMs }: {
+  { per, perSecond, seconds, fromMs }: {
     readonly per: string;
+    readonly perSecond: number;
     readonly seconds: number;
     /** No start can be earlier. */
     readonly fromMs: number;
   },
 ): RateSeen {
   // A rate allows the starts of one second at once. Starts may be recorded late, never early.
-  const ahead = 2 * STARTS_PER_SECOND;
+  const ahead = 2 * perSecond;
   for (const [at, atMs] of starts.entries()) {
-    const allowed = ahead + STARTS_PER_SECOND * (atMs - fromMs) / 1_000;
+    const allowed = ahead + perSecond * (atMs - fromMs) / 1_000;
     assert.ok(at < allowed, `${at + 1} starts after ${atMs - fromMs} ms, by the ${per}`);
   }
   const countedMs = starts[0]! + 2_000;
   const counted = starts.filter((atMs) => atMs >= countedMs && atMs < countedMs + seconds * 1_000);
-  return { per, error: counted.length / (STARTS_PER_SECOND * seconds) - 1 };
+  return { per, error: counted.length / (perSecond * seconds) - 1 };
 }

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { ClusterRig, type RigNode, SHARDS, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, ledgerJob } from "../support/delivery.ts";
 import { NODE_NAMES } from "../support/test_length.ts";
-import { PersistentLoad } from "../support/persistent_load.ts";
+import { type LoadOptions, PersistentLoad } from "../support/persistent_load.ts";
 
 /** The results. */
 export interface MovesSeen {
@@ -18,11 +18,11 @@ export interface MovesSeen {
 
 /** Runs it on a cluster of its own, `rounds` times; a job every `paceMs`. Rejects when a promise is broken. */
 export async function moves(
-  { rounds, paceMs }: { readonly rounds: number; readonly paceMs: number },
+  { rounds, ...pace }: { readonly rounds: number } & Pick<LoadOptions, "paceMs" | "bulkJobs">,
 ): Promise<MovesSeen> {
   await using rig = await ClusterRig.start(NODE_NAMES, { handlers: ["ledger"] });
   await rig.untilBalanced();
-  const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, paceMs });
+  const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, ...pace });
   const submitting = load.run();
   const counts: number[] = [];
   const dead = new Set<string>();

@@ -4,17 +4,16 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
+import type { ClusterRig, RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import { assertDelivered } from "../support/delivery.ts";
-import { NODE_NAMES } from "../support/test_length.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
 
-/** Runs it on a cluster of its own; for each outage the time from Redis's return to the next job accepted, ms. */
+/** Runs it on a cluster with the handler `ledger` and no jobs yet; for each outage the time from Redis's return to the next job accepted, ms. */
 export async function outage(
+  rig: ClusterRig,
   { kills, awayMs }: { readonly kills: number; readonly awayMs: number },
 ): Promise<readonly number[]> {
-  await using rig = await ClusterRig.start(NODE_NAMES, { handlers: ["ledger"] });
   await rig.untilBalanced();
   const load = new PersistentLoad({
     client: rig.anyone,

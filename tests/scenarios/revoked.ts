@@ -14,11 +14,11 @@ const ROOT = { authorization: "Bearer root" };
 /** Requests under way on each node. */
 const AT_ONCE = 4;
 
-/** Revokes `keys` keys, one after the other; returns after how many ms each node refused each for good. */
-export async function revoked(keys: number): Promise<readonly number[]> {
+/** Three nodes that know of each other, with the key `root` and `more` entries of keys. */
+export async function keyedCluster(more: readonly object[] = []): Promise<ClusterRig> {
   const root = { name: "root", sha256: hashOfKey("root"), scopes: ["read", "write", "admin"] };
-  const config = { security: { keys: [root], audit: "none" } };
-  await using rig = await ClusterRig.start(NAMES, { config });
+  const config = { security: { keys: [root, ...more], audit: "none" } };
+  const rig = await ClusterRig.start(NAMES, { config });
   for (const { client } of rig.nodes) {
     await eventually(async () => {
       const { body } = await client.request<ClusterView>("/cluster", { headers: ROOT });
@@ -27,6 +27,11 @@ export async function revoked(keys: number): Promise<readonly number[]> {
         undefined;
     }, { what: "three nodes that see each other" });
   }
+  return rig;
+}
+
+/** Revokes `keys` keys, one after the other; returns after how many ms each node refused each for good. */
+export async function revoked(rig: ClusterRig, keys: number): Promise<readonly number[]> {
   const refusedMs: number[] = [];
   for (let at = 0; at < keys; at++) {
     refusedMs.push(...await revokeOne(rig, rig.nodes[at % NAMES.length]!, `ci-${at}`));

@@ -153,6 +153,11 @@ export class Client {
     return this.until(id, (job) => job.state === state, { what: `is ${state}` });
   }
 
+  /** Waits until all jobs are completed; polls one at a time. */
+  complete(jobs: readonly { readonly id: string }[]): Promise<JobView[]> {
+    return Array.fromAsync(jobs, ({ id }) => this.reach(id, "completed"));
+  }
+
   /** Waits until a job has ended, whatever its state. */
   finish(id: string): Promise<JobView> {
     return this.until(id, (job) => FINAL_STATES.has(job.state), { what: "is over" });

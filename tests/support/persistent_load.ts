@@ -10,14 +10,12 @@
 import type { Answer, BulkView, Client, JobView } from "./client.ts";
 import { pause } from "./eventually.ts";
 
-/** Of each round of this many jobs, the last are one bulk request. */
-const ROUND_JOBS = 50;
+/** A round is this many single jobs, and then one bulk request. */
+const SINGLE_JOBS = 10;
 /** Requests under way at once. */
 const LANES = 8;
 /** The pause before a request to an unreachable node is repeated, ms. */
 const RETRY_MS = 40;
-/** Share of the jobs that are submitted one by one: the first of each round. */
-const SINGLE_SHARE = 0.2;
 
 /** A job to be submitted, without its name. */
 export interface LoadJob {
@@ -35,6 +33,8 @@ export interface LoadOptions {
   readonly paceMs?: number;
   /** A steady rate instead. */
   readonly jobsPerSecond?: number;
+  /** Jobs in a bulk request; absent: 40. */
+  readonly bulkJobs?: number;
   /** The `index`-th job. */
   readonly job: (index: number) => LoadJob;
 }
@@ -65,7 +65,7 @@ export class PersistentLoad {
   }
 
   async #lane(): Promise<void> {
-    const { paceMs = 0, jobsPerSecond = Infinity } = this.options;
+    const { paceMs = 0, jobsPerSecond = Infinity, bulkJobs = 40 } = this.options;
     const beganMs = performance.now();
     while (this.#next < this.#end) {
       const first = this.#next;
@@ -74,9 +74,9 @@ export class PersistentLoad {
         await pause(Math.min(earlyMs, RETRY_MS));
         continue;
       }
-      const place = first % ROUND_JOBS;
-      const single = place < ROUND_JOBS * SINGLE_SHARE;
-      this.#next = Math.min(this.#end, first + (single ? 1 : ROUND_JOBS - place));
+      const place = first % (SINGLE_JOBS + bulkJobs);
+      const single = place < SINGLE_JOBS;
+      this.#next = Math.min(this.#end, first + (single ? 1 : bulkJobs));
       if (single) await this.#single(first);
       else await this.#bulk(first, this.#next);
       if (paceMs > 0) await pause(paceMs);

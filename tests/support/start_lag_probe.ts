@@ -7,7 +7,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { shardOf } from "../../runtime/ids.ts";
 import type { LedgerLine } from "./reconciliation.ts";
 import type { Client } from "./client.ts";
-import { SHARDS } from "./cluster_rig.ts";
+import { type ClusterRig, type RigNode, SHARDS } from "./cluster_rig.ts";
 
 /** One of these jobs, with its lag. */
 export interface StartLag {
@@ -24,6 +24,8 @@ export interface ProbeSpan {
   readonly fromMs: number;
   readonly forMs: number;
   readonly everyMs: number;
+  /** The jobs' ids, to choose their owner; absent: `prefix` and a number. */
+  readonly ids?: readonly string[];
 }
 
 /** The jobs of one test. */
@@ -41,9 +43,9 @@ export class StartLagProbe {
   }
 
   /** Submits one job for every `everyMs` of the period. */
-  async submit(client: Client, { prefix, fromMs, forMs, everyMs }: ProbeSpan): Promise<void> {
+  async submit(client: Client, { prefix, fromMs, forMs, everyMs, ids }: ProbeSpan): Promise<void> {
     const jobs = Array.from({ length: Math.floor(forMs / everyMs) }, (_, at) => ({
-      id: `${prefix}-${at}`,
+      id: ids?.[at] ?? `${prefix}-${at}`,
       ...this.#job,
       name: "ledger",
       queue: this.queue,
@@ -54,6 +56,12 @@ export class StartLagProbe {
       throw new Error(`not accepted: ${status} ${JSON.stringify(body.errors)}`);
     }
     for (const { id, runAt } of jobs) this.accepted.set(id, Date.parse(runAt));
+  }
+
+  /** The same with jobs of `owner` alone: each at-most-once attempt takes a worker, so only those at risk are run. */
+  async submitTo(rig: ClusterRig, owner: RigNode, span: ProbeSpan): Promise<void> {
+    const ids = await rig.idsOf(owner, { prefix: span.prefix, count: span.forMs / span.everyMs });
+    await this.submit(owner.client, { ...span, ids });
   }
 
   /** The jobs due in a span, in the order of their times. */

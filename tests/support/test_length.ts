@@ -10,3 +10,5 @@
 export const LONG = Deno.env.get("ORRERY_TESTS") === "long";
 /** Names of the nodes of most clusters under test. */
 export const NODE_NAMES: readonly string[] = ["a", "b", "c"];
+/** The load that lasts through a fault of a cluster; see `LoadOptions`. */
+export const PACE = LONG ? { paceMs: 80 } : { paceMs: 2_000, bulkJobs: 10 };

@@ -11,6 +11,8 @@ import { NodeProcess } from "./node_process.ts";
 export interface WorkspaceOptions {
   /** Initial files from `tests/handlers`, without `.ts`. */
   readonly handlers?: readonly string[];
+  /** Such files that run in the node's own process, for tests that are not about the sandbox, which is dear to start. */
+  readonly inline?: readonly string[];
   /** Fields of `cluster.json`, section by section. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
@@ -42,6 +44,13 @@ export class Workspace implements AsyncDisposable {
     const workspace = new Workspace(await Deno.makeTempDir({ prefix: "orrery-e2e-" }));
     await Deno.mkdir(workspace.path("handlers"));
     for (const name of ["_gates", ...options.handlers ?? []]) await workspace.addHandler(name);
+    for (const name of options.inline ?? []) {
+      const text = await Deno.readTextFile(`${HANDLERS}${name}.ts`);
+      await workspace.writeHandler(
+        name,
+        text.replace("export default {", '$& isolation: "inline",'),
+      );
+    }
     await workspace.configure(options.config ?? {});
     return workspace;
   }
