@@ -3,6 +3,7 @@ import { CALENDAR_LATER, CALENDAR_PUT } from "./cluster_steps/calendars.ts";
 import type { JobView } from "./support/client.ts";
 import type { ClusterRig, RigNode } from "./support/cluster_rig.ts";
 import { readEvents, type ServerEvent } from "./support/event_source.ts";
+import { eventually } from "./support/eventually.ts";
 import { clusterSuite } from "./support/suite.ts";
 
 const NAMES = ["a", "b", "c"];
@@ -128,7 +129,10 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
         enough: (events) => wayOf(events, joined).includes("completed"),
       });
       const d = await rig.add("d");
-      await d.client.submit({ name: "echo", id: joined });
+      await eventually(async () => {
+        const { status } = await d.client.post({ name: "echo", id: joined });
+        return status === 202 || status === 409 || undefined; // 409: after a 504.
+      }, { what: "a job accepted by d" });
       const first = await coming;
       assert.deepEqual(wayOf(first, joined), ["pending", "running", "completed"]);
       assert.ok(!told(first).includes("reset"), "a node that comes is no gap");

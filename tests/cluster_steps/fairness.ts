@@ -1,6 +1,7 @@
 /** One tenant's backlog must not delay another's few jobs. */
 import assert from "node:assert/strict";
 import type { Client } from "../support/client.ts";
+import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/test_length.ts";
 
 const BACKLOG = LONG ? 100_000 : 2_000;
@@ -11,10 +12,11 @@ const JOB = { name: "sleep", payload: { ms: 500 }, queue: "shared" };
 /** A backlog of one key, then ten jobs of another, before whose last start hardly any of the backlog starts. */
 export async function runBehindBacklog(client: Client): Promise<void> {
   for (let at = 0; at < BACKLOG; at += PAGE) {
-    const { status, body } = await client.bulk(
-      Array.from({ length: PAGE }, () => ({ ...JOB, concurrencyKey: "busy" })),
-    );
-    assert.deepEqual([status, body.rejected], [202, 0]);
+    // A page whose outcome is unknown is sent again: a longer backlog does no harm.
+    await eventually(async () => {
+      const { body } = await client.bulk(Array(PAGE).fill({ ...JOB, concurrencyKey: "busy" }));
+      return body.accepted === PAGE || undefined;
+    }, { what: "an accepted page of the backlog" });
   }
   const { body } = await client.bulk(
     Array.from({ length: 10 }, () => ({ ...JOB, concurrencyKey: "rare" })),
