@@ -143,6 +143,8 @@ function spawnReaper(watched: readonly ReaperCommand[]): ReaperProcess {
       "--no-config",
       "--no-lock",
       "--allow-all",
+      // As for nodes and hosts: a process with other flags replaces their entries in Deno's cache of compiled code.
+      "--v8-flags=--expose-gc",
       MAIN_URL,
       JSON.stringify(watched),
     ],

@@ -5,10 +5,11 @@
  * is stuck if it has used its time, or is idle because it waits for something that never happens.
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 
 /** How often the time is counted, ms. */
 const COUNT_EVERY_MS = 200;
+/** This much counts in any case, ms: most timers are cancelled by then, and loading `process` takes 20 ms. */
+const UNMEASURED_MS = 500;
 /** A process that used a smaller share of a span was idle: one that waits for a CPU gets more on any machine. */
 const IDLE_PART = 0.005;
 
@@ -19,9 +20,18 @@ export function ownMs(spanMs: number, usedMs: number): number {
 
 /** Calls `fire` once, after `delayMs` that this process used or was idle. Returns a function that cancels it. */
 export function afterOwn(delayMs: number, fire: () => void): () => void {
-  const { cpuUsage } = builtinModule("node:process");
+  const restMs = delayMs - UNMEASURED_MS;
+  const timer = setTimeout(() => {
+    if (restMs > 0) cancel = afterMeasured(restMs, fire);
+    else fire();
+  }, Math.min(UNMEASURED_MS, delayMs));
+  let cancel = () => clearTimeout(timer);
+  return () => cancel();
+}
+
+function afterMeasured(delayMs: number, fire: () => void): () => void {
   const usedMs = () => {
-    const { user, system } = cpuUsage();
+    const { user, system } = globalThis.process.cpuUsage();
     return (user + system) / 1_000;
   };
   let leftMs = delayMs;

@@ -12,8 +12,9 @@ Deno.test("afterOwn() fires once, and never after it was cancelled", async () =>
   const fired: string[] = [];
   const stop = afterOwn(1, () => fired.push("stopped"));
   stop();
+  setTimeout(afterOwn(510, () => fired.push("stopped later")), 500);
   await new Promise<void>((resolve) => {
-    afterOwn(20, () => {
+    afterOwn(700, () => {
       fired.push("left");
       resolve();
     });

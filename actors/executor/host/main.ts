@@ -10,7 +10,6 @@
  * @module
  */
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { invariant, unreachable } from "../../../runtime/fault.ts";
 import { Channel } from "../pool/channel.ts";
 import {
@@ -19,15 +18,12 @@ import {
   type HostEvent,
   type WorkerEvent,
 } from "../pool/protocol.ts";
+import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./check_interval.ts";
 import { describeAll } from "./describer.ts";
 import type { HostSettings, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { HostScheduler } from "./scheduler.ts";
 import { WorkerLink } from "./worker_link.ts";
 
-/** How often workers are checked while attempts are running, ms. */
-const WATCH_MS = 10;
-/** How often they are checked otherwise, ms. */
-const WATCH_IDLE_MS = 500;
 /** For a solo host: low priority, but not starved. */
 const SOLO_NICENESS = 10;
 const MIB = 1024 * 1024;
@@ -39,7 +35,7 @@ class Host {
   readonly #channel: Channel<HostEvent, HostCommand>;
   readonly #links = new Map<number, WorkerLink>();
   readonly #dirty = new Set<WorkerLink>();
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: ReturnType<typeof setInterval> | undefined;
   #timerMs = 0;
   #ordered = 0;
 
@@ -47,7 +43,7 @@ class Host {
     this.#settings = settings;
     this.#scheduler = new HostScheduler(settings.limits);
     this.#channel = channel;
-    this.#watch();
+    this.#watch(CHECK_IDLE_MS);
     returnMemoryWhenIdle({ worked: () => this.#ordered });
   }
 
@@ -75,7 +71,7 @@ class Host {
   /** Passes one event to the scheduler; messages to workers are sent together at the end of the turn by `#flush`. */
   #step(event: SchedulerEvent): void {
     for (const effect of this.#scheduler.step(event, performance.now())) this.#perform(effect);
-    if (this.#timerMs !== WATCH_MS && this.#busy()) this.#watch();
+    if (event.kind !== "tick") this.#watch(CHECK_MS);
   }
 
   #perform(effect: SchedulerEffect): void {
@@ -97,7 +93,7 @@ class Host {
         return this.#channel.send(effect.event);
       case "die":
         // Time for the last messages to be sent.
-        setTimeout(() => Deno.exit(EXIT_MEMORY), WATCH_MS);
+        setTimeout(() => Deno.exit(EXIT_MEMORY), CHECK_MS);
         return;
       default:
         unreachable(effect);
@@ -127,22 +123,16 @@ class Host {
     this.#dirty.clear();
   }
 
-  /** True while something is running that may hang. */
-  #busy(): boolean {
-    if (this.#scheduler.load > 0) return true;
-    for (const worker of this.#scheduler.workers.values()) if (!worker.up) return true;
-    return false;
-  }
-
-  /** Schedules the next check; an idle host is checked rarely. */
-  #watch(): void {
-    clearTimeout(this.#timer);
-    this.#timerMs = this.#busy() ? WATCH_MS : WATCH_IDLE_MS;
-    this.#timer = setTimeout(() => {
+  /** Lets the watchdog check every `everyMs` from now on. */
+  #watch(everyMs: number): void {
+    if (everyMs === this.#timerMs) return;
+    clearInterval(this.#timer);
+    this.#timerMs = everyMs;
+    this.#timer = setInterval(() => {
       this.#step({ kind: "tick", rssMiB: Deno.memoryUsage().rss / MIB });
       this.#flush();
-      this.#watch();
-    }, this.#timerMs);
+      this.#watch(checkInterval(this.#scheduler, performance.now()));
+    }, everyMs);
   }
 }
 
@@ -157,7 +147,7 @@ export async function main(): Promise<never> {
     Deno.addSignalListener(signal, () => {});
   }
   // An attempt in a solo host has disturbed others before: it gets only processor time that they don't need.
-  if (settings.limits.solo) builtinModule("node:os").setPriority(SOLO_NICENESS);
+  if (settings.limits.solo) (await import("node:os")).setPriority(SOLO_NICENESS);
   const connection = await Deno.connect({ transport: "unix", path: settings.socketPath });
   await new Host(settings, new Channel(connection)).serve();
   Deno.exit(0);

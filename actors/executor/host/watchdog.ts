@@ -1,5 +1,5 @@
 /**
- * Watchdog: checks every worker a hundred times a second and acts when one is blocked.
+ * Watchdog: checks every worker up to a hundred times a second and acts when one is blocked.
  *
  * Intuition: a worker has three time limits. A synchronous part of 15 ms makes it `stalled`: attempts that it has not
  * begun run elsewhere. An attempt over its time-out gets its signal, and ends after its grace period. A blocked event

@@ -9,9 +9,10 @@
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
+import { ClaimTable } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
 import { softenEnvironment } from "./environment.ts";
+import { heartbeat } from "./heartbeat.ts";
 import { hostPort } from "./host_port.ts";
 import type { ModuleOptions } from "./module_hooks.ts";
 import { serveModules } from "./modules.ts";
@@ -19,8 +20,6 @@ import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./sandbox.ts";
-
-const MIB = 1024 * 1024;
 
 /** The host's first message. */
 export interface BootMessage {
@@ -61,9 +60,7 @@ interface DedicatedScope {
 
 async function start(message: BootMessage, files: readonly HandlerFile[]) {
   const { port, memory, lastLines, telemetry, texts, modules, variables } = message;
-  const { setImmediate, setInterval } = globalThis;
-  const { memoryUsage } = Deno;
-  const { round } = Math;
+  const { setImmediate } = globalThis;
   const handlers = new Map<string, LoadedHandler>();
   const table = new ClaimTable(memory);
   const outbox = new ReportBuffer((flush) => setImmediate(flush), new LastLines(lastLines));
@@ -71,12 +68,13 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
     ? undefined
     : (await import("./spans.ts")).codeSpansOf(await import(telemetry));
   const runner = new Runner({ table, handlers, reports: outbox, spans });
-  const serve = hostPort(port, { runner, outbox });
+  const isBusy = () => runner.load > 0;
+  const serve = hostPort(port, { runner, outbox, wake: heartbeat(table, isBusy) });
   redirectOutput({
     line: (parts) => runner.consoleLine(parts),
     text: (text) => runner.printed(text),
   });
-  returnMemoryWhenIdle({ worked: () => runner.begun, isBusy: () => runner.load > 0 });
+  returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
   lockDown();
   softenEnvironment(variables);
   addEventListener("unhandledrejection", (event) => {
@@ -87,12 +85,6 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
     event.preventDefault();
     runner.uncaught(event.error ?? event.message, "uncaught error");
   });
-  setInterval(() => {
-    if (runner.load === 0) return;
-    table.beat();
-    const { heapUsed, external } = memoryUsage();
-    table.sampleHeap(round((heapUsed + external) / MIB));
-  }, BEAT_EVERY_MS);
   serveModules(texts, modules);
   // Together, because each waits only for its own top level.
   const loading = files.map(async ([name, load]) => handlers.set(name, await loaded(load)));

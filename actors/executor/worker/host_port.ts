@@ -11,11 +11,15 @@ import type { Runner } from "./runner.ts";
 
 /**
  * Secures `port`; the returned function starts serving the host: its commands go to `runner`, and the batches of
- * `outbox` are sent while there is credit.
+ * `outbox` are sent while there is credit. `wake` is called before commands.
  */
 export function hostPort(
   port: MessagePort,
-  { runner, outbox: reports }: { readonly runner: Runner; readonly outbox: ReportBuffer },
+  { runner, outbox: reports, wake }: {
+    readonly runner: Runner;
+    readonly outbox: ReportBuffer;
+    readonly wake: () => void;
+  },
 ): () => void {
   for (const prototype of [EventTarget.prototype, MessagePort.prototype]) {
     const { constructor: _, ...methods } = Object.getOwnPropertyDescriptors(prototype);
@@ -28,6 +32,7 @@ export function hostPort(
   };
   return () => {
     port.onmessage = ({ data }: MessageEvent<ToWorker>) => {
+      if (data.commands.length > 0) wake();
       runner.push(data.commands);
       credit += data.credit;
       if (credit > 0) reports.collect(send);
