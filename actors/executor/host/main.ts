@@ -18,7 +18,7 @@ import {
   type HostEvent,
   type WorkerEvent,
 } from "../pool/protocol.ts";
-import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./check_interval.ts";
+import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
 import { describeAll } from "./describer.ts";
 import type { HostSettings, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { HostScheduler } from "./scheduler.ts";

@@ -41,7 +41,9 @@ Deno.test("HostScheduler evicts an attempt that holds its thread while the host 
   world.pass(30, { rssMiB: 320 });
   assert.equal(world.ended.size, 0);
   world.pass(10, { rssMiB: 380 });
-  assert.deepEqual(world.told.at(-1), { kind: "suspects", tickets: [1], why: "eviction" });
+  assert.deepEqual(world.told.slice(-2), [{ kind: "suspects", tickets: [1], why: "eviction" }, {
+    kind: "stuck",
+  }]);
   assert.deepEqual([...world.ended], [[1, "interrupted"]]);
   assert.equal(world.place(2).worker.id, 2);
 });

@@ -235,7 +235,9 @@ Deno.test("HostScheduler blames no attempt of several when the cause is unknown,
   several.claim(2);
   several.pass(520);
   assert.deepEqual([...several.ended].sort(), [[1, "interrupted"], [2, "interrupted"]]);
-  assert.deepEqual(several.told.at(-1), { kind: "suspects", tickets: [1, 2], why: "stall" });
+  assert.deepEqual(several.told.slice(-2), [{ kind: "suspects", tickets: [1, 2], why: "stall" }, {
+    kind: "stuck",
+  }]);
   const alone = hostWorld();
   alone.order(1, { timeoutMs: 300 });
   alone.claim(1);

@@ -18,11 +18,17 @@
  * Not here: the consequences of a suspicion (pool/isolation_policy.ts).
  * @module
  */
-import { SLOTS_PER_WORKER } from "../pool/claims.ts";
+import { BEAT_EVERY_MS, SLOTS_PER_WORKER } from "../pool/claims.ts";
 import type { Suspicion } from "../pool/protocol.ts";
 import type { HostScheduler } from "./scheduler.ts";
 import { BLOCKED_MS, type HostedAttempt, STALL_MS, type WorkerRecord } from "./worker_record.ts";
 
+/** Time between checks while an attempt is about to begin or to be stopped, or a worker may be blocked, ms. */
+export const CHECK_MS = 10;
+/** While attempts run on turning event loops, or workers start: often enough to see each beat, ms. */
+export const CHECK_CALM_MS = 40;
+/** Otherwise, ms. */
+export const CHECK_IDLE_MS = 500;
 /** A worker that is not up after this long has failed. Dozens of large packages take half a minute on a busy machine. */
 const START_MS_MAX = 60_000;
 /** Checks, 10 ms apart, after which a blocked worker is replaced; starting another costs ~30 ms of processor time. */
@@ -86,7 +92,10 @@ export class Watchdog {
     this.#checkStall(worker);
     if (worker.stillChecks >= SUSPECT_CHECKS) this.#suspect(holders(worker, this.#nowMs), "stall");
     // Something that an ended attempt left behind holds the thread.
-    if (worker.silentChecks >= STANDSTILL_CHECKS && worker.empty) return this.#host.retire(worker);
+    if (worker.silentChecks >= STANDSTILL_CHECKS && worker.empty) {
+      this.#reportStuck();
+      return this.#host.retire(worker);
+    }
     if (worker.silentChecks >= HELD_UP_CHECKS && worker.begun().length > 1) {
       return this.#terminateStill(worker, null);
     }
@@ -109,6 +118,7 @@ export class Watchdog {
     const passes = worker.table.heapMiB() >= heapMiB / 2 && worker.comingHeapMiB >= heapMiB;
     if (!grew && !passes) return false;
     this.#suspect(grew ? blockers : worker.begun(), "eviction");
+    if (blockers.length > 0) this.#reportStuck();
     this.#host.kill(worker, { to: null, why: EVICTED });
     return true;
   }
@@ -163,7 +173,13 @@ export class Watchdog {
   #terminateStill(worker: WorkerRecord, stopping: HostedAttempt | null): void {
     const own = stopping !== null && worker.blocker(this.#nowMs) === stopping;
     if (!own) this.#suspect(holders(worker, this.#nowMs), "stall");
+    this.#reportStuck();
     this.#host.kill(worker, { to: own ? stopping : null });
+  }
+
+  /** Deno ends a terminated worker at the next turn of its event loop: an endless loop ends only with the process. */
+  #reportStuck(): void {
+    this.#host.emit({ kind: "tell", event: { kind: "stuck" } });
   }
 
   /**
@@ -202,6 +218,28 @@ export class Watchdog {
     const tickets = fresh.map((attempt) => attempt.order.ticket);
     this.#host.emit({ kind: "tell", event: { kind: "suspects", tickets, why } });
   }
+}
+
+/**
+ * The time from the check at `nowMs` to the next, if nothing happens meanwhile. Most attempts spend their time
+ * waiting, and each check wakes the process: so checks are frequent only while the watchdog may soon have to act.
+ */
+export function checkInterval(host: HostScheduler, nowMs: number): number {
+  const workers = [...host.workers.values()];
+  if (host.load === 0) return workers.every(({ up }) => up) ? CHECK_IDLE_MS : CHECK_CALM_MS;
+  const calm = workers.every((worker) => isTurning(worker, nowMs)) &&
+    host.attempts().every((attempt) => mayRunUntil(attempt, nowMs + CHECK_CALM_MS));
+  return calm ? CHECK_CALM_MS : CHECK_MS;
+}
+
+function isTurning(worker: WorkerRecord, nowMs: number): boolean {
+  return !worker.stalled && worker.table.busySlot() === null &&
+    worker.silentMs(nowMs) <= BEAT_EVERY_MS;
+}
+
+function mayRunUntil({ order, startedAtMs, stopping }: HostedAttempt, untilMs: number): boolean {
+  return startedAtMs !== null && stopping === null &&
+    untilMs - startedAtMs < (order.timeoutMs ?? Infinity);
 }
 
 /**

@@ -1,11 +1,16 @@
 /**
- * HostRecord: the pool scheduler's record of one executor-host, and of the attempts in it.
+ * HostRecord: the pool scheduler's records of its executor-hosts, and of the attempts in them.
  * @module
  */
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { AttemptOrder } from "../port.ts";
 import type { HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 import type { IsolationPolicy } from "./isolation_policy.ts";
+
+/** Hosts for single handlers that are isolated. */
+export const SOLO_HOSTS_MAX = 2;
+/** Stuck hosts that only wait for their last attempts to end, ~70 MB each. Further ones stay in use meanwhile. */
+export const RETIRING_HOSTS_MAX = 4;
 
 /** A host with a suspect counts as this many attempts fuller. */
 const ATTEMPTS_PER_SUSPECT = 1_000;
@@ -47,7 +52,7 @@ export interface HostPurpose {
 export class HostRecord {
   readonly id: number;
   readonly solo: boolean;
-  readonly generation: Generation;
+  generation: Generation;
   readonly reserve: boolean;
   /** A reserve that is needed now. */
   #called = false;
@@ -58,6 +63,10 @@ export class HostRecord {
   readonly suspects = new Set<number>();
   /** A suspect was evicted: if the host still runs out of memory, the remaining attempts are not the cause. */
   evicted = false;
+  /** It has a thread that only its end stops. */
+  stuck = false;
+  /** It takes no new attempts, because it is stuck. */
+  retiring = false;
   /** It has connected. */
   up = false;
   /** The first workers of the profiles last sent to it are up. */
@@ -77,6 +86,12 @@ export class HostRecord {
     if (this.reserve) return RESERVE_AFTER_MS;
     const [least, most] = RESTART_MS;
     return failedStarts === 0 ? 0 : Math.min(most, least * 2 ** (failedStarts - 1));
+  }
+
+  /** Leaves its generation for one that is not in use, so that it ends like the hosts of earlier ones. */
+  retire(): void {
+    this.retiring = true;
+    this.generation = { ...this.generation };
   }
 
   /** Requests the reserve; true if it was not requested before. */
@@ -105,6 +120,52 @@ export class HostRecord {
   forget(ticket: number): void {
     this.abandoned.delete(ticket);
     this.suspects.delete(ticket);
+  }
+}
+
+/** The hosts of a pool, by their ids. */
+export class HostSet extends Map<number, HostRecord> {
+  #nextId = 1;
+
+  /** Adds a host that is still to be started. */
+  add(purpose: HostPurpose): HostRecord {
+    const host = new HostRecord(this.#nextId++, purpose);
+    this.set(host.id, host);
+    return host;
+  }
+
+  /** The hosts that share the load of `generation`. */
+  shared(generation: Generation): HostRecord[] {
+    return this.#where((host) => !host.solo && host.generation === generation);
+  }
+
+  solo(): HostRecord[] {
+    return this.#where((host) => host.solo);
+  }
+
+  /** How many solo hosts to start for `waiting` attempts. */
+  missingSolo(waiting: number): number {
+    const solo = this.solo();
+    const starting = solo.filter((host) => !host.up).length;
+    return Math.min(waiting - starting, SOLO_HOSTS_MAX - solo.length);
+  }
+
+  /** Tells whether a host of `generation` is still starting; a reserve counts once it is up. */
+  isCold(generation: Generation): boolean {
+    return this.values().some((host) =>
+      host.generation === generation && !host.warm && (host.up || !host.reserve)
+    );
+  }
+
+  /** Tells whether `host` is stuck and can retire now: there is room for that, or it needs none. */
+  mayRetire(host: HostRecord): boolean {
+    if (!host.stuck || host.retiring) return false;
+    return host.solo || host.attempts.size === 0 ||
+      this.#where(({ retiring }) => retiring).length < RETIRING_HOSTS_MAX;
+  }
+
+  #where(test: (host: HostRecord) => boolean): HostRecord[] {
+    return [...this.values()].filter(test);
   }
 }
 

@@ -10,7 +10,7 @@
  *
  * Invariants: executor.D1. A ticket ends once, also when its host dies (executor.E1). executor.D2. An attempt is sent
  * to one host only, after the code that was in use when it was ordered. executor.D3. At most `SOLO_HOSTS_MAX` solo
- * hosts exist, each with one attempt.
+ * hosts exist, each with one attempt. executor.D4. A stuck host is replaced, and ends with its last attempt.
  * Not here: processes (host_process.ts), due times (executor.ts), workers (host/).
  * @module
  */
@@ -25,7 +25,8 @@ import {
   blame,
   type Generation,
   type HostPurpose,
-  HostRecord,
+  type HostRecord,
+  HostSet,
   leastLoaded,
   type PooledAttempt,
   reserveOf,
@@ -34,15 +35,13 @@ import {
 import type { AttemptReport, HostCommand, HostEvent, Profile } from "./protocol.ts";
 import { IsolationPolicy } from "./isolation_policy.ts";
 
-/** Hosts for single handlers that are isolated. */
-export const SOLO_HOSTS_MAX = 2;
 /** Failed starts in a row after which nothing waits for a host any more, nor for a new generation. */
 const FAILED_STARTS_MAX = 3;
 
 /** The scheduling core of a node's hosts. */
 export class PoolScheduler {
   readonly #isolation = new IsolationPolicy();
-  readonly #hosts = new Map<number, HostRecord>();
+  readonly #hosts = new HostSet();
   readonly #attempts = new ChurnMap<number, PooledAttempt>();
   readonly #tickets = new ChurnMap<string, number>();
   #waiting: PooledAttempt[] = [];
@@ -50,7 +49,6 @@ export class PoolScheduler {
   #current: Generation = { profiles: new Map(), hosts: 1 };
   /** Being started; replaces the current one once it is warm. */
   #next: Generation | null = null;
-  #nextHost = 1;
   #nextTicket = 1;
   #failedStarts = 0;
   #closed = false;
@@ -115,11 +113,11 @@ export class PoolScheduler {
       this.#waitingSolo.push(attempt);
       return this.#fillSolo();
     }
-    const host = this.#callsReserve() ? null : leastLoaded(this.#shared(this.#current));
+    const host = this.#callsReserve() ? null : leastLoaded(this.#hosts.shared(this.#current));
     if (host) return this.#hand(attempt, host);
     this.#waiting.push(attempt);
     // Without any profile, the last handlers are just being removed, and this is one of them.
-    const starting = this.#next !== null || this.#shared(this.#current).length > 0;
+    const starting = this.#next !== null || this.#hosts.shared(this.#current).length > 0;
     if (!starting) this.#start({ solo: false, generation: this.#current });
   }
 
@@ -176,6 +174,9 @@ export class PoolScheduler {
       case "warm":
         host.warm = true;
         return this.#takeOver();
+      case "stuck":
+        host.stuck = true;
+        return this.#stopOld();
       case "suspects":
         return suspect(host, reported, this.#isolation);
       case "pong":
@@ -230,7 +231,7 @@ export class PoolScheduler {
     if (this.#closed) return;
     if (!host.up && ++this.#failedStarts >= FAILED_STARTS_MAX) this.#sendBack(exit);
     if (host.solo) return this.#fillSolo();
-    if (!this.#isInUse(host.generation)) return;
+    if (!this.#isInUse(host.generation)) return this.#stopOld();
     this.#start({ solo: false, generation: host.generation });
     this.#takeOver();
     this.#fillShared(); // They waited only for this host.
@@ -257,7 +258,7 @@ export class PoolScheduler {
     for (const profile of stay ? added : profiles) generation.profiles.set(profile.id, profile);
     this.#next = generation;
     if (stay) {
-      const up = this.#shared(generation).filter((host) => host.up);
+      const up = this.#hosts.shared(generation).filter((host) => host.up);
       for (const host of up) this.#send(host, ...host.load(added));
     } else if (profiles.length > 0) this.#start({ solo: false, generation });
     this.#stopOld();
@@ -270,21 +271,14 @@ export class PoolScheduler {
     const retained = new Set(profiles.map(({ id }) => id));
     const gone = [...known.keys()].filter((id) => !retained.has(id));
     for (const id of gone) known.delete(id);
-    for (const host of this.#shared(this.#current)) this.#send(host, ...host.unload(gone));
+    for (const host of this.#hosts.shared(this.#current)) this.#send(host, ...host.unload(gone));
     this.#stopOld();
-  }
-
-  #shared(generation: Generation): HostRecord[] {
-    return [...this.#hosts.values()].filter((host) => !host.solo && host.generation === generation);
   }
 
   /** Makes the next generation the current one once all of its hosts are warm, or have failed to start. */
   #takeOver(): void {
     if (this.#next === null) return;
-    for (const host of this.#hosts.values()) {
-      const cold = host.generation === this.#next && !host.warm && (host.up || !host.reserve);
-      if (cold && this.#failedStarts < FAILED_STARTS_MAX) return;
-    }
+    if (this.#hosts.isCold(this.#next) && this.#failedStarts < FAILED_STARTS_MAX) return;
     this.#current = this.#next;
     this.#next = null;
     this.#effects.push({ kind: "warm" });
@@ -297,14 +291,14 @@ export class PoolScheduler {
   #startReserve(): void {
     const generation = this.#current;
     if (generation.profiles.size === 0) return;
-    for (let at = this.#shared(generation).length; at < generation.hosts; at++) {
+    for (let at = this.#hosts.shared(generation).length; at < generation.hosts; at++) {
       this.#start({ solo: false, generation, reserve: true });
     }
   }
 
   /** Tells whether the next attempt should wait for a reserve, and starts that now. */
   #callsReserve(): boolean {
-    const reserve = reserveOf(this.#shared(this.#current), { waiting: this.#waiting.length });
+    const reserve = reserveOf(this.#hosts.shared(this.#current), { waiting: this.#waiting.length });
     if (reserve?.call()) {
       this.#effects.push({ kind: "start", host: reserve.id, solo: false, delayMs: 0 });
     }
@@ -322,24 +316,21 @@ export class PoolScheduler {
 
   /** Gives every idle solo host the next attempt, starts missing hosts, and ends unused ones (executor.D3). */
   #fillSolo(): void {
-    const solo = [...this.#hosts.values()].filter((host) => host.solo);
-    for (const host of solo) {
+    for (const host of this.#hosts.solo()) {
       if (!host.up || host.attempts.size > 0) continue;
       const attempt = host.generation === this.#current ? this.#waitingSolo.shift() : undefined;
       if (attempt) this.#hand(attempt, host);
       else this.#stop(host);
     }
-    const busy = solo.filter((host) => this.#hosts.has(host.id));
-    const starting = busy.filter((host) => !host.up).length;
-    const wanted = Math.min(this.#waitingSolo.length - starting, SOLO_HOSTS_MAX - busy.length);
+    const wanted = this.#hosts.missingSolo(this.#waitingSolo.length);
     for (let at = 0; at < wanted; at++) this.#start({ solo: true, generation: this.#current });
   }
 
   /** Sends attempts that waited for a host. */
   #fillShared(): void {
-    if (this.#waiting.length === 0 || !leastLoaded(this.#shared(this.#current))) return;
+    if (this.#waiting.length === 0 || !leastLoaded(this.#hosts.shared(this.#current))) return;
     for (const attempt of this.#waiting.splice(0)) {
-      const host = leastLoaded(this.#shared(this.#current));
+      const host = leastLoaded(this.#hosts.shared(this.#current));
       if (host) this.#hand(attempt, host);
     }
   }
@@ -364,17 +355,24 @@ export class PoolScheduler {
   }
 
   #start(purpose: HostPurpose): void {
-    const host = new HostRecord(this.#nextHost++, purpose);
-    this.#hosts.set(host.id, host);
+    const host = this.#hosts.add(purpose);
     const delayMs = host.startDelayMs(this.#failedStarts);
     this.#effects.push({ kind: "start", host: host.id, solo: host.solo, delayMs });
   }
 
-  /** Ends the hosts that have nothing left to run: those of earlier generations, or without any code. */
+  /** Ends the hosts that have nothing left to run: stuck ones, those of earlier generations, or without any code. */
   #stopOld(): void {
     for (const host of [...this.#hosts.values()]) {
+      if (this.#hosts.mayRetire(host)) this.#retire(host);
       if (host.attempts.size === 0 && !this.#isInUse(host.generation)) this.#stop(host);
     }
+  }
+
+  /** Replaces a stuck host (executor.D4). */
+  #retire(host: HostRecord): void {
+    const { solo, generation } = host;
+    host.retire();
+    if (!solo && !this.#closed && this.#isInUse(generation)) this.#start({ solo, generation });
   }
 
   #isInUse(generation: Generation): boolean {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SOLO_HOSTS_MAX } from "./pool_scheduler.ts";
+import { SOLO_HOSTS_MAX } from "./host_record.ts";
 import type { HostExit } from "./host_process.ts";
 import { DEATH_CLEAN_RUNS } from "./isolation_policy.ts";
 import { KILLED, MEMORY, OK, poolWorld, PROFILE } from "./testing/pool_world.ts";

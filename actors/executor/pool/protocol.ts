@@ -108,6 +108,8 @@ export type HostEvent =
   /** The attempt has ended, and its code runs on beside others until it is `gone`. */
   | { readonly kind: "abandoned"; readonly ticket: number; readonly outcome: AttemptOutcome }
   | { readonly kind: "gone"; readonly tickets: readonly number[] }
+  /** A blocked worker was terminated: its thread may run for as long as the process does. */
+  | { readonly kind: "stuck" }
   /** The first workers of every profile that was loaded are up. */
   | { readonly kind: "warm" }
   /** These attempts in the host are the likely cause of its coming end; `eviction`: of one that has happened. */

@@ -9,10 +9,9 @@
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import { ClaimTable } from "../pool/claims.ts";
+import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
 import { softenEnvironment } from "./environment.ts";
-import { heartbeat } from "./heartbeat.ts";
 import { hostPort } from "./host_port.ts";
 import type { ModuleOptions } from "./module_hooks.ts";
 import { serveModules } from "./modules.ts";
@@ -20,6 +19,8 @@ import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./sandbox.ts";
+
+const MIB = 1024 * 1024;
 
 /** The host's first message. */
 export interface BootMessage {
@@ -90,6 +91,32 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
   const loading = files.map(async ([name, load]) => handlers.set(name, await loaded(load)));
   await Promise.all(loading);
   serve();
+}
+
+/**
+ * Shows the host that the event loop turns, and the memory in use. The returned function starts the beats, which go on
+ * while `isBusy`: an idle worker does not wake up for them.
+ */
+function heartbeat(table: ClaimTable, isBusy: () => boolean): () => void {
+  const { setTimeout } = globalThis;
+  const { memoryUsage } = Deno;
+  const { round } = Math;
+  const { now } = Date;
+  let beating = false;
+  const beat = () => {
+    beating = isBusy();
+    if (!beating) return;
+    setTimeout(beat, BEAT_EVERY_MS);
+    table.beat();
+    const { heapUsed, external } = memoryUsage();
+    table.sampleHeap(round((heapUsed + external) / MIB));
+  };
+  return () => {
+    if (beating) return;
+    beating = true;
+    // Independent of the attempt's start, so that the memory of short attempts is sampled, too.
+    setTimeout(beat, BEAT_EVERY_MS - now() % BEAT_EVERY_MS);
+  };
 }
 
 async function loaded(load: HandlerFile[1]): Promise<LoadedHandler> {

@@ -7,7 +7,7 @@ import { NO_CODE } from "../../catalog/handler_code.ts";
 import { NO_PERMISSIONS } from "../../catalog/permissions.ts";
 import type { AttemptReport, Profile, WireOrder } from "../../pool/protocol.ts";
 import type { AttemptOutcome } from "../../port.ts";
-import { checkInterval } from "../check_interval.ts";
+import { checkInterval } from "../watchdog.ts";
 import type { SchedulerEffect, SchedulerEvent } from "../events.ts";
 import { HostScheduler } from "../scheduler.ts";
 import type { WorkerRecord } from "../worker_record.ts";

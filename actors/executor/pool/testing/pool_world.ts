@@ -97,6 +97,7 @@ export function poolWorld({ hosts = 2, up = true } = {}) {
       const batch = [{ kind: "suspects", tickets, why }] as const;
       step({ kind: "host-said", host: world.hostOf(token), batch });
     },
+    stuck: (host: number) => step({ kind: "host-said", host, batch: [{ kind: "stuck" }] }),
     down: (host: number, exit: HostExit) => step({ kind: "host-down", host, exit }),
     /** The host that was started last. */
     newest: () => started.at(-1)?.host ?? 0,

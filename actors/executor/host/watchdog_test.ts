@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECK_CALM_MS, CHECK_IDLE_MS, CHECK_MS } from "./check_interval.ts";
+import { CHECK_CALM_MS, CHECK_IDLE_MS, CHECK_MS } from "./watchdog.ts";
 import { hostWorld } from "./testing/host_world.ts";
 
 Deno.test("checkInterval() is short until an attempt has begun, and again before its time-out", () => {
