@@ -110,3 +110,29 @@ export async function withExecutor(
     await executor.close();
   }
 }
+
+/** Registers a test that runs `steps` one after another on one executor; each sees only its own reports. */
+export function executorSuite(
+  name: string,
+  steps: Readonly<Record<string, (harness: Harness) => Promise<void>>>,
+): void {
+  Deno.test(name, (test) =>
+    withExecutor({}, async (harness) => {
+      for (const [step, run] of Object.entries(steps)) {
+        await test.step(step, () => run(harness));
+        for (const kind of ["steps", "checkpoints", "logs", "progress"] as const) {
+          harness[kind].length = 0;
+        }
+      }
+    }));
+}
+
+/** The process ids of this process's executor-hosts. */
+export async function hostPids(): Promise<number[]> {
+  const { stdout } = await new Deno.Command("ps", {
+    args: ["-o", "pid=,args=", "--ppid", String(Deno.pid)],
+  }).output();
+  return new TextDecoder().decode(stdout).split("\n")
+    .filter((line) => line.includes("executor/host/main.ts"))
+    .map((line) => parseInt(line));
+}

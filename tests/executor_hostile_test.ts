@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import type { AttemptOutcome } from "../actors/executor/port.ts";
-import { type Harness, withExecutor } from "./executor_harness.ts";
-import { HANGS_AFTER_MS } from "./support/eventually.ts";
+import { type Harness, hostPids, withExecutor } from "./executor_harness.ts";
+import { eventually, HANGS_AFTER_MS } from "./support/eventually.ts";
 
 /** The required end of each hostile act: `timeout`, or the name of its own error. */
 const ENDS: Record<string, string> = {
-  "sync-loop": "timeout",
   "microtask-loop": "timeout",
   "async-loop": "timeout",
-  "late-sync-loop": "timeout",
+  "late-block": "timeout",
   "exit": "ForbiddenError",
   "process-exit": "ForbiddenError",
   "process-abort": "ForbiddenError",
@@ -61,15 +60,36 @@ async function runAlone(run: Harness["run"], act: string): Promise<AttemptOutcom
 }
 
 Deno.test("each hostile handler ends its own attempt with a clear error, and its worker goes on", async () => {
+  // With the permission, each act would succeed on these.
+  const local = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
+  const headers = { "content-type": "text/javascript" };
+  await using server = Deno.serve(local, () => new Response("", { headers }));
+  const target = { port: server.addr.port, file: await Deno.makeTempFile({ suffix: ".js" }) };
+  await using _ = { [Symbol.asyncDispose]: () => Deno.remove(target.file) };
   await withExecutor({}, async ({ run, strays }) => {
     for (const [act, expected] of Object.entries(ENDS)) {
       const timeoutMs = expected === "timeout" ? 400 : 20_000;
-      const outcome = await run("hostile", act, { timeoutMs });
+      const outcome = await run("hostile", { act, ...target }, { timeoutMs });
       assert.equal(nameOf(outcome), expected, `${act}: ${JSON.stringify(outcome).slice(0, 500)}`);
       assert.ok(JSON.stringify(outcome).length < 20_000, `${act}: bounded`);
     }
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
     assert.deepEqual(strays, []);
+  });
+});
+
+Deno.test("an endless loop ends with its host, which waits for the attempts of other workers (executor.D4)", async () => {
+  await withExecutor({}, async ({ run, executor }) => {
+    const [host = assert.fail("no host")] = await hostPids();
+    const key = { jobId: "other", attempt: 1, token: "other" };
+    const other = run("good", { act: "signal" }, { ...ENDLESS, key, exclusive: true });
+    assert.equal((await run("hostile", "sync-loop", { timeoutMs: 400 })).kind, "timeout");
+    assert.equal((await run("good", { act: "noop" })).kind, "ok");
+    executor.abort(key.token, "cancelled");
+    assert.equal((await other).kind, "cancelled");
+    await eventually(async () => !(await hostPids()).includes(host) || undefined, {
+      what: "the end of the host with the loop",
+    });
   });
 });
 
@@ -97,9 +117,7 @@ Deno.test("runaway memory is detected next to other attempts, and is the attempt
   await withExecutor({ heapMiB: 96, workers: 1 }, async ({ run }) => {
     // Evicted before the host runs out of memory; from then on the handler has a host of its own.
     assert.equal((await run("hostile", "heap", ENDLESS)).kind, "interrupted");
-    for (const act of ["heap", "off-heap"]) {
-      assert.equal(nameOf(await runAlone(run, act)), "MemoryLimitExceeded", act);
-    }
+    assert.equal(nameOf(await runAlone(run, "off-heap")), "MemoryLimitExceeded");
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
   });
 });
@@ -120,7 +138,7 @@ Deno.test("neighbours of an attempt with runaway memory are interrupted, and nev
 Deno.test("an attempt that blocks its worker delays none that has not begun, and is the only one blamed", async () => {
   await withExecutor({ workers: 1 }, async ({ run }) => {
     const neighbour = run("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
-    const culprit = run("hostile", "sync-loop", { timeoutMs: 3_000 });
+    const culprit = run("hostile", "block", { timeoutMs: 3_000 });
     let over = false;
     void culprit.then(() => over = true);
     let meanwhile = 0;

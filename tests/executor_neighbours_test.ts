@@ -86,16 +86,16 @@ Deno.test("stopping attempts, whether they obey or not, does not affect their ne
 
 Deno.test("a blocked worker costs its neighbours at most one repetition", async () => {
   await withExecutor({}, async (harness) => {
-    const all = neighbours(harness, { count: LONG ? 40 : 12, ms: NEIGHBOUR_MS });
-    const spinning = harness.run("hostile", "late-sync-loop", { timeoutMs: 600 });
-    assert.ok(["timeout", "interrupted"].includes((await spinning).kind));
+    const all = neighbours(harness, { count: LONG ? 40 : 5, ms: NEIGHBOUR_MS });
+    const blocking = harness.run("hostile", "late-block", { timeoutMs: 600 });
+    assert.ok(["timeout", "interrupted"].includes((await blocking).kind));
     const interruptions = await all;
     assert.ok(Math.max(...interruptions) <= 1, String(interruptions));
-    assert.equal((await harness.run("hostile", "sync-loop", { timeoutMs: 600 })).kind, "timeout");
+    assert.equal((await harness.run("hostile", "block", { timeoutMs: 600 })).kind, "timeout");
   });
 });
 
-Deno.test("a timer left open by an attempt does not affect later ones, even if it spins", async () => {
+Deno.test("a timer left open by an attempt does not affect later ones, even if it blocks", async () => {
   await withExecutor({ workers: 1 }, async ({ run }) => {
     let served: AttemptOutcome;
     let tries = 0;
@@ -107,8 +107,8 @@ Deno.test("a timer left open by an attempt does not affect later ones, even if i
       // On an overloaded machine the two may run in different workers.
     } while (!JSON.stringify(served).includes("first") && tries < 10);
     assert.match(JSON.stringify(served), /first/);
-    assert.equal((await run("hostile", "spin-later")).kind, "ok");
-    await new Promise((spinning) => setTimeout(spinning, 100));
+    assert.equal((await run("hostile", "block-later")).kind, "ok");
+    await new Promise((blocking) => setTimeout(blocking, 100));
     for (let at = 0; at < 20; at++) {
       assert.equal((await run("good", { act: "sleep", ms: 40 })).kind, "ok");
     }

@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
-import { allLoaded, withExecutor } from "./executor_harness.ts";
+import { allLoaded, executorSuite, hostPids, withExecutor } from "./executor_harness.ts";
 
 const value = (outcome: { kind: string; result?: string }) => {
   assert.equal(outcome.kind, "ok", JSON.stringify(outcome));
   return JSON.parse(outcome.result ?? "");
 };
 
-Deno.test("module handlers run in workers with the facts of their attempt", async () => {
-  await withExecutor({}, async ({ run, executor, problems, strays }) => {
+executorSuite("an executor", {
+  "module handlers run in workers with the facts of their attempt": async (
+    { run, executor, problems, strays },
+  ) => {
     assert.deepEqual(problems, []);
     const good = executor.handlers().find(({ name }) => name === "good");
     assert.deepEqual(good, {
@@ -38,22 +40,11 @@ Deno.test("module handlers run in workers with the facts of their attempt", asyn
     });
     assert.equal((await run("nobody", null)).kind, "unknown-handler");
     assert.deepEqual(strays, []);
-  });
-});
+  },
 
-Deno.test("an executor without workers lists the handlers and runs none", async () => {
-  await withExecutor({ workers: 0 }, async ({ run, executor, problems }) => {
-    assert.deepEqual(problems, []);
-    assert.ok(executor.handlers().some(({ name }) => name === "good"));
-    for (const name of ["good", "noop"]) {
-      const outcome = await run(name, null);
-      assert.deepEqual([outcome.kind, "begun" in outcome && outcome.begun], ["interrupted", false]);
-    }
-  });
-});
-
-Deno.test("steps, checkpoint, progress and logs are reported; stored steps are not run again", async () => {
-  await withExecutor({}, async ({ run, steps, checkpoints, progress, logs }) => {
+  "steps, checkpoint, progress and logs are reported; stored steps are not run again": async (
+    { run, steps, checkpoints, progress, logs },
+  ) => {
     const stored = new Map([["s0", '"1:1"']]);
     const key = { jobId: "job-s", attempt: 2, token: "t" };
     const result = value(await run("good", { act: "steps", n: 3 }, { key, steps: stored }));
@@ -66,22 +57,9 @@ Deno.test("steps, checkpoint, progress and logs are reported; stored steps are n
     assert.deepEqual(checkpoints, ['{"ran":2}']);
     assert.deepEqual(progress, [50]);
     assert.deepEqual(logs, ['ran 2 {"stepped":["1:1","2:1","2:2"]}', "to the console"]);
-  });
-});
+  },
 
-Deno.test("everything that a handler prints is logged, also when it is terminated in a loop", async () => {
-  await withExecutor({}, async ({ run, logs }) => {
-    assert.deepEqual(value(await run("good", { act: "print" })), { tags: ["x"] });
-    const table = logs.splice(0, 5);
-    assert.match(table.join("\n"), /index.* a .*\n.*\n.* 0 .* 1 /);
-    assert.deepEqual(logs.splice(0), ["by process", "by descriptor", "by Deno"]);
-    assert.equal((await run("good", { act: "hang" }, { timeoutMs: 200 })).kind, "timeout");
-    assert.deepEqual(logs, ["round 1", "round 2"]);
-  });
-});
-
-Deno.test("errors say whether and when to retry", async () => {
-  await withExecutor({}, async ({ run }) => {
+  "errors say whether and when to retry": async ({ run }) => {
     const soft = await run("good", { act: "soft-fail" });
     assert.equal(soft.kind, "error");
     if (soft.kind !== "error") return;
@@ -89,11 +67,15 @@ Deno.test("errors say whether and when to retry", async () => {
     assert.deepEqual(soft.retry, { attempts: 7 }, "its handler's rules, for jobs without any");
     const hard = await run("good", { act: "hard-fail" });
     assert.equal(hard.kind === "error" && hard.retryable, false);
-  });
-});
+  },
 
-Deno.test("an attempt never starts before its time, nor after an abort that came first", async () => {
-  await withExecutor({}, async ({ run, executor }) => {
+  "permissions are exactly the declared ones": async ({ run }) => {
+    assert.equal(value(await run("reader", null)).home, Deno.env.get("HOME") ?? null);
+  },
+
+  "an attempt never starts before its time, nor after an abort that came first": async (
+    { run, executor },
+  ) => {
     const dueAt = Date.now() + 60;
     const many = Array.from(
       { length: 50 },
@@ -108,11 +90,20 @@ Deno.test("an attempt never starts before its time, nor after an abort that came
     executor.abort("now", "drain");
     assert.equal((await now).kind, "interrupted");
     executor.abort("never heard of", "cancelled");
-  });
-});
+  },
 
-Deno.test("a handler that obeys its signal ends at once; one that does not is terminated", async () => {
-  await withExecutor({}, async ({ run, executor }) => {
+  "hosts ignore signals that are meant for the node": async ({ run }) => {
+    const before = await hostPids();
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+      for (const pid of before) Deno.kill(pid, signal);
+    }
+    assert.equal((await run("good", { act: "sleep", ms: 50 })).kind, "ok");
+    assert.deepEqual(await hostPids(), before);
+  },
+
+  "a handler that obeys its signal ends at once; one that does not is terminated": async (
+    { run, executor },
+  ) => {
     const heeding = await run("good", { act: "signal" }, { timeoutMs: 100 });
     assert.equal(heeding.kind, "timeout");
     const key = { jobId: "j", attempt: 1, token: "deaf" };
@@ -120,13 +111,63 @@ Deno.test("a handler that obeys its signal ends at once; one that does not is te
     await run("good", { act: "sleep", ms: 50 });
     executor.abort("deaf", "cancelled");
     assert.equal((await deaf).kind, "cancelled");
+  },
+
+  "every attempt ends exactly once, whenever it is aborted (executor.E1)": async (
+    { run, executor, strays },
+  ) => {
+    const ends = new Map<string, number>();
+    const all = Array.from({ length: 400 }, async (_, at) => {
+      const token = `storm-${at}`;
+      const outcome = run("good", { act: at % 3 === 0 ? "noop" : "sleep", ms: at % 7 }, {
+        key: { jobId: token, attempt: 1, token },
+        notBeforeMs: Date.now() + at % 5,
+        exclusive: at % 50 === 0,
+      });
+      if (at % 2 === 0) setTimeout(() => executor.abort(token, "cancelled"), at % 11);
+      const { kind } = await outcome;
+      ends.set(kind, (ends.get(kind) ?? 0) + 1);
+    });
+    await Promise.all(all);
+    assert.deepEqual(strays, []);
+    assert.deepEqual([...ends.keys()].filter((kind) => kind !== "ok" && kind !== "cancelled"), []);
+    assert.ok((ends.get("ok") ?? 0) >= 200);
+  },
+
+  // These come last, because failures are recorded for their handler.
+  "attempts in a host that is killed are lost, once, and others go on": async ({ run, strays }) => {
+    const inside = Array.from({ length: 6 }, () => run("good", { act: "sleep", ms: 60_000 }));
+    await run("good", { act: "noop" });
+    for (const pid of await hostPids()) Deno.kill(pid, "SIGKILL");
+    for (const outcome of await Promise.all(inside)) assert.equal(outcome.kind, "lost");
+    assert.equal((await run("good", { act: "noop" })).kind, "ok");
+    assert.deepEqual(strays, []);
+  },
+
+  "everything that a handler prints is logged, also when it is terminated while it blocks": async (
+    { run, logs },
+  ) => {
+    assert.deepEqual(value(await run("good", { act: "print" })), { tags: ["x"] });
+    const table = logs.splice(0, 5);
+    assert.match(table.join("\n"), /index.* a .*\n.*\n.* 0 .* 1 /);
+    assert.deepEqual(logs.splice(0), ["by process", "by descriptor", "by Deno"]);
+    assert.equal((await run("good", { act: "hang" }, { timeoutMs: 200 })).kind, "timeout");
+    assert.deepEqual(logs, ["round 1", "round 2"]);
+  },
+});
+
+Deno.test("an executor without workers lists the handlers and runs none", async () => {
+  await withExecutor({ workers: 0 }, async ({ run, executor, problems }) => {
+    assert.deepEqual(problems, []);
+    assert.ok(executor.handlers().some(({ name }) => name === "good"));
+    for (const name of ["good", "noop"]) {
+      const outcome = await run(name, null);
+      assert.deepEqual([outcome.kind, "begun" in outcome && outcome.begun], ["interrupted", false]);
+    }
   });
 });
 
-Deno.test("permissions are exactly the declared ones, reduced by the cap", async () => {
-  await withExecutor({}, async ({ run }) => {
-    assert.equal(value(await run("reader", null)).home, Deno.env.get("HOME") ?? null);
-  });
+Deno.test("permissions are reduced by the cap", async () => {
   await withExecutor({ permissionsCap: { env: ["OTHER"] } }, async ({ run }) => {
     const capped = await run("reader", null);
     assert.equal(capped.kind === "error" && capped.error.name, "NotCapable");
@@ -149,12 +190,13 @@ Deno.test("bad files are problems and do not disturb the others; reload sees new
     "inline.ts": `export default { name: "inl", isolation: "inline", run: () => Deno.pid };`,
     "bad/dup.ts": `export default { name: "b", run() {} };`,
     "bad/exit.ts": `Deno.exit(1); export default { name: "exit", run() {} };`,
-    "bad/hang.ts": `for (;;); export default { name: "hang", run() {} };`,
+    "bad/hang.ts": `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      export default { name: "hang", run() {} };`,
     "bad/fields.ts": `export default { name: 7, timeout: -1, permissions: { moon: true }, x: 1 };`,
     "bad/noop.ts": `export default { name: "noop", run() {} };`,
     "bad/none.ts": `export const x = 1;`,
     "bad/syntax.ts": `export default {`,
-    "bad/reads.ts": `Deno.readTextFileSync("/etc/passwd"); export default { name: "r", run() {} };`,
+    "bad/reads.ts": `Deno.readTextFileSync("${dir}/a.ts"); export default { name: "r", run() {} };`,
     "bad/memory.ts": `const all = []; for (;;) all.push(new Array(1000).fill(1.5));`,
   });
   try {
@@ -240,59 +282,6 @@ Deno.test("close ends running attempts as interrupted, and later ones, too", asy
     late = run("good", { act: "noop" });
     for (const outcome of await Promise.all(running)) assert.equal(outcome.kind, "interrupted");
     assert.equal((await late).kind, "interrupted");
-  });
-});
-
-/** The process ids of this process's executor-hosts. */
-async function hostPids(): Promise<number[]> {
-  const { stdout } = await new Deno.Command("ps", {
-    args: ["-o", "pid=,args=", "--ppid", String(Deno.pid)],
-  }).output();
-  return new TextDecoder().decode(stdout).split("\n")
-    .filter((line) => line.includes("executor/host/main.ts"))
-    .map((line) => parseInt(line));
-}
-
-Deno.test("attempts in a host that is killed are lost, once, and others go on", async () => {
-  await withExecutor({}, async ({ run, strays }) => {
-    const inside = Array.from({ length: 6 }, () => run("good", { act: "sleep", ms: 60_000 }));
-    await run("good", { act: "noop" });
-    for (const pid of await hostPids()) Deno.kill(pid, "SIGKILL");
-    for (const outcome of await Promise.all(inside)) assert.equal(outcome.kind, "lost");
-    assert.equal((await run("good", { act: "noop" })).kind, "ok");
-    assert.deepEqual(strays, []);
-  });
-});
-
-Deno.test("hosts ignore signals that are meant for the node", async () => {
-  await withExecutor({}, async ({ run }) => {
-    const before = await hostPids();
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      for (const pid of before) Deno.kill(pid, signal);
-    }
-    assert.equal((await run("good", { act: "sleep", ms: 50 })).kind, "ok");
-    assert.deepEqual(await hostPids(), before);
-  });
-});
-
-Deno.test("every attempt ends exactly once, whenever it is aborted (executor.E1)", async () => {
-  await withExecutor({}, async ({ run, executor, strays }) => {
-    const ends = new Map<string, number>();
-    const all = Array.from({ length: 400 }, async (_, at) => {
-      const token = `storm-${at}`;
-      const outcome = run("good", { act: at % 3 === 0 ? "noop" : "sleep", ms: at % 7 }, {
-        key: { jobId: token, attempt: 1, token },
-        notBeforeMs: Date.now() + at % 5,
-        exclusive: at % 50 === 0,
-      });
-      if (at % 2 === 0) setTimeout(() => executor.abort(token, "cancelled"), at % 11);
-      const { kind } = await outcome;
-      ends.set(kind, (ends.get(kind) ?? 0) + 1);
-    });
-    await Promise.all(all);
-    assert.deepEqual(strays, []);
-    assert.deepEqual([...ends.keys()].filter((kind) => kind !== "ok" && kind !== "cancelled"), []);
-    assert.ok((ends.get("ok") ?? 0) >= 200);
   });
 });
 

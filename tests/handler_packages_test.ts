@@ -23,8 +23,8 @@ const RESULTS: Readonly<Record<string, unknown>> = {
   zod: [{ number: 7 }, false],
 };
 
-/** npm's errors when the registry can't be reached. */
-const AWAY = /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|fetch failed/;
+/** Deno's error when the registry can't be reached. */
+const AWAY = /error sending request/;
 
 /** The project with the packages; null, with a message, when they can't be installed. */
 async function install(): Promise<string | null> {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { eventually } from "./support/eventually.ts";
 import { isAlive } from "./support/node_process.ts";
+import { nodeSuite } from "./support/suite.ts";
 import { Workspace } from "./support/workspace.ts";
 
 const config = { executors: { command: { allow: ["/bin/sh"] } } };
@@ -81,33 +82,30 @@ Deno.test("kill -9 of the process reaper first, and then of the node, leaves not
   await eventually(async () => !(await isAlive(second)) || undefined, { what: "its end" });
 });
 
-Deno.test("a cancel and a time-out end programs that left their group, under the node's permissions", async () => {
-  await using workspace = await Workspace.create({ config });
-  const { client } = await workspace.serve();
-  const seconds = anySeconds();
-  const { id } = await client.submit(sleeping(seconds));
-  await running(seconds);
-  await client.request(`/job/${id}`, { method: "DELETE" });
-  await client.reach(id, "cancelled");
-  await gone(seconds);
-  const other = anySeconds();
-  const late = { ...sleeping(other), timeout: "10s", retry: { attempts: 1 } };
-  const timedOut = await client.submit(late);
-  await running(other);
-  await client.reach(timedOut.id, "failed");
-  await gone(other);
-});
+nodeSuite("command jobs", { config: { ...config, timings: { drainTimeout: "100ms" } } }, {
+  "a cancel and a time-out end programs that left their group, under the node's permissions":
+    async ({ client }) => {
+      const seconds = anySeconds();
+      const { id } = await client.submit(sleeping(seconds));
+      await running(seconds);
+      await client.request(`/job/${id}`, { method: "DELETE" });
+      await client.reach(id, "cancelled");
+      await gone(seconds);
+      const other = anySeconds();
+      const late = { ...sleeping(other), timeout: "10s", retry: { attempts: 1 } };
+      const timedOut = await client.submit(late);
+      await running(other);
+      await client.reach(timedOut.id, "failed");
+      await gone(other);
+    },
 
-Deno.test("a node that stops leaves neither programs nor its process reaper", async () => {
-  await using workspace = await Workspace.create({
-    config: { ...config, timings: { drainTimeout: "100ms" } },
-  });
-  const { node, client } = await workspace.serve();
-  const seconds = anySeconds();
-  await client.submit(sleeping(seconds));
-  await running(seconds);
-  const children = await node.children();
-  assert.equal((await node.end("SIGTERM")).code, 0);
-  await gone(seconds);
-  assert.deepEqual((await Promise.all(children.map(isAlive))).filter(Boolean), []);
+  "a node that stops leaves neither programs nor its process reaper": async ({ node, client }) => {
+    const seconds = anySeconds();
+    await client.submit(sleeping(seconds));
+    await running(seconds);
+    const children = await node().children();
+    assert.equal((await node().end("SIGTERM")).code, 0);
+    await gone(seconds);
+    assert.deepEqual((await Promise.all(children.map(isAlive))).filter(Boolean), []);
+  },
 });

@@ -90,9 +90,13 @@ async function hasNpx(): Promise<boolean> {
 /** Ends the command that started a node in the background by `signal`, and waits until the node has stopped by itself. */
 async function endWrapper(command: string, signal: Deno.Signal): Promise<void> {
   await using workspace = await Workspace.create();
-  const script = `${command} ${flagsOf(workspace)} & echo "started $!"; wait; sleep 60`;
+  const script = `${command} ${
+    flagsOf(workspace)
+  } & echo "started $!"; wait; echo "wrapper ended"; sleep 60`;
   await using terminal = Terminal.run(`sh -c '${script}'`, ROOT);
   const [, started] = await terminal.shown(/started (\d+)/);
+  const [first] = await terminal.shown(/"node\.ready"|wrapper ended/);
+  if (first === "wrapper ended" && command.startsWith("npx") && !await hasNpx()) return;
   const end = await jobAtStop(terminal, () => Deno.kill(Number(started), signal));
   assert.equal(end, "completed");
   await terminal.shown(/"node\.stopped"/);
@@ -102,7 +106,9 @@ Deno.test({
   name: "a node in the background stops, its job ended, when `npx` or `deno task` is killed",
   ignore: Deno.build.os !== "linux",
   fn: async () => {
-    const npx = await hasNpx() ? [endWrapper(`npx -y ${NPM_DENO}`, "SIGTERM")] : [];
-    await Promise.all([endWrapper(Deno.execPath(), "SIGKILL"), ...npx]);
+    await Promise.all([
+      endWrapper(Deno.execPath(), "SIGKILL"),
+      endWrapper(`npx -y ${NPM_DENO}`, "SIGTERM"),
+    ]);
   },
 });

@@ -6,6 +6,23 @@ import { declaredPermissions } from "../../actors/executor/catalog/declared_perm
 
 const HANDLERS = new URL("./handlers", import.meta.url).pathname;
 const PLAIN = new URL("./_plain.ts", import.meta.url).pathname;
+const BY_NPM = [
+  "npm",
+  "install",
+  "--prefer-offline",
+  "--no-audit",
+  "--no-fund",
+  "--loglevel=error",
+] as const;
+/** Makes npm's layout of `node_modules` much faster, but runs no install scripts. */
+const BY_DENO = [
+  Deno.execPath(),
+  "install",
+  "--quiet",
+  "--no-lock",
+  "--node-modules-dir=manual",
+  "--node-modules-linker=hoisted",
+] as const;
 
 /** A handler's file, and the package that it uses. */
 export interface PackageHandler {
@@ -38,11 +55,9 @@ export async function installHandlers(names: readonly string[] = []): Promise<st
     : Object.fromEntries(chosen.map(({ specifier, version }) => [specifier, version]));
   const manifest = JSON.stringify({ ...about, dependencies: wanted }, null, 2);
   await Deno.writeTextFile(`${project}/package.json`, manifest);
-  const { success, stderr } = await new Deno.Command("npm", {
-    args: ["install", "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error"],
-    cwd: project,
-  }).output();
-  if (!success) throw new Error(`npm install failed: ${new TextDecoder().decode(stderr)}`);
+  const [program, ...args] = names.length === 0 ? BY_NPM : BY_DENO;
+  const { success, stderr } = await new Deno.Command(program, { args, cwd: project }).output();
+  if (!success) throw new Error(`${program} install failed: ${new TextDecoder().decode(stderr)}`);
   return project;
 }
 

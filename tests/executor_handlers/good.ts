@@ -68,7 +68,7 @@ export default defineJob<{ act: string; ms?: number; n?: number }>({
       case "hang":
         console.log("round", 1);
         ctx.log("round", 2);
-        for (;;);
+        return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
       case "soft-fail":
         throw Object.assign(new Error("try later"), { name: "Later", retryAfter: "90s" });
       case "hard-fail":

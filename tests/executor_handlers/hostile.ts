@@ -1,7 +1,11 @@
 /** One handler for every way in which user code goes wrong; `payload` names it. */
 const held: unknown[] = [];
 
-type Act = () => unknown;
+/** Holds the thread like an endless loop, without using a processor. */
+const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+
+/** `port`: of the test's server; `file`: the test's. */
+type Act = (target: { readonly port: number; readonly file: string }) => unknown;
 const acts: Record<string, Act> = {
   "sync-loop": () => {
     for (;;);
@@ -12,15 +16,12 @@ const acts: Record<string, Act> = {
   "async-loop": async () => {
     for (;;) await new Promise((next) => setTimeout(next, 1));
   },
-  "late-sync-loop": async () => {
+  block,
+  "late-block": async () => {
     await new Promise((next) => setTimeout(next, 20));
-    for (;;);
+    block();
   },
-  "spin-later": () => {
-    setTimeout(() => {
-      for (;;);
-    }, 20);
-  },
+  "block-later": () => void setTimeout(block, 20),
   "heap": () => {
     for (;;) held.push(new Array(1_000).fill(held.length));
   },
@@ -78,17 +79,17 @@ const acts: Record<string, Act> = {
       return { a: this, b: [this] };
     },
   }),
-  "read": () => Deno.readTextFileSync("/etc/passwd"),
-  "write": () => Deno.writeTextFileSync("/tmp/orrery-must-not-exist", "x"),
-  "connect": () => Deno.connect({ hostname: "127.0.0.1", port: 9 }),
-  "listen": () => Deno.listen({ port: 0 }),
-  "fetch": () => fetch("http://127.0.0.1:8080/"),
+  "read": ({ file }) => Deno.readTextFileSync(file),
+  "write": ({ file }) => Deno.writeTextFileSync(file, "x"),
+  "connect": ({ port }) => Deno.connect({ hostname: "127.0.0.1", port }),
+  "listen": () => Deno.listen({ hostname: "127.0.0.1", port: 0 }),
+  "fetch": ({ port }) => fetch(`http://127.0.0.1:${port}/`),
   "env": () => Deno.env.toObject(),
   "run": () => new Deno.Command("id").outputSync(),
   "kill": () => Deno.kill(Deno.ppid, "SIGKILL"),
   "ffi": () => Deno.dlopen("libc.so.6", {}),
-  "import-file": () => import(["file:///etc", "hostname"].join("/")),
-  "import-remote": () => import(["https://127.0.0.1:9", "x.ts"].join("/")),
+  "import-file": ({ file }) => import(["file://", file].join("")),
+  "import-remote": ({ port }) => import(`http://127.0.0.1:${port}/x.js`),
   "worker": () => new Worker("data:text/javascript,for(;;);", { type: "module" }),
   "post": () => (globalThis as unknown as { postMessage(m: unknown): void }).postMessage("x"),
   "patch-json": () => {
@@ -141,9 +142,10 @@ function spoil(owner: object): void {
 export default {
   name: "hostile",
   grace: "300ms",
-  run(_ctx: unknown, payload: string) {
-    const act = acts[payload];
-    if (!act) throw new Error(`no act ${payload}`);
-    return act();
+  run(_ctx: unknown, payload: string | { act: string; port: number; file: string }) {
+    const order = typeof payload === "string" ? { act: payload, port: 0, file: "" } : payload;
+    const act = acts[order.act];
+    if (!act) throw new Error(`no act ${order.act}`);
+    return act(order);
   },
 };
