@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import page from "../docs/configuration.md" with { type: "text" };
-import schemaFile from "../docs/cluster.schema.json" with { type: "text" };
 import sample from "../cluster.json" with { type: "json" };
 import { fieldReferences, schemaFileText, withReferenceTable } from "./reference.ts";
 
 Deno.test("docs/configuration.md and docs/cluster.schema.json are current (deno task docs)", () => {
+  const read = (name: string) => Deno.readTextFileSync(new URL(`../docs/${name}`, import.meta.url));
+  const page = read("configuration.md");
   assert.equal(withReferenceTable(page), page);
   assert.ok(page.includes("| `retention.failed` |"), "the page has lost its marks");
-  assert.equal(schemaFile, schemaFileText());
+  assert.equal(read("cluster.schema.json"), schemaFileText());
 });
 
 Deno.test("fieldReferences() documents every field of the sample", () => {

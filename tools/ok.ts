@@ -11,11 +11,12 @@ import { checkImports } from "./rules/imports.ts";
 import { checkInvariants } from "./rules/invariants.ts";
 import { checkShape, checkSizes, describeShape } from "./rules/sizes.ts";
 import { readFacts, readSourceFiles } from "./rules/source_files.ts";
-import { runSteps, type Step, type StepResult } from "./steps.ts";
+import { runDeno, runSteps, type Step, type StepResult } from "./steps.ts";
 import { unitTestArguments } from "./test_plan.ts";
 import { unitTestFiles } from "./test_files.ts";
-import { writeSuites } from "./test_suites.ts";
+import { SHORT_RUN_FLAGS, writeSuites } from "./test_suites.ts";
 import { readTotals } from "./test_totals.ts";
+import { checkTypes } from "./compiler/type_check.ts";
 import { checkExports, checkPackages, checkPatterns } from "./rules/unused.ts";
 import { checkWords } from "./rules/words.ts";
 
@@ -24,20 +25,8 @@ const SIMULATION_SEEDS = 100;
 /** Runs of several nodes, each as long as four of one. */
 const CLUSTER_SEEDS = 25;
 
-/** Runs this Deno with `args`; the result's detail is its output. */
-async function deno(args: readonly string[]): Promise<StepResult> {
-  const command = new Deno.Command(Deno.execPath(), {
-    args: [...args],
-    env: { NO_COLOR: "1" },
-    stdin: "null",
-  });
-  const { success, stdout, stderr } = await command.output();
-  const decoder = new TextDecoder();
-  return { passed: success, detail: decoder.decode(stdout) + decoder.decode(stderr) };
-}
-
 async function quiet(args: readonly string[]): Promise<StepResult> {
-  const result = await deno(args);
+  const result = await runDeno(args);
   return result.passed ? { passed: true, detail: "" } : result;
 }
 
@@ -48,8 +37,8 @@ function judged(findings: readonly Finding[], summary: string): StepResult {
 }
 
 /** Without type checks, which are a step of their own. */
-async function unitTests(files: readonly string[]): Promise<StepResult> {
-  const result = await deno(unitTestArguments(files));
+async function unitTests(): Promise<StepResult> {
+  const result = await runDeno(unitTestArguments(writeSuites(unitTestFiles())));
   const totals = readTotals(result.detail);
   if (!result.passed || totals === undefined) {
     return { passed: false, detail: failuresOf(result.detail) };
@@ -63,19 +52,19 @@ function failuresOf(output: string): string {
   return at === -1 ? output : output.slice(at);
 }
 
+/** On one thread: each further one would compile the whole program again. */
 async function simulation(...args: readonly string[]): Promise<StepResult> {
-  const result = await deno(["run", "--allow-all", SIMULATION, ...args]);
+  const result = await runDeno([
+    "run",
+    "--allow-all",
+    SHORT_RUN_FLAGS,
+    SIMULATION,
+    "--threads=1",
+    ...args,
+  ]);
   return result.passed
     ? { passed: true, detail: result.detail.trim().split("\n").at(-1) ?? "" }
     : result;
-}
-
-function exists(path: string): boolean {
-  try {
-    return Deno.statSync(path).isFile;
-  } catch {
-    return false;
-  }
 }
 
 /** This repository's own, by one reading of its files. */
@@ -117,15 +106,11 @@ function rules(): Step[] {
   ];
 }
 
+/** The longest is first; the others follow one another beside it. */
 function steps(): Step[] {
-  // Before the type check: suites of an earlier run might import files that have moved since.
-  const suites = writeSuites(unitTestFiles());
-  const list: Step[] = [
-    {
-      name: "types",
-      remedy: "deno check",
-      run: () => quiet(["check", "--quiet", "."]),
-    },
+  return [
+    { name: "unit", remedy: "deno task test <file> --filter <name>", run: unitTests },
+    { name: "types", remedy: "repair it; deno check FILE checks one file", run: checkTypes },
     { name: "format", remedy: "deno fmt", run: () => quiet(["fmt", "--check", "--quiet"]) },
     {
       name: "lint",
@@ -133,20 +118,17 @@ function steps(): Step[] {
       run: () => quiet(["lint", "--quiet"]),
     },
     ...rules(),
-    { name: "unit", remedy: "deno task test <file> --filter <name>", run: () => unitTests(suites) },
-  ];
-  if (exists(SIMULATION)) {
-    list.push({
+    {
       name: "simulation",
       remedy: "run the command that it prints: it repeats the failing seed",
       run: () => simulation("--seeds", `${SIMULATION_SEEDS}`),
-    }, {
+    },
+    {
       name: "cluster",
       remedy: "run the command that it prints: it repeats the failing seed",
       run: () => simulation("--cluster", "--seeds", `${CLUSTER_SEEDS}`),
-    });
-  }
-  return list;
+    },
+  ];
 }
 
 const without = Deno.args[0] === "--without" ? (Deno.args[1] ?? "").split(",") : [];

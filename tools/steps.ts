@@ -57,6 +57,21 @@ export function describeStep(step: Step, result: StepResult, tookMs: number): st
   return `${head}\n${indented}\n      do: ${step.remedy}`;
 }
 
+/** Runs this Deno with `args`; the result's detail is its output. */
+export async function runDeno(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<StepResult> {
+  const command = new Deno.Command(Deno.execPath(), {
+    args: [...args],
+    env: { NO_COLOR: "1", ...env },
+    stdin: "null",
+  });
+  const { success, stdout, stderr } = await command.output();
+  const decoder = new TextDecoder();
+  return { passed: success, detail: decoder.decode(stdout) + decoder.decode(stderr) };
+}
+
 async function attempt(step: Step): Promise<StepResult> {
   try {
     return await step.run();

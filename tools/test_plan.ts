@@ -7,6 +7,7 @@
  * @module
  */
 import { REAL_TESTS } from "./test_files.ts";
+import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
 /** Long files of {@link REAL_TESTS}, the longest first; the others follow by name. */
 const LONG_ONES: readonly string[] = [
@@ -46,7 +47,7 @@ const RUNNER = ["test", "--allow-all", "--no-check"] as const;
 
 /** The runner's arguments for the unit tests in these files. */
 export function unitTestArguments(files: readonly string[]): readonly string[] {
-  return [...RUNNER, "--parallel", "--permit-no-files", ...files];
+  return [...RUNNER, SHORT_RUN_FLAGS, "--parallel", "--permit-no-files", ...files];
 }
 
 /** Separates words from flags. A flag keeps the value that follows it, as in `--filter SIGKILL`. */

@@ -1,32 +1,29 @@
 /**
  * TestSuites: unit tests that share a module graph.
  *
- * Intuition: the runner gives each file an isolate of its own, which loads and compiles all that the file imports; that
- * takes half of the unit tests' time. So one file imports the tests of a folder, and is run in their place. Small
- * folders share one with their neighbours.
+ * Intuition: the runner gives each file an isolate of its own, which loads, compiles and optimises all that the file
+ * imports; that costs more than most tests do. So two files import all unit tests, and are run in their place: one for
+ * the scheduler's core, and one for the rest, which runs little of the same code.
  * @module
  */
 import { rmSync } from "node:fs";
 
 /** The folder of the generated files. */
 const SUITES = ".cache/tests";
-/** Folders at this depth are suites, with everything below them. */
-const DEPTH = 2;
-/** A folder with fewer files belongs to the suite of its parent. */
-const FILES_MIN = 5;
-/** The longest suite, which begins first, so that it does not run alone at the end. */
-const LONGEST = "sim";
+const CORE = /^(actors|runtime|sim)\//;
 
-/** The files to run in place of `files`: suites by path, in order, with their texts. */
+/**
+ * For programs that run much code for a few seconds: the last tier of the optimiser would cost more than it saves, and
+ * so would the collections of a heap that starts small.
+ */
+export const SHORT_RUN_FLAGS =
+  "--v8-flags=--no-turbofan,--single-threaded-gc,--min-semi-space-size=32,--initial-old-space-size=512";
+
+/** The files to run in place of `files`: suites by path, with their texts. */
 export function suitesOf(files: readonly string[]): ReadonlyMap<string, string> {
-  const folderOf = (file: string) => file.split("/").slice(0, -1).slice(0, DEPTH).join("/");
-  const byFolder = Map.groupBy(files, folderOf);
-  const suiteOf = (folder: string) =>
-    (byFolder.get(folder)?.length ?? 0) < FILES_MIN ? folder.split("/")[0] ?? "" : folder;
-  const suites = [...Map.groupBy(files, (file) => suiteOf(folderOf(file)))];
-  suites.sort(([one], [other]) => Number(other === LONGEST) - Number(one === LONGEST));
-  return new Map(suites.map(([folder, files]) => [
-    `${SUITES}/${["all", ...folder.split("/").filter(Boolean)].join("_")}_test.ts`,
+  const suites = Map.groupBy(files, (file) => CORE.test(file) ? "core" : "rest");
+  return new Map([...suites].map(([name, files]) => [
+    `${SUITES}/${name}_test.ts`,
     files.map((file) => `import "../../${file}";\n`).join(""),
   ]));
 }

@@ -1,24 +1,13 @@
 import assert from "node:assert/strict";
 import { suitesOf } from "./test_suites.ts";
 
-Deno.test("suitesOf() joins the tests of a folder, and small folders; the longest suite is first", () => {
-  const jobs = ["a", "b", "c", "d", "stored/e"].map((name) => `actors/job/${name}_test.ts`);
-  const suites = suitesOf([
-    "actors/calendar/days_test.ts",
-    ...jobs,
-    "actors/key/key_test.ts",
-    "node_test.ts",
-    "sim/run_test.ts",
-  ]);
-  const text = (...files: readonly string[]) =>
+Deno.test("suitesOf() imports every file once: those of the core in one suite, the rest in another", () => {
+  const core = ["actors/job/stored/head_test.ts", "runtime/ids_test.ts", "sim/run_test.ts"];
+  const rest = ["gateway/actors/list_test.ts", "node_test.ts"];
+  const text = (files: readonly string[]) =>
     files.map((file) => `import "../../${file}";\n`).join("");
-  assert.deepEqual([...suites], [
-    [".cache/tests/all_sim_test.ts", text("sim/run_test.ts")],
-    [
-      ".cache/tests/all_actors_test.ts",
-      text("actors/calendar/days_test.ts", "actors/key/key_test.ts"),
-    ],
-    [".cache/tests/all_actors_job_test.ts", text(...jobs)],
-    [".cache/tests/all_test.ts", text("node_test.ts")],
+  assert.deepEqual([...suitesOf([...core, ...rest].sort())], [
+    [".cache/tests/core_test.ts", text(core)],
+    [".cache/tests/rest_test.ts", text(rest)],
   ]);
 });

@@ -108,6 +108,7 @@ const alertCount = el("span", { class: "n" });
 const leaveButton = button("Sign out", signOff, { hidden: true });
 const about = el("div", { class: "about" });
 let leave = new AbortController();
+/** @type {string | null} */
 let lastPath = null;
 
 function start() {

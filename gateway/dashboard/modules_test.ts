@@ -1,21 +1,15 @@
 /** The dashboard's modules, which nothing compiles, held against their own types. */
 import assert from "node:assert/strict";
-import { ts } from "../../tools/rules/deps.ts";
+import { checkProject } from "../../tools/compiler/type_check.ts";
 
-const APP = new URL("./app.js", import.meta.url).pathname;
-
-Deno.test("the dashboard's modules are what their JSDoc says, as browsers see it", () => {
-  const program = ts.createProgram([APP], {
-    ...{ allowJs: true, checkJs: true, noEmit: true, skipLibCheck: true, types: [] },
-    ...{ strict: true, noImplicitAny: false, useUnknownInCatchVariables: false },
-    target: ts.ScriptTarget.ESNext,
-    module: ts.ModuleKind.ESNext,
-    moduleResolution: ts.ModuleResolutionKind.Bundler,
-    lib: ["lib.esnext.d.ts", "lib.dom.d.ts", "lib.dom.iterable.d.ts"],
+Deno.test("the dashboard's modules are what their JSDoc says, as browsers see it", async () => {
+  const { passed, detail } = await checkProject({
+    compilerOptions: {
+      ...{ allowJs: true, checkJs: true, types: [], lib: ["esnext", "dom"] },
+      ...{ strict: true, noImplicitAny: false, useUnknownInCatchVariables: false },
+      ...{ target: "esnext", module: "esnext", moduleResolution: "bundler" },
+    },
+    files: [`${import.meta.dirname}/app.js`],
   });
-  const wrong = ts.getPreEmitDiagnostics(program).map(({ file, start = 0, messageText }) => {
-    const line = (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1;
-    return `${file?.fileName}:${line} ${ts.flattenDiagnosticMessageText(messageText, " ")}`;
-  });
-  assert.deepEqual(wrong, []);
+  assert.ok(passed, detail);
 });

@@ -67,6 +67,7 @@ export class Previews {
 function preview(id, signal) {
   const node = el("div", { class: "columns even" }, loading(3));
   const [log, code] = [logCard(id, signal), keptCode()];
+  /** @type {string | null} */
   let drawn = null;
   const draw = ({ state, waiting, error, payload, result }) =>
     show(

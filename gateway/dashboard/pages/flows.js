@@ -112,6 +112,7 @@ function flowsTable(flows) {
 export function flowPage(page) {
   const [id] = page.params;
   const zoom = new Zoom();
+  /** @type {number[] | null} */
   let drawn = null;
   let timed = new Map();
   const readTimes = async () => timed = await readTimedJobs(id, page.signal);
