@@ -1,18 +1,28 @@
 import assert from "node:assert/strict";
 import { MUTATIONS } from "./mutations/all.ts";
 import { hunt } from "./mutations/hunt.ts";
+import { runSeeds } from "./pool.ts";
 import { run } from "./run.ts";
-import { textOfFailure, verdictOf } from "./verdict.ts";
+import { textOfFailure, type Verdict, verdictOf } from "./verdict.ts";
 
-Deno.test("run() does exactly the same again for the same seed (sim.U1)", async () => {
-  const hashes = new Set<string>();
-  for (const seed of [1, 2, 3]) {
-    const [first, again] = [await run(seed), await run(seed)];
-    assert.equal(first.hash, again.hash, `seed ${seed}`);
-    assert.deepEqual(first.stats, again.stats);
-    hashes.add(first.hash);
+Deno.test("runSeeds() runs each seed once, and run() does exactly the same on another thread (sim.U1)", async () => {
+  const verdicts: Verdict[] = [];
+  await runSeeds({ from: 2, count: 3 }, {
+    threads: 2,
+    ticksMax: Infinity,
+    cluster: false,
+    told: (verdict) => verdicts.push(verdict),
+  });
+  assert.deepEqual(verdicts.map(({ seed }) => seed).sort(), [2, 3, 4]);
+  assert.equal(new Set(verdicts.map(({ hash }) => hash)).size, 3, "each seed has a run of its own");
+  for (const verdict of verdicts) {
+    assert.equal(verdict.failure, null);
+    const { hash, stats } = await run(verdict.seed);
+    assert.deepEqual([hash, stats], [verdict.hash, verdict.stats], `seed ${verdict.seed}`);
   }
-  assert.equal(hashes.size, 3, "each seed has a run of its own");
+});
+
+Deno.test("run() of several nodes does exactly the same again for the same seed (sim.U1)", async () => {
   for (const seed of [1, 2, 3]) {
     const [first, again] = [await run(seed, { cluster: true }), await run(seed, { cluster: true })];
     assert.equal(first.hash, again.hash, `seed ${seed} of several nodes`);

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { SHORT_RUN_FLAGS } from "../tools/test_suites.ts";
 
 /** Other seeds than those of the gate (`deno task ok`), which begins with the first one. */
 const FROM = 1_001;
 
 async function simulate(...args: readonly string[]): Promise<{ code: number; output: string }> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--allow-all", "sim/main.ts", ...args],
+    args: ["run", "--allow-all", SHORT_RUN_FLAGS, "sim/main.ts", "--threads=1", ...args],
     stdin: "null",
   }).output();
   const decoder = new TextDecoder();

@@ -49,14 +49,22 @@ function idsByGroup(count: number): string[][] {
   return groups;
 }
 
+/** Clusters by their number of primaries; all tests share them. */
+const clusters = new Map<number, RedisCluster>();
+addEventListener("unload", () => {
+  for (const { primaries } of clusters.values()) primaries.forEach((one) => one.signal("SIGKILL"));
+});
+
+async function emptyCluster(primaries: number): Promise<RedisCluster> {
+  const cluster = clusters.get(primaries) ?? await RedisCluster.start(primaries);
+  clusters.set(primaries, cluster);
+  for (const primary of cluster.primaries) assert.equal(await primary.send("FLUSHALL"), "+OK");
+  return cluster;
+}
+
 if (!ignore) {
   for (const [primaries, groups] of [[1, 1], [3, GROUPS]] as const) {
-    const cluster = await RedisCluster.start(primaries);
-    addEventListener("unload", () => cluster.primaries.forEach((one) => one.signal("SIGKILL")));
-    const emptied = async () => {
-      await cluster.flush();
-      return await open(cluster.url, groups);
-    };
+    const emptied = async () => await open((await emptyCluster(primaries)).url, groups);
     const name = `redis cluster of ${primaries}, ${groups} groups`;
     storeContract(name, emptied);
     comparisonWithTwin(name, emptied, { sequences: 8 });
@@ -67,11 +75,16 @@ if (!ignore) {
 async function onCluster(
   body: (store: Store, cluster: RedisCluster) => Promise<void>,
 ): Promise<void> {
-  await using cluster = await RedisCluster.start(GROUPS);
+  const cluster = await emptyCluster(GROUPS);
   const store = await open(cluster.url);
   try {
     await own(store);
     await body(store, cluster);
+  } catch (error) {
+    // It may have a dead or paused primary.
+    clusters.delete(GROUPS);
+    await cluster[Symbol.asyncDispose]();
+    throw error;
   } finally {
     await store.close();
   }

@@ -4,6 +4,7 @@ import { actorId } from "../runtime/ids.ts";
 import { storeContract } from "../runtime/store/contract.ts";
 import { openStore } from "../runtime/store/open_driver.ts";
 import type { Store } from "../runtime/store/port.ts";
+import { SqliteStore } from "../runtime/store/sqlite/driver.ts";
 import {
   ALIVE_MS,
   ALL_SHARDS,
@@ -41,14 +42,15 @@ function isFault(code: string, message: RegExp) {
     error instanceof Fault && error.code === code && message.test(error.message);
 }
 
-const folders: string[] = [];
-storeContract("sqlite file", async (parameters) => {
-  const folder = await Deno.makeTempDir({ prefix: "orrery-store-" });
-  folders.push(folder);
-  return await openStore(`sqlite:${folder}/store.db`, parameters, OPTIONS);
+// One real thread opens the contract's files one after another: its start costs more than a test.
+const thread = new Worker(new URL("../runtime/store/sqlite/thread.ts", import.meta.url), {
+  type: "module",
 });
-globalThis.addEventListener("unload", () => {
-  for (const folder of folders) Deno.removeSync(folder, { recursive: true });
+thread.terminate = () => {};
+const files = Deno.makeTempDirSync({ prefix: "orrery-store-" });
+addEventListener("unload", () => Deno.removeSync(files, { recursive: true }));
+storeContract("sqlite file", ({ shards }) => {
+  return SqliteStore.open({ path: `${files}/${crypto.randomUUID()}.db`, shards }, () => thread);
 });
 
 Deno.test("openStore() makes missing folders", () =>

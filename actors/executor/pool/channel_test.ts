@@ -3,7 +3,7 @@ import { Channel, type Connection } from "./channel.ts";
 import { encodeFrame, FrameReader } from "./frames.ts";
 
 /** A connection in memory, whose writes wait until the test lets them through. */
-function setup() {
+function setup({ writeBytesMax = 7 } = {}) {
   const written: Uint8Array[] = [];
   const incoming: (Uint8Array | null)[] = [];
   let wake: () => void = () => {};
@@ -18,7 +18,7 @@ function setup() {
     },
     async write(bytes) {
       await gate.promise;
-      const part = bytes.subarray(0, 7); // Short writes must not lose anything.
+      const part = bytes.subarray(0, writeBytesMax); // Short writes must not lose anything.
       written.push(part.slice());
       return part.length;
     },
@@ -55,7 +55,7 @@ Deno.test("Channel sends a turn's messages as one batch, and gathers while it wr
 });
 
 Deno.test("Channel cuts batches by their size", async () => {
-  const { channel, open, batches } = setup();
+  const { channel, open, batches } = setup({ writeBytesMax: 65_536 });
   open();
   for (let at = 0; at < 3; at++) channel.send("x".repeat(600_000));
   while (batches().length < 2) await settle();

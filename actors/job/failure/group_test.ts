@@ -27,8 +27,10 @@ Deno.test("failureOf() leaves out what differs from job to job, and nothing else
 });
 
 Deno.test("failureOf() gives a valid id for any text, whatever id comes before it", () => {
+  // The same as the unit "binary", for which the library first builds a table of all code points.
+  const unit = fc.nat(0x10ffff).map((code) => String.fromCodePoint(code).toWellFormed());
   fc.assert(
-    fc.property(fc.string({ unit: "binary" }), fc.uuid(), fc.nat(), (text, id, number) => {
+    fc.property(fc.string({ unit }), fc.uuid(), fc.nat(), (text, id, number) => {
       assert.match(groupOf(text) ?? "", FAILURE_ID);
       assert.equal(groupOf(`${id} ${text}`), groupOf(`${number} ${text}`));
     }),

@@ -155,17 +155,19 @@ class SecondReading {
       this.#start.getUTCMinutes(),
     );
     const second = allows(frequency === "SECONDLY", BYSECOND, this.#start.getUTCSeconds());
+    const below = (length: number) => Array.from({ length }, (_, value) => value);
+    const [minutes, seconds] = [below(60).filter(minute), below(60).filter(second)];
     this.#cache = [];
-    for (let time = 0; time < 86_400; time++) {
-      if (!hour(Math.floor(time / 3_600))) continue;
-      if (minute(Math.floor(time / 60) % 60) && second(time % 60)) this.#cache.push(time * 1_000);
+    for (const h of below(24).filter(hour)) {
+      for (const m of minutes) {
+        for (const s of seconds) this.#cache.push(h * HOUR_MS + m * 60_000 + s * 1_000);
+      }
     }
     return this.#cache;
   }
 
   /** A number for the period of a moment; neighbours differ by 1. */
   #period(ms: number): number {
-    const date = new Date(ms);
     switch (this.#parts.FREQ[0]) {
       case "SECONDLY":
         return Math.floor(ms / 1_000);
@@ -175,6 +177,13 @@ class SecondReading {
         return Math.floor(ms / 3_600_000);
       case "DAILY":
         return Math.floor(ms / DAY_MS);
+      default:
+        return this.#longPeriod(new Date(ms));
+    }
+  }
+
+  #longPeriod(date: Date): number {
+    switch (this.#parts.FREQ[0]) {
       case "WEEKLY":
         return Math.floor(this.#weekFirst(date) / 7);
       case "MONTHLY":
