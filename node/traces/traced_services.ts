@@ -6,6 +6,7 @@
  * @module
  */
 import type { JobTrace } from "../../actors/trace/job_trace.ts";
+import { decorate } from "../../services/decorate.ts";
 import type { FlowService } from "../../services/flows/service.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
 import type { JobService } from "../../services/jobs/service.ts";
@@ -33,7 +34,7 @@ export function tracedServices<Services extends Traceable>(
 }
 
 function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
-  return {
+  return decorate(jobs, {
     submit: (spec, naming) => {
       // In a batch, the request's own span is that of all its submissions.
       if (spec.parentSpanId !== undefined) return jobs.submit(spec, naming);
@@ -45,29 +46,12 @@ function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
         (trace) => jobs.submit({ ...spec, ...trace }, naming),
       );
     },
-    get: (id) => jobs.get(id),
-    list: (query) => jobs.list(query),
-    counts: () => jobs.counts(),
-    matches: (query) => jobs.matches(query),
-    failures: (query) => jobs.failures(query),
-    command: (id, command, terms) => jobs.command(id, command, terms),
-    update: (id, changes, by) => jobs.update(id, changes, by),
-    purge: (id) => jobs.purge(id),
-    bulk: (request) => jobs.bulk(request),
-    logs: (id, query) => jobs.logs(id, query),
-    steps: (id) => jobs.steps(id),
-    queue: (name) => jobs.queue(name),
-    queueSettings: () => jobs.queueSettings(),
-    setQueue: (settings) => jobs.setQueue(settings),
-    queueUse: (settings) => jobs.queueUse(settings),
-    handlers: () => jobs.handlers(),
-    feed: jobs.feed,
-  };
+  });
 }
 
 /** Every job of a flow is part of the trace of its submission. */
 function tracedFlows(traces: NodeTraces, flows: FlowService): FlowService {
-  return {
+  return decorate(flows, {
     create: (plan, naming) =>
       inSpan(
         traces,
@@ -79,11 +63,7 @@ function tracedFlows(traces: NodeTraces, flows: FlowService): FlowService {
         },
         (trace) => flows.create({ ...plan, ...trace }, naming),
       ),
-    get: (id) => flows.get(id),
-    list: (query) => flows.list(query),
-    cancel: (id, asked) => flows.cancel(id, asked),
-    retry: (id, asked) => flows.retry(id, asked),
-  };
+  });
 }
 
 /** Every fire of a schedule is a trace of its own, linked to the request that created or changed the schedule. */
@@ -92,20 +72,10 @@ function linkedSchedules({ tracer }: NodeTraces, schedules: ScheduleService): Sc
     const active = tracer.active();
     return active?.sampled ? { ...spec, madeBy: active.traceparent } : spec;
   };
-  return {
+  return decorate(schedules, {
     create: (spec, id) => schedules.create(linked(spec), id),
     replace: (id, spec) => schedules.replace(id, linked(spec)),
-    get: (id) => schedules.get(id),
-    list: (query) => schedules.list(query),
-    pause: (id, note) => schedules.pause(id, note),
-    resume: (id) => schedules.resume(id),
-    remove: (id) => schedules.remove(id),
-    trigger: (id) => schedules.trigger(id),
-    backfill: (id, range) => schedules.backfill(id, range),
-    next: (id, options) => schedules.next(id, options),
-    preview: (spec, options) => schedules.preview(spec, options),
-    occurrences: (id, query) => schedules.occurrences(id, query),
-  };
+  });
 }
 
 /** Calls `make` in a span of its own, with the trace context for the jobs that it creates. */

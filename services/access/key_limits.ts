@@ -14,6 +14,7 @@ import { jobsOfPlan, withJobs } from "../../actors/flow/spec.ts";
 import type { JobLimits } from "../../actors/job/spec.ts";
 import { jobsOf, withEachJob } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { decorate } from "../decorate.ts";
 import type { FlowService } from "../flows/service.ts";
 import type { ScheduleService } from "../schedules/service.ts";
 import type { JobService } from "../jobs/service.ts";
@@ -57,7 +58,7 @@ function limitedJobs(
     const record = handlers === null ? undefined : await jobs.get(id);
     if (record !== undefined) assertHandler(record.job.spec.name);
   };
-  return {
+  return decorate(jobs, {
     submit: async (spec, naming) => {
       assertHandler(spec.name);
       return await jobs.submit({ ...spec, limits }, naming);
@@ -85,20 +86,7 @@ function limitedJobs(
       return await jobs.bulk(request);
     },
     handlers: () => jobs.handlers().filter(({ name }) => handlers?.includes(name) ?? true),
-    get: (id) => jobs.get(id),
-    list: (query) => jobs.list(query),
-    counts: () => jobs.counts(),
-    matches: (query) => jobs.matches(query),
-    failures: (query) => jobs.failures(query),
-    purge: (id, asked) => jobs.purge(id, asked),
-    logs: (id, query) => jobs.logs(id, query),
-    steps: (id) => jobs.steps(id),
-    queue: (name) => jobs.queue(name),
-    queueSettings: () => jobs.queueSettings(),
-    setQueue: (settings) => jobs.setQueue(settings),
-    queueUse: (settings) => jobs.queueUse(settings),
-    feed: jobs.feed,
-  };
+  });
 }
 
 function limitedSchedules(
@@ -113,7 +101,7 @@ function limitedSchedules(
     const record = await schedules.get(id);
     if (record !== undefined) demandAll(record.schedule.spec);
   };
-  return {
+  return decorate(schedules, {
     create: async (spec, id) => {
       demandAll(spec);
       return await schedules.create(limit(spec), id);
@@ -134,21 +122,14 @@ function limitedSchedules(
       await demandOf(id);
       return await schedules.backfill(id, range);
     },
-    get: (id) => schedules.get(id),
-    list: (query) => schedules.list(query),
-    pause: (id, note) => schedules.pause(id, note),
-    remove: (id) => schedules.remove(id),
-    next: (id, options) => schedules.next(id, options),
-    preview: (spec, options) => schedules.preview(spec, options),
-    occurrences: (id, query) => schedules.occurrences(id, query),
-  };
+  });
 }
 
 function limitedFlows(
   flows: FlowService,
   { assertHandler, limits }: KeyRestrictions,
 ): FlowService {
-  return {
+  return decorate(flows, {
     create: async (plan, naming) => {
       const jobs = jobsOfPlan(plan);
       for (const { job } of jobs) assertHandler(job.name);
@@ -167,8 +148,5 @@ function limitedFlows(
       }
       return await flows.retry(id, asked);
     },
-    get: (id) => flows.get(id),
-    list: (query) => flows.list(query),
-    cancel: (id, asked) => flows.cancel(id, asked),
-  };
+  });
 }
