@@ -22,7 +22,7 @@ import { apiRoutes } from "./api.ts";
 import type { CalendarService } from "../services/calendars/service.ts";
 import type { Audit } from "./audit/audit.ts";
 import { Guard, type Security } from "./auth/guard.ts";
-import type { KeyService } from "../services/keys/service.ts";
+import type { KeyService } from "../services/keys/key_service.ts";
 import { EventStreams } from "./events/event_streams.ts";
 import { BodyReader } from "./http/body.ts";
 import { Deadlines } from "./http/deadlines.ts";
@@ -32,12 +32,12 @@ import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
 import { healthRoutes } from "./routes/operations.ts";
-import type { AlertService } from "../services/alerts/service.ts";
+import type { AlertService } from "../services/alerts/alert_service.ts";
 import type { FlowService } from "../services/flows/service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
-import type { WebhookService } from "../services/webhooks/service.ts";
+import type { WebhookService } from "../services/webhooks/webhook_service.ts";
 import type { WebhookRules } from "./webhooks/webhook_request.ts";
 
 /** Tells the operator something; `fields` are JSON. */

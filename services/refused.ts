@@ -4,6 +4,7 @@
  * Not here: what it is in HTTP (gateway/http/refusals.ts).
  * @module
  */
+import type { AskOutcome } from "../runtime/actor/behaviour.ts";
 
 /** Why a request is refused. */
 export type RefusalReason =
@@ -28,4 +29,17 @@ export class Refused extends Error {
   ) {
     super(message);
   }
+}
+
+/** What became of a request that its actor did not answer. */
+export type Unanswered =
+  | { readonly kind: "missing" }
+  /** Full or draining: nothing happened. */
+  | { readonly kind: "busy" }
+  /** No answer in time: it may still happen. */
+  | { readonly kind: "unknown" };
+
+/** The outcome of an `ask` without a reply. A crashed actor is restarted, and may get the message again. */
+export function unanswered({ kind }: AskOutcome<unknown>): Unanswered {
+  return { kind: kind === "missing" || kind === "busy" ? kind : "unknown" };
 }

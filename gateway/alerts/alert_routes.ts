@@ -22,7 +22,7 @@ import {
   silenceSchema,
 } from "./alert_schemas.ts";
 import { alertView, testView } from "./alert_view.ts";
-import type { AlertService } from "../../services/alerts/service.ts";
+import type { AlertService } from "../../services/alerts/alert_service.ts";
 
 /** What the routes need. */
 export interface AlertDeps {

@@ -5,7 +5,7 @@
 import type { IncidentState } from "../../actors/alert/incident/state.ts";
 import { type Sample, severityOf, SUBJECTS_SHOWN_MAX } from "../../actors/alert/notification.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
-import type { ChannelTest, IncidentRecord } from "../../services/alerts/service.ts";
+import type { ChannelTest, IncidentRecord } from "../../services/alerts/alert_service.ts";
 
 /** The JSON of an incident, as seen at `nowMs`. */
 export function alertView({ id, incident }: IncidentRecord, nowMs: number) {

@@ -4,7 +4,7 @@
  * No such thing 404, not in this state 409, nothing happened 503, nobody knows 504.
  * @module
  */
-import { type RefusalReason, Refused } from "../../services/refused.ts";
+import { type RefusalReason, Refused, type Unanswered } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { faultProblem, Problem, type ProblemKind } from "./problem.ts";
@@ -40,13 +40,9 @@ function refusedProblem({ reason, message, retryAfterS }: Refused): Problem {
 
 /** The outcomes of all services by which nothing is known to have been done. */
 export type Unmet =
-  | { readonly kind: "missing" }
   /** `state`: the one that does not allow it. */
   | { readonly kind: "refused"; readonly why: string; readonly state?: string }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** Why nothing is known to have been done to the `thing` (a job, a schedule) that is called `id`. */
 export function unmetProblem(outcome: Unmet, thing: string, id: string): Problem {

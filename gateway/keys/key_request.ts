@@ -9,7 +9,7 @@ import { duration, simpleName, userDefinedName, whole } from "../schemas/fields.
 import { parseInstant } from "../../runtime/instant.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 import { type Principal, SCOPES } from "../../services/access/permissions.ts";
-import type { KeyGrant, KeyRecord } from "../../services/keys/service.ts";
+import type { KeyGrant, KeyRecord } from "../../services/keys/key_service.ts";
 
 const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ -";
 /** A key's name. */

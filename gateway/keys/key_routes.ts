@@ -25,7 +25,7 @@ import {
   keysView,
   keyView,
 } from "./key_request.ts";
-import type { KeyGrant, KeyOutcome, KeyService } from "../../services/keys/service.ts";
+import type { KeyGrant, KeyOutcome, KeyService } from "../../services/keys/key_service.ts";
 
 /** What the routes need. */
 export interface KeyDeps {

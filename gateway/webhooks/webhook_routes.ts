@@ -13,7 +13,7 @@ import type {
   WebhookCreation,
   WebhookOutcome,
   WebhookService,
-} from "../../services/webhooks/service.ts";
+} from "../../services/webhooks/webhook_service.ts";
 import {
   problemsOf,
   replaySchema,

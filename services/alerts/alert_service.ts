@@ -1,12 +1,12 @@
 /**
- * AlertService over the actor system.
+ * AlertService: the use cases of alerts.
  *
  * Intuition: as with jobs, changes are questions to the incident's actor, and reads go to the store,
  * where only committed states are.
  * @module
  */
 import { deliveryJob } from "../../actors/alert/delivery/job.ts";
-import type { AlertKind } from "../../actors/alert/event.ts";
+import type { AlertKind, AlertStatus } from "../../actors/alert/event.ts";
 import { incidentNamed, nameOfIncident } from "../../actors/alert/ids.ts";
 import {
   decodeIncident,
@@ -15,24 +15,51 @@ import {
   statusLabel,
 } from "../../actors/alert/incident/codec.ts";
 import type { IncidentMessage, IncidentReply } from "../../actors/alert/incident/messages.ts";
+import type { IncidentState } from "../../actors/alert/incident/state.ts";
 import type { AlertNotification } from "../../actors/alert/notification.ts";
+import type { ErrorReport } from "../../actors/executor/port.ts";
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
+import type { JobStateName } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type {
-  AlertService,
-  ChannelTest,
-  IncidentOutcome,
-  IncidentPage,
-  IncidentRecord,
-} from "./service.ts";
+import { type Unanswered, unanswered } from "../refused.ts";
+import type { AlertSettingsService } from "./settings_service.ts";
 
 /** How long a test waits for its delivery, ms, and how often it looks. */
 const TEST_WAITS_MS = 20_000;
 const TEST_LOOKS_EVERY_MS = 100;
+
+/** An incident, as committed. */
+export interface IncidentRecord {
+  /** The name that users know it by. */
+  readonly id: string;
+  readonly incident: IncidentState;
+}
+
+/** A page of a list. */
+export interface IncidentPage {
+  readonly records: readonly IncidentRecord[];
+  readonly cursor: string | null;
+}
+
+/** What became of a request to one incident. */
+export type IncidentOutcome =
+  | { readonly kind: "done"; readonly record: IncidentRecord }
+  | Unanswered;
+
+/** What became of a test of a channel. */
+export type ChannelTest =
+  | { readonly kind: "no-such-channel"; readonly channels: readonly string[] }
+  /** `state`: that of the job that tells the channel, when it ended or was waited for long enough. */
+  | {
+    readonly kind: "tried";
+    readonly jobId: string;
+    readonly state: JobStateName;
+    readonly error: ErrorReport | null;
+  };
 
 /** What the service needs of the node. */
 export interface AlertServiceDeps {
@@ -42,24 +69,26 @@ export interface AlertServiceDeps {
   readonly node: string;
   /** The installation's name, once it is known. */
   readonly installation: () => string | undefined;
-  readonly settings: AlertService["settings"];
+  readonly settings: AlertSettingsService;
   readonly raised: () => ReadonlyMap<AlertKind, number>;
 }
 
-/** The node's alert service. It holds no resources: nothing to close. */
-export function createAlertService(deps: AlertServiceDeps): AlertService {
-  return new Alerts(deps);
-}
-
-class Alerts implements AlertService {
+/** The node's alerts. Methods that reach the store reject with `Fault`. */
+export class AlertService {
   constructor(private readonly deps: AlertServiceDeps) {}
 
-  get settings() {
+  /** Rules, channels and silenced failures. */
+  get settings(): AlertSettingsService {
     return this.deps.settings;
   }
 
+  /** Incidents that are or were open, the latest made first; `status`: only those. */
   async list(
-    { status, limit, cursor }: Parameters<AlertService["list"]>[0],
+    { status, limit, cursor }: {
+      readonly status?: AlertStatus;
+      readonly limit: number;
+      readonly cursor?: string;
+    },
   ): Promise<IncidentPage> {
     const page = await this.deps.system.find({
       kind: INCIDENT_KIND,
@@ -77,10 +106,12 @@ class Alerts implements AlertService {
     return snapshot?.kind === INCIDENT_KIND ? recordOf(snapshot) : undefined;
   }
 
+  /** Nothing is told of it until then (ms), but that it is over; null: no longer silent. */
   silence(id: string, untilMs: number | null, note: string | null): Promise<IncidentOutcome> {
     return this.#ask(id, { kind: "silence", untilMs, note });
   }
 
+  /** Says that it is over, for whoever waits to hear that; of one that is over nothing changes. */
   close(id: string, note: string | null): Promise<IncidentOutcome> {
     return this.#ask(id, { kind: "close", note });
   }
@@ -90,17 +121,11 @@ class Alerts implements AlertService {
     if (actor === undefined) return { kind: "missing" };
     const ref = this.deps.system.ref<IncidentMessage, IncidentReply>(INCIDENT_KIND, actor);
     const outcome = await ref.ask(message);
-    switch (outcome.kind) {
-      case "replied":
-        return { kind: "done", record: recordOf(outcome.snapshot) };
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      default:
-        return { kind: "unknown" };
-    }
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    return { kind: "done", record: recordOf(outcome.snapshot) };
   }
 
+  /** Tells a channel something, by a job as any alert, and waits for it. */
   async test(channel: string): Promise<ChannelTest> {
     const { settings, clock, ids, system } = this.deps;
     const channels = Object.keys(settings.channels());
@@ -122,6 +147,7 @@ class Alerts implements AlertService {
     return { kind: "tried", jobId: id, state: job?.state ?? "pending", error: job?.error ?? null };
   }
 
+  /** Events by kind that this node took on since its start. */
   raised(): ReadonlyMap<AlertKind, number> {
     return this.deps.raised();
   }

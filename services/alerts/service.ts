@@ -8,6 +8,7 @@ import type { AlertKind, AlertStatus } from "../../actors/alert/event.ts";
 import type { IncidentState } from "../../actors/alert/incident/state.ts";
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
+import type { Unanswered } from "../refused.ts";
 import type { AlertSettingsService } from "./settings_service.ts";
 
 /** An incident, as committed. */
@@ -26,11 +27,7 @@ export interface IncidentPage {
 /** What became of a request to one incident. */
 export type IncidentOutcome =
   | { readonly kind: "done"; readonly record: IncidentRecord }
-  | { readonly kind: "missing" }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** What became of a test of a channel. */
 export type ChannelTest =

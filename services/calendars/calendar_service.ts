@@ -11,11 +11,11 @@ import {
   draftOfCalendar,
 } from "../../actors/calendar/behaviour.ts";
 import type { CalendarMessage, CalendarReply } from "../../actors/calendar/state.ts";
-import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { CALENDARS_MAX } from "../limits.ts";
+import { unanswered } from "../refused.ts";
 import { type CalendarCache, type CalendarUpdate, calendarUpdateOf } from "./calendar_cache.ts";
 import type { CalendarOutcome, CalendarService, CalendarView } from "./service.ts";
 
@@ -54,13 +54,13 @@ class Calendars implements CalendarService {
     if (isFile(await this.get(name))) return KEPT_IN_A_FILE;
     const set = { kind: "set", dates } as const;
     const outcome = await this.#ask(name, set);
-    if (outcome.kind !== "missing") return this.#settled(outcome);
+    if (outcome.kind !== "missing") return outcome;
     if (cache.storedCount >= CALENDARS_MAX) {
       return { kind: "refused", why: `there are ${CALENDARS_MAX} calendars: delete one first` };
     }
     const made = await system.create(draftOfCalendar({ name, dates }, clock.wallMs()));
     // Someone else was first: theirs is there to be set now.
-    if (made.kind === "exists") return this.#settled(await this.#ask(name, set));
+    if (made.kind === "exists") return await this.#ask(name, set);
     return this.#done(made.snapshot);
   }
 
@@ -68,26 +68,16 @@ class Calendars implements CalendarService {
     const calendar = await this.get(name);
     if (isFile(calendar)) return KEPT_IN_A_FILE;
     if (calendar === undefined) return { kind: "missing" };
-    const outcome = this.#settled(await this.#ask(name, { kind: "delete" }));
+    const outcome = await this.#ask(name, { kind: "delete" });
     return outcome.kind === "done" ? { kind: "done", calendar } : outcome;
   }
 
-  #ask(name: string, message: CalendarMessage): Promise<AskOutcome<CalendarReply>> {
+  async #ask(name: string, message: CalendarMessage): Promise<CalendarOutcome> {
     const id = calendarActorId(name);
-    return this.deps.system.ref<CalendarMessage, CalendarReply>(CALENDAR_KIND, id).ask(message);
-  }
-
-  #settled(outcome: AskOutcome<CalendarReply>): CalendarOutcome {
-    switch (outcome.kind) {
-      case "replied":
-        return this.#done(outcome.snapshot);
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      case "deadline":
-      case "crashed":
-        return { kind: "unknown" };
-    }
+    const ref = this.deps.system.ref<CalendarMessage, CalendarReply>(CALENDAR_KIND, id);
+    const outcome = await ref.ask(message);
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    return this.#done(outcome.snapshot);
   }
 
   #done(snapshot: Snapshot): CalendarOutcome {

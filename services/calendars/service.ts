@@ -2,6 +2,7 @@
  * CalendarService: what the gateway's routes ask of the node about calendars, in the terms of the API.
  * @module
  */
+import type { Unanswered } from "../refused.ts";
 
 /** A calendar as users see it. */
 export interface CalendarView {
@@ -15,13 +16,9 @@ export interface CalendarView {
 /** What became of a change of a calendar. */
 export type CalendarOutcome =
   | { readonly kind: "done"; readonly calendar: CalendarView }
-  | { readonly kind: "missing" }
   /** It may not be changed here, or there are too many. */
   | { readonly kind: "refused"; readonly why: string }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** The calendars. Methods reject with `Fault` when the store is out of reach. */
 export interface CalendarService {

@@ -29,6 +29,7 @@ import { reserveQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId } from "../jobs/submit/submission.ts";
 import type { IdempotentNaming, RequestedBy } from "../jobs/service.ts";
+import { unanswered } from "../refused.ts";
 import type { FlowCreation, FlowNaming, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
 
 /** Tries to find a free generated id, or to catch a flow that is swept between insert and read. */
@@ -173,20 +174,9 @@ class Flows implements FlowService {
     const { system } = this.deps;
     const ref = system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(id));
     const outcome = await ref.ask(message);
-    switch (outcome.kind) {
-      case "replied": {
-        const { reply, snapshot } = outcome;
-        return reply.kind === "refused" ? reply : { kind: reply.kind, record: recordOf(snapshot) };
-      }
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      case "deadline":
-      case "crashed":
-        return { kind: "unknown" };
-      default:
-        return unreachable(outcome);
-    }
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    const { reply, snapshot } = outcome;
+    return reply.kind === "refused" ? reply : { kind: reply.kind, record: recordOf(snapshot) };
   }
 }
 

@@ -8,6 +8,7 @@ import type { FlowPlan } from "../../actors/flow/spec.ts";
 import type { FlowState, FlowStateName } from "../../actors/flow/state.ts";
 import type { Within } from "../jobs/search.ts";
 import type { IdempotentNaming, RequestedBy } from "../jobs/service.ts";
+import type { Unanswered } from "../refused.ts";
 
 /** A flow, as committed. */
 export interface FlowRecord {
@@ -36,11 +37,7 @@ export type FlowOutcome =
   /** Begun: open jobs are being stopped. */
   | { readonly kind: "stopping"; readonly record: FlowRecord }
   | { readonly kind: "refused"; readonly state: FlowStateName; readonly why: string }
-  | { readonly kind: "missing" }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** A page of a list. */
 export interface FlowPage {

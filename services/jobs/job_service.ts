@@ -23,10 +23,11 @@ import {
   updatedQueue,
 } from "../../actors/queue/state.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
-import { Fault, unreachable } from "../../runtime/fault.ts";
+import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { unanswered } from "../refused.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
@@ -204,23 +205,11 @@ class Jobs implements JobService {
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {
     if (!isJobId(id)) return { kind: "missing" };
     const outcome = await this.#system.ref<JobMessage, JobReply>(JOB_KIND, id).ask(message);
-    switch (outcome.kind) {
-      case "replied": {
-        const { reply } = outcome;
-        if (reply.kind === "refused" || reply.kind === "missing") return reply;
-        const record = recordOf(outcome.snapshot, this.#recordContext());
-        return record === undefined ? { kind: "missing" } : { kind: reply.kind, record };
-      }
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      case "deadline":
-      case "crashed":
-        // A crashed actor is restarted and may be given the message again: no one can say yet.
-        return { kind: "unknown" };
-      default:
-        return unreachable(outcome);
-    }
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    const { reply } = outcome;
+    if (reply.kind === "refused" || reply.kind === "missing") return reply;
+    const record = recordOf(outcome.snapshot, this.#recordContext());
+    return record === undefined ? { kind: "missing" } : { kind: reply.kind, record };
   }
 
   async queue(name: string): Promise<QueueSettings> {
@@ -248,7 +237,7 @@ class Jobs implements JobService {
       if (created.kind === "exists") outcome = await ref.ask(set);
       else outcome = { kind: "replied", reply: { kind: "set" }, snapshot: created.snapshot };
     }
-    if (outcome.kind !== "replied") throw unanswered(outcome.kind);
+    if (outcome.kind !== "replied") throw queueFault(outcome.kind);
     const committed = decodeQueue(outcome.snapshot);
     this.#deps.queues.apply(committed, outcome.snapshot.version);
     return committed;
@@ -272,7 +261,7 @@ function askedBy({ by, onBehalfOf }: RequestedBy): RequestedBy {
   return { ...(by !== undefined && { by }), ...(onBehalfOf !== undefined && { onBehalfOf }) };
 }
 
-function unanswered(kind: "missing" | "busy" | "deadline" | "crashed"): Fault {
+function queueFault(kind: "missing" | "busy" | "deadline" | "crashed"): Fault {
   const code = kind === "busy" ? "overloaded" : kind === "deadline" ? "timeout" : "unavailable";
   return new Fault("queue.set", code, { message: `the queue's settings: ${kind}` });
 }

@@ -14,11 +14,11 @@ import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import { isOver, JOB_KIND, label, PURGED_EXPIRE_AT_MS } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type OnBehalfOf, ownJob } from "../../actors/ownership/ownership.ts";
-import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { unanswered } from "../refused.ts";
 import type { CommandOutcome } from "./service.ts";
 import { mapConcurrently } from "./bulk.ts";
 
@@ -117,10 +117,6 @@ async function purge(
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   return reply.kind === "refused" || reply.kind === "missing" ? reply : { kind: "purged" };
-}
-
-function unanswered({ kind }: AskOutcome<unknown>): PurgeOutcome {
-  return { kind: kind === "missing" || kind === "busy" ? kind : "unknown" };
 }
 
 /** Those that are left, if the store is away, go with the node's own sweeps. */

@@ -12,6 +12,7 @@ import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
 import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
+import type { Unanswered } from "../refused.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
 import type { MatchCounts, MatchQuery } from "./find/matches.ts";
 import type { BulkResult } from "./bulk.ts";
@@ -80,11 +81,7 @@ export type CommandOutcome =
   | { readonly kind: "done"; readonly record: JobRecord }
   | { readonly kind: "stopping"; readonly record: JobRecord }
   | { readonly kind: "refused"; readonly state: JobStateName; readonly why: string }
-  | { readonly kind: "missing" }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** Who asks for a change. */
 export interface RequestedBy {

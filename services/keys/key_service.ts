@@ -1,5 +1,5 @@
 /**
- * KeyService over the actor system.
+ * KeyService: the use cases of API keys.
  *
  * Intuition: as with calendars, the store has the truth, the book what this node goes by, and the other nodes are
  * told of what was committed. Uses are known to the gateway that was shown the key: all of them are asked.
@@ -14,7 +14,6 @@ import {
   draftOfApiKey,
   LABEL_API_KEY,
 } from "../../actors/api_key/behaviour.ts";
-import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -22,16 +21,40 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Peers } from "../events/peers.ts";
 import { KEYS_MAX } from "../limits.ts";
 import { SCOPES } from "../access/permissions.ts";
-import { hashOfKey, newKeyText } from "./key_ring.ts";
+import { type Unanswered, unanswered } from "../refused.ts";
+import { hashOfKey, type KeyEntry, newKeyText } from "./key_ring.ts";
 import type { KeyCache, KeyUpdate, KnownKey } from "./key_cache.ts";
-import type {
-  KeyCreation,
-  KeyGrant,
-  KeyList,
-  KeyOutcome,
-  KeyRecord,
-  KeyService,
-} from "./service.ts";
+
+/** A key as users see it. */
+export interface KeyRecord {
+  readonly entry: KeyEntry;
+  /** `file`: the nodes' configuration holds it. */
+  readonly source: "api" | "file";
+  /** When it was last shown to a gateway since {@link KeyList.usesSinceMs}, ms; null: it was not. */
+  readonly usedAtMs: number | null;
+}
+
+/** All keys that hold, by name. */
+export interface KeyList {
+  readonly keys: readonly KeyRecord[];
+  /** Since when uses are known: the latest start of a gateway, ms. */
+  readonly usesSinceMs: number;
+}
+
+/** What a key may do. */
+export type KeyGrant = Omit<KeyEntry, "name" | "sha256">;
+
+/** What became of a change of a key. */
+export type KeyOutcome =
+  | { readonly kind: "done"; readonly key: KeyRecord }
+  /** It may not be changed here, its name is taken, or there are too many. */
+  | { readonly kind: "refused"; readonly why: string }
+  | Unanswered;
+
+/** A new key with its secret, which is known to nobody else and nowhere kept. */
+export type KeyCreation =
+  | (Extract<KeyOutcome, { readonly kind: "done" }> & { readonly secret: string })
+  | Exclude<KeyOutcome, { readonly kind: "done" | "missing" }>;
 
 /** What the service needs of the node. */
 export interface KeyServiceDeps {
@@ -82,14 +105,11 @@ export async function loadKeyCache(
   cache.applyAll(all, known);
 }
 
-/** The node's key service; other gateways are answered as long as their channel lasts. */
-export function createKeyService(deps: KeyServiceDeps): KeyService {
-  return new Keys(deps);
-}
-
-class Keys implements KeyService {
+/** The keys. Methods reject with `Fault` when the store is out of reach. */
+export class KeyService {
   readonly #sinceMs: number;
 
+  /** Other gateways are answered as long as their channel lasts. */
   constructor(private readonly deps: KeyServiceDeps) {
     this.#sinceMs = deps.clock.wallMs();
     deps.peers?.serve(CHANNEL, () => this.#uses());
@@ -112,6 +132,7 @@ class Keys implements KeyService {
     return { keys, usesSinceMs: Math.max(...uses.map(({ sinceMs }) => sinceMs)) };
   }
 
+  /** `by`: who makes it. */
   async create(name: string, grant: KeyGrant, by: string): Promise<KeyCreation> {
     const { cache, system, clock, randomBytes } = this.deps;
     if (cache.get(name) !== undefined) return TAKEN;
@@ -123,21 +144,21 @@ class Keys implements KeyService {
     const made = await system.create(draftOfApiKey({ name, terms, by }, clock.wallMs()));
     const outcome = made.kind === "created"
       ? this.#done(made.snapshot)
-      : this.#settled(await this.#ask(name, { kind: "make", terms, by }));
+      : await this.#ask(name, { kind: "make", terms, by });
     if (outcome.kind === "missing") return { kind: "busy" };
     return outcome.kind === "done" ? { ...outcome, secret } : outcome;
   }
 
+  /** Changes what `changes` names. */
   async change(name: string, changes: Partial<KeyGrant>): Promise<KeyOutcome> {
     return this.#isInFile(name)
       ? KEPT_IN_A_FILE
-      : this.#settled(await this.#ask(name, { kind: "change", changes }));
+      : await this.#ask(name, { kind: "change", changes });
   }
 
+  /** It holds no more, nor does what it has opened. */
   async revoke(name: string): Promise<KeyOutcome> {
-    return this.#isInFile(name)
-      ? KEPT_IN_A_FILE
-      : this.#settled(await this.#ask(name, { kind: "revoke" }));
+    return this.#isInFile(name) ? KEPT_IN_A_FILE : await this.#ask(name, { kind: "revoke" });
   }
 
   #isInFile(name: string): boolean {
@@ -148,26 +169,13 @@ class Keys implements KeyService {
     return { sinceMs: this.#sinceMs, usedAtMs: [...this.deps.cache.usedAtMs] };
   }
 
-  #ask(name: string, message: ApiKeyMessage): Promise<AskOutcome<ApiKeyReply>> {
-    return this.deps.system.ref<ApiKeyMessage, ApiKeyReply>(API_KEY_KIND, apiKeyActorId(name)).ask(
-      message,
-    );
-  }
-
-  #settled(outcome: AskOutcome<ApiKeyReply>): KeyOutcome {
-    switch (outcome.kind) {
-      case "replied":
-        if (outcome.reply.kind === "held") return TAKEN;
-        return outcome.reply.kind === "revoked"
-          ? { kind: "missing" }
-          : this.#done(outcome.snapshot);
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      case "deadline":
-      case "crashed":
-        return { kind: "unknown" };
-    }
+  async #ask(name: string, message: ApiKeyMessage): Promise<KeyOutcome> {
+    const id = apiKeyActorId(name);
+    const ref = this.deps.system.ref<ApiKeyMessage, ApiKeyReply>(API_KEY_KIND, id);
+    const outcome = await ref.ask(message);
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    if (outcome.reply.kind === "held") return TAKEN;
+    return outcome.reply.kind === "revoked" ? { kind: "missing" } : this.#done(outcome.snapshot);
   }
 
   #done(snapshot: Snapshot): { readonly kind: "done"; readonly key: KeyRecord } {

@@ -34,6 +34,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { reserveQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { FIRES_CHECKED_MAX } from "../limits.ts";
+import { unanswered } from "../refused.ts";
 import { withLastStates } from "./last_run.ts";
 import { findMissingTimes, type MissingTimesPage } from "./missing_times.ts";
 import { askSchedule, type CommandReply } from "./ask_schedule.ts";
@@ -197,7 +198,7 @@ class Schedules implements ScheduleService {
       for (let left = look.missingMs; left.length > 0;) {
         const nominalAtMs = left.slice(0, ATOMIC_INSERTS_MAX);
         const outcome = await this.#ask(id, { kind: "backfill", nominalAtMs });
-        const reply = outcome.kind === "replied" ? outcome.reply : unanswered(outcome.kind);
+        const reply = outcome.kind === "replied" ? outcome.reply : unanswered(outcome);
         if (reply.kind !== "fired") {
           // What was made stays made: whoever asks again goes on where this ended.
           if (jobIds.length > 0) return { kind: "fired", jobIds, nextMs: nominalAtMs[0] ?? null };
@@ -318,14 +319,14 @@ class Schedules implements ScheduleService {
 
   async #command(id: string, message: ScheduleCommand): Promise<ScheduleOutcome> {
     const outcome = await this.#ask(id, message);
-    if (outcome.kind !== "replied") return unanswered(outcome.kind);
+    if (outcome.kind !== "replied") return unanswered(outcome);
     const { reply, snapshot } = outcome;
     return reply.kind === "refused" ? reply : { kind: "done", record: this.#recordOf(snapshot) };
   }
 
   async #fire(id: string, message: ScheduleCommand): Promise<FiredOutcome> {
     const outcome = await this.#ask(id, message);
-    if (outcome.kind !== "replied") return unanswered(outcome.kind);
+    if (outcome.kind !== "replied") return unanswered(outcome);
     const { reply } = outcome;
     if (reply.kind === "refused") return reply;
     return { kind: "fired", jobIds: reply.kind === "fired" ? reply.jobIds : [], nextMs: null };
@@ -348,10 +349,4 @@ function leftOf(
   known?: Pick<ScheduleState, "fired" | "waiting">,
 ): number {
   return (count ?? Infinity) - (known?.fired ?? 0) - (known?.waiting.length ?? 0);
-}
-
-function unanswered(
-  kind: Exclude<AskOutcome<never>["kind"], "replied">,
-): { readonly kind: "missing" | "busy" | "unknown" } {
-  return { kind: kind === "missing" || kind === "busy" ? kind : "unknown" };
 }

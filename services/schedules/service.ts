@@ -8,6 +8,7 @@ import type { LedgerEntry } from "../../actors/schedule/ledger.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState, ScheduleStateName } from "../../actors/schedule/state.ts";
+import type { Unanswered } from "../refused.ts";
 import type { RunState } from "./last_run.ts";
 import type { Within } from "../jobs/search.ts";
 
@@ -25,12 +26,8 @@ export interface ScheduleRecord {
 /** What became of a request to one schedule. */
 export type ScheduleOutcome =
   | { readonly kind: "done"; readonly record: ScheduleRecord }
-  | { readonly kind: "missing" }
   | { readonly kind: "refused"; readonly why: string }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
+  | Unanswered;
 
 /** What became of a trigger or a backfill. */
 export type FiredOutcome =

@@ -1,5 +1,5 @@
 /**
- * WebhookService over the actor system.
+ * WebhookService: the use cases of webhooks.
  *
  * Intuition: as with calendars, changes are questions to the actor, and what was committed goes into the book.
  * @module
@@ -13,18 +13,33 @@ import {
 import type { WebhookMessage, WebhookReply, WebhookTerms } from "../../actors/webhook/messages.ts";
 import { BACKLOG_MAX, type WebhookSpec, type WebhookState } from "../../actors/webhook/state.ts";
 import { keptEventId, webhookActorId } from "../../actors/webhook/ids.ts";
-import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { WEBHOOKS_MAX } from "../limits.ts";
-import type {
-  ReplayFrom,
-  WebhookCreation,
-  WebhookOutcome,
-  WebhookService,
-  WebhookTest,
-} from "./service.ts";
+import { type Unanswered, unanswered } from "../refused.ts";
 import type { WebhookCache } from "./webhook_cache.ts";
+
+/** What became of a request to one webhook. */
+export type WebhookOutcome =
+  | { readonly kind: "done"; readonly webhook: WebhookState }
+  | Unanswered;
+
+/** What became of a creation. */
+export type WebhookCreation =
+  /** `secret`: the one that was made for it; null: it came with its own. It is told nowhere else. */
+  | { readonly kind: "created"; readonly webhook: WebhookState; readonly secret: string | null }
+  | { readonly kind: "exists" }
+  | { readonly kind: "too-many"; readonly max: number }
+  | Exclude<WebhookOutcome, { kind: "done" } | { kind: "missing" }>;
+
+/** Where a replay goes on: at an event's number, or with the first event that came at or after a moment (ms). */
+export type ReplayFrom = { readonly sequence: number } | { readonly atMs: number };
+
+/** What became of a test. */
+export type WebhookTest =
+  | { readonly kind: "missing" }
+  /** `why` null: the receiver took it. */
+  | { readonly kind: "tried"; readonly why: string | null };
 
 /** What the service needs of the node. */
 export interface WebhookServiceDeps {
@@ -37,14 +52,11 @@ export interface WebhookServiceDeps {
   readonly test: (spec: WebhookSpec) => Promise<{ readonly message: string } | null>;
 }
 
-/** The node's webhook service. It holds no resources: nothing to close. */
-export function createWebhookService(deps: WebhookServiceDeps): WebhookService {
-  return new Webhooks(deps);
-}
-
-class Webhooks implements WebhookService {
+/** The webhooks. Methods reject with `Fault` when the store is out of reach. */
+export class WebhookService {
   constructor(private readonly deps: WebhookServiceDeps) {}
 
+  /** Every webhook, by name. */
   async list(): Promise<readonly WebhookState[]> {
     const { cache, system } = this.deps;
     await cache.load(system);
@@ -58,6 +70,7 @@ class Webhooks implements WebhookService {
     return state.deletedAtMs === null ? state : undefined;
   }
 
+  /** Makes one; a secret of null is made for it. */
   async create(name: string, terms: WebhookTerms): Promise<WebhookCreation> {
     const { system, clock, cache, makeSecret } = this.deps;
     if ((await this.list()).length >= WEBHOOKS_MAX) return { kind: "too-many", max: WEBHOOKS_MAX };
@@ -76,6 +89,7 @@ class Webhooks implements WebhookService {
     return again.kind === "missing" ? { kind: "busy" } : again;
   }
 
+  /** Gives it other settings; a secret of null stays. */
   put(name: string, spec: WebhookTerms): Promise<WebhookOutcome> {
     return this.#ask(name, { kind: "put", spec });
   }
@@ -102,6 +116,7 @@ class Webhooks implements WebhookService {
     return outcome.kind === "done" ? { kind: "done", webhook } : outcome;
   }
 
+  /** Sends its receiver one event that is none, and waits for what comes of it. */
   async test(name: string): Promise<WebhookTest> {
     const webhook = await this.get(name);
     if (webhook === undefined) return { kind: "missing" };
@@ -126,22 +141,11 @@ class Webhooks implements WebhookService {
   async #ask(name: string, message: WebhookMessage): Promise<WebhookOutcome> {
     const id = webhookActorId(name);
     const ref = this.deps.system.ref<WebhookMessage, WebhookReply>(WEBHOOK_KIND, id);
-    return this.#settled(await ref.ask(message));
-  }
-
-  #settled(outcome: AskOutcome<WebhookReply>): WebhookOutcome {
-    switch (outcome.kind) {
-      case "replied":
-        this.deps.cache.apply(outcome.snapshot);
-        return outcome.reply.kind === "missing"
-          ? { kind: "missing" }
-          : { kind: "done", webhook: decodeWebhook(outcome.snapshot) };
-      case "missing":
-      case "busy":
-        return { kind: outcome.kind };
-      case "deadline":
-      case "crashed":
-        return { kind: "unknown" };
-    }
+    const outcome = await ref.ask(message);
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    this.deps.cache.apply(outcome.snapshot);
+    return outcome.reply.kind === "missing"
+      ? { kind: "missing" }
+      : { kind: "done", webhook: decodeWebhook(outcome.snapshot) };
   }
 }
