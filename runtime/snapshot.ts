@@ -70,3 +70,12 @@ export function laneWithoutKey(lane: string): string {
 export function hasKey(lane: string): boolean {
   return lane.indexOf("/", lane.indexOf("/") + 1) >= 0;
 }
+
+/** One commit of an actor. Its id may have belonged to an earlier actor, with versions of its own. */
+export type Revision = Pick<Snapshot, "createdAtMs" | "version">;
+
+/** Tells whether `one` was committed after `known`, or nothing is known. */
+export function isNewer(one: Revision, known: Revision | undefined): boolean {
+  return known === undefined ||
+    (one.createdAtMs - known.createdAtMs || one.version - known.version) > 0;
+}

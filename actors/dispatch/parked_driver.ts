@@ -4,9 +4,11 @@
  * Invariant: dispatch.Z1. After the handlers were (re)loaded, every parked job of every loaded handler is notified.
  * @module
  */
+import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import { FIND_LIMIT_MAX, STORE_RETRY_MAX_MS } from "../../runtime/limits.ts";
+import { STORE_RETRY_MAX_MS } from "../../runtime/limits.ts";
+import type { FindQuery } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { JOB_KIND, label, LABEL_PARKED } from "../job/codec.ts";
 import type { JobMessage } from "../job/messages.ts";
@@ -23,15 +25,14 @@ export interface UnparkOptions {
 
 /** Notifies the parked jobs of these handlers (dispatch.Z1); returns how many there were. */
 export async function unpark(names: readonly string[], options: UnparkOptions): Promise<number> {
+  const find = (query: FindQuery) => findWithRetries(query, options);
   let notified = 0;
   for (const name of names) {
-    let cursor: string | undefined;
-    do {
-      const page = await findParked({ name, cursor }, options);
-      await Promise.all(page.snapshots.map(({ id }) => sendHandlerKnown(id, options)));
-      notified += page.snapshots.length;
-      cursor = page.cursor ?? undefined;
-    } while (cursor !== undefined);
+    const labels = [LABEL_PARKED, label.name(name)];
+    for await (const page of findPages({ find }, { kind: JOB_KIND, labels })) {
+      await Promise.all(page.map(({ id }) => sendHandlerKnown(id, options)));
+      notified += page.length;
+    }
   }
   return notified;
 }
@@ -48,19 +49,10 @@ function sendHandlerKnown(id: ActorId, options: UnparkOptions): Promise<void> {
   });
 }
 
-async function findParked(
-  query: { name: string; cursor: string | undefined },
-  options: UnparkOptions,
-) {
+async function findWithRetries(query: FindQuery, options: UnparkOptions) {
   while (true) {
     try {
-      return await options.system.find({
-        kind: JOB_KIND,
-        labels: [LABEL_PARKED, label.name(query.name)],
-        order: "oldest",
-        limit: FIND_LIMIT_MAX,
-        ...(query.cursor === undefined ? {} : { cursor: query.cursor }),
-      });
+      return await options.system.find(query);
     } catch {
       await new Promise<void>((resume) => options.clock.after(STORE_RETRY_MAX_MS, resume));
     }

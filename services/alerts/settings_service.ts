@@ -25,7 +25,7 @@ import { channelOfStored, type StoredChannel } from "../../actors/alert/settings
 import { openGroupOf } from "../../actors/job/failure/group.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
+import { isNewer, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 
 /** How often a node of a cluster reads the settings, and how long all take to know of a change, ms. */
@@ -111,7 +111,7 @@ export class AlertSettingsService {
   /** Takes in what was committed (alert.AS3, alert.AS4). */
   apply(snapshot: Snapshot): void {
     const { createdAtMs, version } = snapshot;
-    if ((createdAtMs - this.#known.createdAtMs || version - this.#known.version) <= 0) return;
+    if (!isNewer(snapshot, this.#known)) return;
     const { rules, channels } = this.#stored = decodeSettings(snapshot);
     this.#known = { createdAtMs, version };
     this.#rules = [...this.deps.rules, ...rules.filter(({ name }) => !this.isInFile("rule", name))];

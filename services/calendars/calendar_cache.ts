@@ -11,19 +11,16 @@
  * @module
  */
 import { CALENDAR_KIND, decodeCalendar, LABEL_CALENDAR } from "../../actors/calendar/behaviour.ts";
-import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
+import { isNewer, type Revision, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { CalendarView } from "./service.ts";
 
 /** A stored calendar as of one commit; it travels between nodes. */
-export interface CalendarUpdate {
+export interface CalendarUpdate extends Revision {
   readonly name: string;
   readonly dates: readonly string[];
   readonly deleted: boolean;
-  /** Of two commits of one calendar, the later one has the larger pair of these. */
-  readonly createdAtMs: number;
-  readonly version: number;
 }
 
 interface Stored extends Omit<CalendarUpdate, "dates"> {
@@ -84,10 +81,7 @@ export class CalendarCache {
 
   /** Takes in what was committed (calendars.K1). */
   apply(news: CalendarUpdate): void {
-    const known = this.#stored.get(news.name);
-    const isOld = known !== undefined && (news.createdAtMs - known.createdAtMs ||
-          news.version - known.version) <= 0;
-    if (isOld) return;
+    if (!isNewer(news, this.#stored.get(news.name))) return;
     this.#stored.set(news.name, { ...news, dates: new Set(news.dates) });
     if (!news.deleted) this.#missing.delete(news.name);
   }
@@ -95,21 +89,11 @@ export class CalendarCache {
   /** Reads every calendar from the store, and forgets those that were deleted and are swept. */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
     const gone = new Set(this.#deleted());
-    let next: { cursor?: string } = {};
-    for (;;) {
-      const page = await system.find({
-        kind: CALENDAR_KIND,
-        labels: [LABEL_CALENDAR],
-        order: "oldest",
-        limit: FIND_LIMIT_MAX,
-        ...next,
-      });
-      for (const news of page.snapshots.map(calendarUpdateOf)) {
+    for await (const page of findPages(system, { kind: CALENDAR_KIND, labels: [LABEL_CALENDAR] })) {
+      for (const news of page.map(calendarUpdateOf)) {
         this.apply(news);
         gone.delete(news.name);
       }
-      if (page.cursor === null) break;
-      next = { cursor: page.cursor };
     }
     for (const name of this.#deleted()) if (gone.has(name)) this.#stored.delete(name);
   }

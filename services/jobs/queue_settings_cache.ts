@@ -17,7 +17,7 @@ import {
 } from "../../actors/queue/behaviour.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
-import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { QueueSettings } from "./service.ts";
 
@@ -91,18 +91,8 @@ export class QueueSettingsCache {
    * a change was not heard of.
    */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
-    let next: { cursor?: string } = {};
-    for (;;) {
-      const page = await system.find({
-        kind: QUEUE_KIND,
-        labels: [LABEL_SETTINGS],
-        order: "oldest",
-        limit: FIND_LIMIT_MAX,
-        ...next,
-      });
-      for (const one of page.snapshots) this.apply(decodeQueue(one), one.version);
-      if (page.cursor === null) return;
-      next = { cursor: page.cursor };
+    for await (const page of findPages(system, { kind: QUEUE_KIND, labels: [LABEL_SETTINGS] })) {
+      for (const one of page) this.apply(decodeQueue(one), one.version);
     }
   }
 }

@@ -11,16 +11,14 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import { isNewer, type Revision } from "../../runtime/snapshot.ts";
 import type { Principal } from "../access/permissions.ts";
 import { type KeyEntry, KeyRing, principalOf } from "./key_ring.ts";
 
 /** A stored key as of one commit; it travels between nodes. */
-export interface KeyUpdate {
+export interface KeyUpdate extends Revision {
   readonly entry: KeyEntry;
   readonly revoked: boolean;
-  /** Of two commits of one key, the later one has the larger pair of these. */
-  readonly createdAtMs: number;
-  readonly version: number;
 }
 
 /** A key, and where it is kept. */
@@ -123,9 +121,7 @@ export class KeyCache {
   /** Whether it is newer than what was known (keys.B1). */
   #take(news: KeyUpdate): boolean {
     const { name } = news.entry;
-    const known = this.#stored.get(name);
-    const isNew = known === undefined ||
-      (news.createdAtMs - known.createdAtMs || news.version - known.version) > 0;
+    const isNew = isNewer(news, this.#stored.get(name));
     if (isNew) this.#stored.set(name, news);
     return isNew;
   }

@@ -14,8 +14,8 @@ import {
   draftOfApiKey,
   LABEL_API_KEY,
 } from "../../actors/api_key/behaviour.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Peers } from "../events/peers.ts";
@@ -92,15 +92,8 @@ export async function loadKeyCache(
 ): Promise<void> {
   const { known } = cache;
   const all: KeyUpdate[] = [];
-  let next: { cursor?: string } = {};
-  for (;;) {
-    const page = await system.find({
-      ...{ kind: API_KEY_KIND, labels: [LABEL_API_KEY], order: "oldest", limit: FIND_LIMIT_MAX },
-      ...next,
-    });
-    all.push(...page.snapshots.map(keyUpdateOf));
-    if (page.cursor === null) break;
-    next = { cursor: page.cursor };
+  for await (const page of findPages(system, { kind: API_KEY_KIND, labels: [LABEL_API_KEY] })) {
+    all.push(...page.map(keyUpdateOf));
   }
   cache.applyAll(all, known);
 }

@@ -13,14 +13,12 @@ import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook
 import type { WebhookState } from "../../actors/webhook/state.ts";
 import { matchesFilter } from "../../actors/webhook/filter.ts";
 import type { WebhookEvent } from "../../actors/webhook/event.ts";
-import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
+import { isNewer, type Revision, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 
-interface Known {
+interface Known extends Revision {
   readonly state: WebhookState;
-  readonly createdAtMs: number;
-  readonly version: number;
 }
 
 /** The book. */
@@ -54,18 +52,8 @@ export class WebhookCache {
   /** Reads every webhook. Rejects with a `Fault`, and knows what it knew then. */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
     const gone = new Set(this.#known.keys());
-    let next: { cursor?: string } = {};
-    for (;;) {
-      const page = await system.find({
-        kind: WEBHOOK_KIND,
-        labels: [LABEL_WEBHOOK],
-        order: "oldest",
-        limit: FIND_LIMIT_MAX,
-        ...next,
-      });
-      for (const snapshot of page.snapshots) gone.delete(this.#take(snapshot));
-      if (page.cursor === null) break;
-      next = { cursor: page.cursor };
+    for await (const page of findPages(system, { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] })) {
+      for (const snapshot of page) gone.delete(this.#take(snapshot));
     }
     // Only what was deleted is ever swept.
     for (const name of gone) {
@@ -78,10 +66,9 @@ export class WebhookCache {
     const state = decodeWebhook(snapshot);
     const { createdAtMs, version } = snapshot;
     const { name } = state.spec;
-    const known = this.#known.get(name);
-    const isOld = known !== undefined &&
-      (createdAtMs - known.createdAtMs || version - known.version) <= 0;
-    if (!isOld) this.#known.set(name, { state, createdAtMs, version });
+    if (isNewer(snapshot, this.#known.get(name))) {
+      this.#known.set(name, { state, createdAtMs, version });
+    }
     return name;
   }
 
