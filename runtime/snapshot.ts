@@ -79,3 +79,11 @@ export function isNewer(one: Revision, known: Revision | undefined): boolean {
   return known === undefined ||
     (one.createdAtMs - known.createdAtMs || one.version - known.version) > 0;
 }
+
+/** The indexing of an actor of `kind` that never wakes; by default without labels, and kept for ever. */
+export function passiveIndexing(
+  kind: string,
+  { expireAtMs = null, labels = [] }: Partial<Pick<Indexing, "expireAtMs" | "labels">> = {},
+): Indexing {
+  return { wakeAtMs: null, lane: kind, rank: 0, expireAtMs, labels, tally: kind };
+}

@@ -7,6 +7,7 @@
  */
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
+import { passiveIndexing } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ALERT_ID_PREFIX } from "./ids.ts";
 
@@ -20,10 +21,7 @@ export async function installationOf(
 ): Promise<string> {
   const known = await system.read(ID);
   if (known !== undefined) return known.body;
-  const index = {
-    ...{ wakeAtMs: null, lane: KIND, rank: 0, expireAtMs: null },
-    ...{ labels: [], tally: KIND },
-  };
+  const index = passiveIndexing(KIND);
   const draft = { id: ID, kind: KIND, createdAtMs: nowMs, head: "", body: fresh, index };
   const made = await system.create(draft);
   if (made.kind === "created") return fresh;

@@ -9,7 +9,12 @@
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Draft,
+  type Indexing,
+  passiveIndexing,
+  type Snapshot,
+} from "../../runtime/snapshot.ts";
 
 /** A key's permissions, in the gateway's terms. */
 export interface ApiKeyTerms {
@@ -82,9 +87,6 @@ export const apiKeyBehaviour: Behaviour<ApiKeyState, ApiKeyMessage, ApiKeyReply,
     if (message.kind === "revoke") return changed({ ...state, revokedAtMs: nowMs });
     return changed({ ...state, terms: { ...state.terms, ...message.changes } });
   },
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 /** The draft of a key that is created for the first time, at `nowMs`. */
@@ -137,12 +139,8 @@ function encodeBody({ name, terms, by }: ApiKeyState): string {
 }
 
 function indexingOf({ revokedAtMs }: ApiKeyState): Indexing {
-  return {
-    wakeAtMs: null,
-    lane: API_KEY_KIND,
-    rank: 0,
+  return passiveIndexing(API_KEY_KIND, {
     expireAtMs: revokedAtMs === null ? null : revokedAtMs + API_KEY_KEPT_MS,
     labels: [LABEL_API_KEY],
-    tally: API_KEY_KIND,
-  };
+  });
 }

@@ -7,7 +7,12 @@
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Draft,
+  type Indexing,
+  passiveIndexing,
+  type Snapshot,
+} from "../../runtime/snapshot.ts";
 import {
   type CalendarMessage,
   type CalendarReply,
@@ -41,9 +46,6 @@ export const calendarBehaviour: Behaviour<CalendarState, CalendarMessage, Calend
         ? { ...state, dates: inOrder(message.dates), deletedAtMs: null }
         : { ...state, dates: [], deletedAtMs: state.deletedAtMs ?? nowMs },
     ),
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 /** The draft of a calendar that is created at `nowMs`. */
@@ -96,12 +98,8 @@ function encodeBody({ name, dates }: CalendarState): string {
 }
 
 function indexingOf({ deletedAtMs }: CalendarState): Indexing {
-  return {
-    wakeAtMs: null,
-    lane: CALENDAR_KIND,
-    rank: 0,
+  return passiveIndexing(CALENDAR_KIND, {
     expireAtMs: deletedAtMs === null ? null : deletedAtMs + CALENDAR_KEPT_MS,
     labels: [LABEL_CALENDAR],
-    tally: CALENDAR_KIND,
-  };
+  });
 }

@@ -32,7 +32,6 @@ export const flowBehaviour: Behaviour<FlowState, FlowMessage, FlowReply, FlowEff
   decode: decodeFlow,
   encode: encodeFlow,
   receive,
-  resident: () => false,
   cached: true,
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },

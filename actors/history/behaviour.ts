@@ -11,7 +11,12 @@
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Draft,
+  type Indexing,
+  passiveIndexing,
+  type Snapshot,
+} from "../../runtime/snapshot.ts";
 import type { FindQuery } from "../../runtime/store/port.ts";
 import { type RangeName, stepExpiryMs, stepStartMs } from "./ranges.ts";
 import { SeriesTable } from "./series_table.ts";
@@ -115,9 +120,6 @@ export const historyBehaviour: Behaviour<HistoryRecord, HistoryMessage, never, n
     message.kind === "add"
       ? add(state, message.deltas.filter((delta) => lacks(state, delta)))
       : { state: { ...state, expireAtMs: 0 }, effects: [] },
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 function add(record: HistoryRecord, deltas: readonly Delta[]): Step<HistoryRecord, never, never> {
@@ -131,12 +133,5 @@ function add(record: HistoryRecord, deltas: readonly Delta[]): Step<HistoryRecor
 }
 
 function indexingOf(expireAtMs: number | null): Indexing {
-  return {
-    wakeAtMs: null,
-    lane: HISTORY_KIND,
-    rank: 0,
-    expireAtMs,
-    labels: [],
-    tally: HISTORY_KIND,
-  };
+  return passiveIndexing(HISTORY_KIND, { expireAtMs });
 }

@@ -1,7 +1,6 @@
-import { actorId } from "../../runtime/ids.ts";
+import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { InstanceId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "../executor/port.ts";
 import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob, newJob } from "./codec.ts";
@@ -178,7 +177,7 @@ for (const state of JOB_STATES) {
 Deno.test("jobBehaviour() keeps exactly running jobs in memory, and adopts them by their label", () => {
   for (const state of JOB_STATES) {
     const job = jobIn(state);
-    assert.equal(behaviour.resident(job), state === "running");
+    assert.equal(behaviour.resident!(job), state === "running");
     const { label } = behaviour.adopts ?? { label: "" };
     assert.equal(behaviour.encode(job).index.labels.includes(label), state === "running");
   }

@@ -37,8 +37,6 @@ export const limiterBehaviour: Behaviour<
   receive: claim,
   resident: ({ gates }) =>
     [...gates.values()].some(({ holders }) => holders.some(({ held }) => held > 0)),
-  wakes: null,
-  adopts: null,
 };
 
 function claim(

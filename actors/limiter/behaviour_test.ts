@@ -142,10 +142,10 @@ Deno.test("starts are granted with their times, in parts for each node that clai
 Deno.test("a limit without holders and starts is left out, and the actor may expire", () => {
   const { tell, state } = setup();
   tell("a", { gate: "k", want: 1 });
-  assert.ok(limiterBehaviour.resident(state()));
+  assert.ok(limiterBehaviour.resident!(state()));
   tell("a", { gate: "k", keep: 0, want: 0 });
   assert.equal(state().gates.size, 0);
-  assert.ok(!limiterBehaviour.resident(state()));
+  assert.ok(!limiterBehaviour.resident!(state()));
 });
 
 Deno.test("unused keys are dropped when their span is over, or their node has ended (limiter.LI2)", () => {
@@ -156,7 +156,7 @@ Deno.test("unused keys are dropped when their span is over, or their node has en
   tell("a", { gate: "used", starts: 1 });
   tell("a", { gate: "used", starts: 0 });
   assert.ok(
-    !limiterBehaviour.resident(state()),
+    !limiterBehaviour.resident!(state()),
     "what is remembered of starts need not be in memory",
   );
   tell("b", { gate: "lost", want: 2 });

@@ -7,7 +7,7 @@
 import type { Stored } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../../runtime/ids.ts";
-import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { type Draft, passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
 import { type KeyLimits, type RunLimits, UNLIMITED } from "./limits.ts";
 import type { Starts } from "./rate_window.ts";
 import type { LimiterState, PermitHolder } from "./state.ts";
@@ -66,14 +66,7 @@ export function encodeLimiter({ version, limits, keys, turns, gates }: LimiterSt
   };
   return {
     head: JSON.stringify(head),
-    index: {
-      wakeAtMs: null,
-      lane: LIMITER_KIND,
-      rank: 0,
-      expireAtMs: null,
-      labels: [],
-      tally: LIMITER_KIND,
-    },
+    index: passiveIndexing(LIMITER_KIND),
   };
 }
 

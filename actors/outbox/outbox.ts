@@ -108,9 +108,7 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
           return unreachable(message);
       }
     },
-    resident: () => false,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-    adopts: null,
   };
 }
 

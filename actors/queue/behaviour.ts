@@ -7,7 +7,12 @@
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Draft,
+  type Indexing,
+  passiveIndexing,
+  type Snapshot,
+} from "../../runtime/snapshot.ts";
 import { type KeyLimits, type RunLimits, sameKeyLimits, sameLimits } from "../limiter/limits.ts";
 import { type QueueMessage, type QueueReply, type QueueState, updatedQueue } from "./state.ts";
 
@@ -40,9 +45,6 @@ export const queueBehaviour: Behaviour<QueueState, QueueMessage, QueueReply, nev
   decode: decodeQueue,
   encode: (state) => ({ head: encodeHead(state), index: indexingOf(state) }),
   receive: set,
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 /** The draft of a queue's settings, when they are changed for the first time, at `nowMs`. */
@@ -98,14 +100,7 @@ function areLimits(value: unknown): value is RunLimits {
 }
 
 function indexingOf({ name }: QueueState): Indexing {
-  return {
-    wakeAtMs: null,
-    lane: QUEUE_KIND,
-    rank: 0,
-    expireAtMs: null,
-    labels: [LABEL_SETTINGS, `queue=${name}`],
-    tally: QUEUE_KIND,
-  };
+  return passiveIndexing(QUEUE_KIND, { labels: [LABEL_SETTINGS, `queue=${name}`] });
 }
 
 function parse(text: string): Record<string, unknown> {

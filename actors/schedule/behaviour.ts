@@ -67,9 +67,7 @@ export function scheduleBehaviour(
       receive(state, message, {
         ...{ context, timetableOf, reportMissed, reportPaused, beginTrace, quotas },
       }),
-    resident: () => false,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-    adopts: null,
     reindexes: { among: [LABEL_KEPT], isOld: isWithoutQueue, message: { kind: "reindex" } },
   };
 }

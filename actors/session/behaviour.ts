@@ -16,7 +16,12 @@
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Draft,
+  type Indexing,
+  passiveIndexing,
+  type Snapshot,
+} from "../../runtime/snapshot.ts";
 
 /** The provider's information about a user. */
 export interface SessionFacts {
@@ -93,9 +98,6 @@ export const sessionBehaviour: Behaviour<SessionState, SessionMessage, SessionRe
         return answer({ ...state, endsAtMs: 0, checkingUntilMs: null }, "done");
     }
   },
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 /** The draft of a session that begins at `nowMs`. */
@@ -142,8 +144,5 @@ function encodeHead({ facts: _, ...head }: SessionState): string {
 
 /** It expires at its end. */
 function indexingOf({ endsAtMs }: SessionState): Indexing {
-  return {
-    ...{ wakeAtMs: null, lane: SESSION_KIND, rank: 0, expireAtMs: endsAtMs },
-    ...{ labels: [], tally: SESSION_KIND },
-  };
+  return passiveIndexing(SESSION_KIND, { expireAtMs: endsAtMs });
 }

@@ -90,9 +90,7 @@ export const uniqueKeyBehaviour: Behaviour<
   decode: decodeUniqueKey,
   encode: (state) => ({ head: JSON.stringify(state), index: indexingOf(state) }),
   receive: (state, message, { nowMs }) => receive(state, message, nowMs),
-  resident: () => false,
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-  adopts: null,
 };
 
 /** The unique key of a hash, and of all jobs `<hash>@…`; throws `InvariantError` when the hash is invalid. */

@@ -61,9 +61,7 @@ export function webhookBehaviour(
       const inserts = [...step.carries?.inserts ?? [], ...options.report(event, context)];
       return { ...step, carries: { ...step.carries, inserts } };
     },
-    resident: () => false,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-    adopts: null,
   };
 }
 

@@ -7,7 +7,7 @@
 import type { Stored } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { type Draft, passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
 import { keptEventId, webhookActorId } from "./ids.ts";
 import type { WebhookEvent } from "./event.ts";
 import { EVENTS_KEPT_MS, WEBHOOK_KEPT_MS, type WebhookSpec, type WebhookState } from "./state.ts";
@@ -94,14 +94,7 @@ export function draftOfEvent(
     createdAtMs: nowMs,
     head: "null",
     body: JSON.stringify(event),
-    index: {
-      wakeAtMs: null,
-      lane: KEPT_EVENT_KIND,
-      rank: 0,
-      expireAtMs: nowMs + EVENTS_KEPT_MS,
-      labels: [],
-      tally: KEPT_EVENT_KIND,
-    },
+    index: passiveIndexing(KEPT_EVENT_KIND, { expireAtMs: nowMs + EVENTS_KEPT_MS }),
   };
 }
 

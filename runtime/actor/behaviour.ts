@@ -90,22 +90,20 @@ export interface Behaviour<State, Message, Reply, Effect> {
   receive(state: State, message: Message, context: ReducerContext): Step<State, Reply, Effect>;
   /** Tells whether a message concludes what a provisional step has begun (actor.B4); absent: none does. */
   concludes?(message: Message): boolean;
-  /** True while the actor must stay in memory, e.g. because an attempt of it is running here. */
-  resident(state: State): boolean;
+  /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */
+  resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
   readonly cached?: true;
   /**
    * The message that a wake-up becomes, by the lane that had room for the actor; and, if it has any, the message for an
-   * actor that is due but waits for room. Null: actors of this kind are never woken.
+   * actor that is due but waits for room. Absent: actors of this kind are never woken.
    */
-  readonly wakes:
-    | {
-      readonly wake: (id: ActorId, lane: string) => Message;
-      readonly overdue: (() => Message) | null;
-    }
-    | null;
+  readonly wakes?: {
+    readonly wake: (id: ActorId, lane: string) => Message;
+    readonly overdue: (() => Message) | null;
+  };
   /** A new owner of a shard sends this message to every actor there that carries the label. */
-  readonly adopts: { readonly label: string; readonly message: Message } | null;
+  readonly adopts?: { readonly label: string; readonly message: Message };
   /** Absent: all versions have indexed these actors alike. */
   readonly reindexes?: Reindexing<Message>;
 }

@@ -127,7 +127,7 @@ export class Cell<State, Message, Reply, Effect> {
       if (!envelope) break;
       this.#handle(envelope);
     }
-    if (this.#status !== "ready" || this.behaviour.resident(this.#state as State)) return;
+    if (this.#status !== "ready" || this.behaviour.resident?.(this.#state as State)) return;
     this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state: this.#state });
   }
 

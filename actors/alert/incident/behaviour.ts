@@ -38,9 +38,7 @@ export function incidentBehaviour(
         ...{ context, beginTrace, installation: installation?.() },
         ...{ rules: rules(), rule: rules().find(({ name }) => name === state.subject.rule) },
       }),
-    resident: () => false,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-    adopts: null,
   };
 }
 

@@ -9,7 +9,7 @@
 import type { Behaviour } from "../../../runtime/actor/behaviour.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { actorId } from "../../../runtime/ids.ts";
-import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
+import { type Draft, passiveIndexing, type Snapshot } from "../../../runtime/snapshot.ts";
 import { ALERT_ID_PREFIX } from "../ids.ts";
 import type { AlertRule } from "../rule.ts";
 import type { StoredChannel } from "./stored_channel.ts";
@@ -68,14 +68,7 @@ export const settingsBehaviour: Behaviour<
   decode: decodeSettings,
   encode: (state) => ({
     head: JSON.stringify(state),
-    index: {
-      wakeAtMs: null,
-      lane: SETTINGS_KIND,
-      rank: 0,
-      expireAtMs: null,
-      labels: [],
-      tally: SETTINGS_KIND,
-    },
+    index: passiveIndexing(SETTINGS_KIND),
   }),
   receive: (state, message, { nowMs }) => {
     const next = bounded(changed(state, message, nowMs));
@@ -83,9 +76,6 @@ export const settingsBehaviour: Behaviour<
       ? { state, reply: next, effects: [] }
       : { state: next, reply: { kind: "done" }, effects: ["changed"] };
   },
-  resident: () => false,
-  wakes: null,
-  adopts: null,
 };
 
 /** What is inserted before the first change. */
