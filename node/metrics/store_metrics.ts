@@ -8,9 +8,8 @@
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { StoreOp } from "../../runtime/store/faulty_store.ts";
 import type { Store, TransitionWrites, Write, WriteOutcome } from "../../runtime/store/port.ts";
-import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
+import { type StoreOp, wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { type Histogram, HistogramMetric, type Metric } from "../../runtime/telemetry/meters.ts";
 import { BATCH_BOUNDS, CALL_BOUNDS } from "./limits.ts";
 

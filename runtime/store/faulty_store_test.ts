@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import { actorId } from "../ids.ts";
-import { type FaultPlan, FaultyStore, type StoreCall } from "./faulty_store.ts";
+import { type FaultPlan, faultyStore, type StoreCall } from "./faulty_store.ts";
 import { MemoryStore } from "./memory.ts";
 import { insert, ME, read, SHARDS } from "./testing/fixtures.ts";
 import { storeContract } from "./contract.ts";
@@ -41,7 +41,7 @@ function setup(plan: FaultPlan) {
     calls.push(call);
     return plan;
   };
-  return { inner, clock, calls, store: new FaultyStore(inner, { clock, decide }) };
+  return { inner, clock, calls, store: faultyStore(inner, { clock, decide }) };
 }
 
 function isFault(code: string) {
@@ -51,30 +51,30 @@ function isFault(code: string) {
 
 storeContract("faulty without faults", (parameters) => {
   const inner = new MemoryStore({ wallMs: () => 0 }, parameters);
-  return Promise.resolve(new FaultyStore(inner, { clock: new ManualClock(), decide: () => ({}) }));
+  return Promise.resolve(faultyStore(inner, { clock: new ManualClock(), decide: () => ({}) }));
 });
 
 for (const code of ["unavailable", "full", "read-only"] as const) {
-  Deno.test(`FaultyStore refuses as \`${code}\` and applies nothing`, async () => {
+  Deno.test(`faultyStore refuses as \`${code}\` and applies nothing`, async () => {
     const { store, inner } = setup({ fault: code });
     await assert.rejects(store.apply([insert("a")]), isFault(code));
     assert.equal(await read(inner, "a"), undefined);
   });
 }
 
-Deno.test("FaultyStore times out before it applies", async () => {
+Deno.test("faultyStore times out before it applies", async () => {
   const { store, inner } = setup({ fault: "timeout-before" });
   await assert.rejects(store.apply([insert("a")]), isFault("timeout"));
   assert.equal(await read(inner, "a"), undefined);
 });
 
-Deno.test("FaultyStore times out after it applied", async () => {
+Deno.test("faultyStore times out after it applied", async () => {
   const { store, inner } = setup({ fault: "timeout-after" });
   await assert.rejects(store.apply([insert("a")]), isFault("timeout"));
   assert.equal((await read(inner, "a"))?.version, 1);
 });
 
-Deno.test("FaultyStore applies late, after its caller timed out", async () => {
+Deno.test("faultyStore applies late, after its caller timed out", async () => {
   const { store, inner, clock } = setup({ fault: "timeout-late", replyDelayMs: 5, lateMs: 20 });
   const refused = assert.rejects(store.apply([insert("a")]), isFault("timeout"));
   await clock.advance(5);
@@ -84,7 +84,7 @@ Deno.test("FaultyStore applies late, after its caller timed out", async () => {
   assert.equal((await read(inner, "a"))?.version, 1);
 });
 
-Deno.test("FaultyStore delays the call and its answer", async () => {
+Deno.test("faultyStore delays the call and its answer", async () => {
   const { store, inner, clock } = setup({ delayMs: 10, replyDelayMs: 10 });
   let answered = false;
   const call = store.apply([insert("a")]).then(() => answered = true);
@@ -98,7 +98,7 @@ Deno.test("FaultyStore delays the call and its answer", async () => {
   assert.equal(answered, true);
 });
 
-Deno.test("FaultyStore numbers its calls and names their operations", async () => {
+Deno.test("faultyStore numbers its calls and names their operations", async () => {
   const { store, calls } = setup({});
   await store.load([actorId("a")]);
   await store.renew(ME, { ttlMs: 1, opening: true });

@@ -2,8 +2,10 @@
  * Wraps every call of a store, without repeating its twenty methods.
  * @module
  */
-import type { StoreOp } from "./faulty_store.ts";
 import type { Store } from "./port.ts";
+
+/** A method of the store that can fail. */
+export type StoreOp = Exclude<keyof Store, "close" | "commitWritesMax" | "backup">;
 
 /** Runs in place of a call: it may call `work` once, later or never, and may change the answer. */
 export type StoreInterceptor = <Answer>(

@@ -7,7 +7,7 @@
 import type { ActorRef } from "../actor/behaviour.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { FindQuery, FoundPage, JournalLine, LabelsQuery } from "../store/port.ts";
+import type { Store } from "../store/port.ts";
 
 /** The outcome of a creation. */
 export type CreateOutcome =
@@ -29,7 +29,8 @@ export interface ShardView {
 }
 
 /** See the module's header. Methods that reach the store reject with `Fault` (see its codes). */
-export interface ActorSystem {
+export interface ActorSystem
+  extends Pick<Store, "find" | "tallies" | "labelCounts" | "journal" | "sweep"> {
   /** Inserts an actor; once that is durable, it is woken at its time. */
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome>;
   /** A handle on an actor of `kind`; nothing is loaded yet. */
@@ -38,20 +39,8 @@ export interface ActorSystem {
   read(id: ActorId): Promise<Snapshot | undefined>;
   /** The same of up to `LOAD_IDS_MAX` actors, in the order of their ids. */
   readAll(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]>;
-  /** A page of a search over committed snapshots. */
-  find(query: FindQuery): Promise<FoundPage>;
-  /** How many actors of `kind` are in each tally. */
-  tallies(kind: string): Promise<ReadonlyMap<string, number>>;
-  /** How many actors carry each of some labels. */
-  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>>;
-  /** Lines of one of an actor's journals. */
-  journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
-  ): Promise<readonly JournalLine[]>;
   /** Adds durable lines to one of an actor's journals; false when the actor does not exist or this node lost its shard. */
   append(entry: { id: ActorId; stream: string; lines: readonly string[] }): Promise<boolean>;
-  /** Deletes up to `limit` actors that have expired by `nowMs` now, with all that belongs to them; returns how many. */
-  sweep(query: { readonly nowMs: number; readonly limit: number }): Promise<number>;
   /** The shard of `id`. */
   shardOf(id: ActorId): ShardId;
   readiness(): Readiness;

@@ -3,14 +3,10 @@
  * @module
  */
 import type { InstanceId, NodeName, ShardId } from "../ids.ts";
-import {
-  type FaultPlan,
-  FaultyStore,
-  type StoreCall,
-  type StoreOp,
-} from "../store/faulty_store.ts";
+import { type FaultPlan, faultyStore, type StoreCall } from "../store/faulty_store.ts";
 import { MemoryStore } from "../store/memory.ts";
-import type { Claimant } from "../store/port.ts";
+import type { Claimant, Store } from "../store/port.ts";
+import type { StoreOp } from "../store/wrapped_driver.ts";
 import type { VirtualClock } from "./virtual_clock.ts";
 
 /** A claimant by its short name: node `a`, its instance `a1`. */
@@ -26,14 +22,14 @@ export function shardsOf(count: number): ShardId[] {
 /** `truth` is the store itself, `store` applies the faults. */
 export class ControlledStore {
   readonly truth: MemoryStore;
-  readonly store: FaultyStore;
+  readonly store: Store;
   readonly calls: StoreOp[] = [];
   readonly #plans = new Map<StoreOp, FaultPlan[]>();
   #always: (call: StoreCall) => FaultPlan = () => ({});
 
   constructor(clock: VirtualClock, options: { shards: number }) {
     this.truth = new MemoryStore(clock, options);
-    this.store = new FaultyStore(this.truth, { clock, decide: (call) => this.#decide(call) });
+    this.store = faultyStore(this.truth, { clock, decide: (call) => this.#decide(call) });
   }
 
   /** The faults of the next calls of `op`, one plan each. */

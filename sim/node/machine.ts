@@ -10,7 +10,7 @@
 import { actorId, type InstanceId, type NodeName } from "../../runtime/ids.ts";
 import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
-import { FaultyStore } from "../../runtime/store/faulty_store.ts";
+import { faultyStore } from "../../runtime/store/faulty_store.ts";
 import type { Observe, SimEvent } from "../record/events.ts";
 import type { Mutation } from "../mutations/mutation.ts";
 import type { Plan } from "../plan.ts";
@@ -71,7 +71,7 @@ export class Machine {
       this.#options;
     const boot = `${name}.${++this.#boots}`;
     const rate = new CallRate(time, (calls) => observe({ kind: "hammered", boot, calls }));
-    const store = new FaultyStore(recorder.storeOf(boot), {
+    const store = faultyStore(recorder.storeOf(boot), {
       clock: time,
       decide: ({ op }) => {
         rate.count();

@@ -2,7 +2,8 @@
  * StoreFaults: decides the delays and faults of store calls, by a profile.
  * @module
  */
-import type { FaultPlan, StoreOp } from "../../runtime/store/faulty_store.ts";
+import type { FaultPlan } from "../../runtime/store/faulty_store.ts";
+import type { StoreOp } from "../../runtime/store/wrapped_driver.ts";
 import type { FaultProfile } from "../plan.ts";
 import type { Random } from "./random.ts";
 

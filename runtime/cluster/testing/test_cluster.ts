@@ -7,7 +7,7 @@
  */
 import { type ActorId, actorId, type InstanceId, type NodeName, shardOf } from "../../ids.ts";
 import { metaOf } from "../../membership/testing/member_fixtures.ts";
-import { type FaultPlan, FaultyStore } from "../../store/faulty_store.ts";
+import { type FaultPlan, faultyStore } from "../../store/faulty_store.ts";
 import { MemoryStore } from "../../store/memory.ts";
 import { NodeSystem } from "../../system/node_system.ts";
 import {
@@ -68,7 +68,7 @@ export class TestCluster {
     const effects: string[] = [];
     const transport = this.#losing(this.hub.open({ node, boot, address }));
     let faults = (): FaultPlan => ({});
-    const store = new FaultyStore(this.truth, { clock, decide: () => faults() });
+    const store = faultyStore(this.truth, { clock, decide: () => faults() });
     let seed = name.charCodeAt(0);
     const chance = () => (seed = seed * 16_807 % 2_147_483_647) / 2_147_483_647;
     const cluster = new Cluster({

@@ -6,23 +6,14 @@
  * @module
  */
 import type { ActorId, ShardId } from "../../ids.ts";
-import type { DueEntry, Snapshot } from "../../snapshot.ts";
+import type { Snapshot } from "../../snapshot.ts";
 import type {
   AcquireOutcome,
   Claimant,
-  DueRange,
-  Fence,
   FindQuery,
   FoundPage,
-  JournalLine,
-  LabelsQuery,
-  LaneQuery,
-  LanesPage,
-  LanesQuery,
-  RangeQuery,
   Renewal,
   Reservation,
-  Session,
   Store,
   StoreBackup,
   Write,
@@ -46,6 +37,16 @@ type SqliteOptions = DatabaseOptions & {
 
 /** One per file and machine: a second one is refused with `unavailable`. */
 export class SqliteStore implements Store {
+  readonly labelCounts = this.#remote("labelCounts");
+  readonly tallies = this.#remote("tallies");
+  readonly journal = this.#remote("journal");
+  readonly lanes = this.#remote("lanes");
+  readonly dueInLane = this.#remote("dueInLane");
+  readonly dueBetween = this.#remote("dueBetween");
+  readonly sweep = this.#remote("sweep");
+  readonly leave = this.#remote("leave");
+  readonly sessions = this.#remote("sessions");
+  readonly fences = this.#remote("fences");
   readonly backup: Store["backup"];
   readonly #channel: ThreadClient;
   #closing: Promise<void> | undefined;
@@ -86,46 +87,8 @@ export class SqliteStore implements Store {
     return { snapshots: unpackSnapshots(page.snapshots) as Snapshot[], cursor: page.cursor };
   }
 
-  labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>> {
-    return this.#call("labelCounts", query);
-  }
-
-  tallies(kind: string): Promise<ReadonlyMap<string, number>> {
-    return this.#call("tallies", kind);
-  }
-
-  journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
-  ): Promise<readonly JournalLine[]> {
-    return this.#call("journal", query);
-  }
-
-  lanes(query: LanesQuery): Promise<LanesPage> {
-    return this.#call("lanes", query);
-  }
-
-  dueInLane(query: LaneQuery): Promise<readonly DueEntry[]> {
-    return this.#call("dueInLane", query);
-  }
-
-  dueBetween(query: RangeQuery): Promise<DueRange> {
-    return this.#call("dueBetween", query);
-  }
-
-  sweep(query: { nowMs: number; limit: number }): Promise<number> {
-    return this.#call("sweep", query);
-  }
-
   renew(claimant: Claimant, options: { ttlMs: number; opening: boolean }): Promise<Renewal> {
     return this.#call("renew", { claimant, ...options });
-  }
-
-  leave(claimant: Claimant): Promise<void> {
-    return this.#call("leave", claimant);
-  }
-
-  sessions(): Promise<readonly Session[]> {
-    return this.#call("sessions");
   }
 
   acquire(claimant: Claimant, shards: readonly ShardId[]): Promise<readonly AcquireOutcome[]> {
@@ -138,10 +101,6 @@ export class SqliteStore implements Store {
     reservation?: Reservation,
   ): Promise<void> {
     return this.#call("release", { claimant, shards, ...(reservation ? { reservation } : {}) });
-  }
-
-  fences(): Promise<readonly Fence[]> {
-    return this.#call("fences");
   }
 
   async #backup(warn: SqliteOptions["warn"]): Promise<StoreBackup | null> {
@@ -181,6 +140,11 @@ export class SqliteStore implements Store {
     } finally {
       this.#channel.end("the store is closed");
     }
+  }
+
+  /** A method of the engine whose argument and answer need no packing. */
+  #remote<O extends EngineOp>(op: O) {
+    return (...argument: Parameters<Engine[O]>) => this.#call(op, ...argument);
   }
 
   async #call<O extends EngineOp>(
