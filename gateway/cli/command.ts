@@ -70,12 +70,12 @@ export type ReadText = (path: string) => string;
 
 /** What a command takes, and how it is explained. */
 export interface CommandForm {
-  /** Least and most operands… */
-  readonly operands: readonly [number, number];
-  /** …as help shows them: `NAME [PAYLOAD]`. */
+  /** Its operands, as help shows them: `NAME [PAYLOAD]`; absent: none. */
   readonly takes?: string;
+  /** Least and most operands, where `takes` has a list. */
+  readonly operands?: readonly [number, number];
   /** Beside the global ones. */
-  readonly options: readonly OptionName[];
+  readonly options?: readonly OptionName[];
   /** One line, beginning in lower case. */
   readonly summary: string;
   /** What options mean here, where that is not what they mean elsewhere. */
@@ -129,6 +129,12 @@ export function outlineOf(args: readonly string[]) {
     token.kind === "option" && !Object.hasOwn(FORMS, token.name)
   );
   return { words: positionals, unknown: unknown.map(({ index }) => args[index]!.split("=")[0]!) };
+}
+
+/** Least and most operands of a command. */
+export function operandRange({ operands, takes }: CommandForm): readonly [number, number] {
+  const words = takes?.split(" ") ?? [];
+  return operands ?? [words.filter((word) => !word.startsWith("[")).length, words.length];
 }
 
 /** Said of an option that was given twice. */

@@ -13,6 +13,7 @@ import {
   type Command,
   type Commands,
   EXIT,
+  operandRange,
   outlineOf,
   parseCommand,
   type ProgramCommand,
@@ -55,10 +56,8 @@ export type NoPlan =
   | { readonly kind: "version" };
 
 const COMPLETION_COMMAND: ProgramCommand = {
-  operands: [1, 1],
   takes: SHELLS.join("|"),
   summary: "print what makes the shell complete commands and options",
-  options: [],
   examples: ["completion bash"],
   run: ({ operands: [asked] }, world) => {
     const shell = SHELLS.find((known) => known === asked);
@@ -141,7 +140,7 @@ function nameOf(positionals: readonly string[]): [name: string, operands: readon
 }
 
 function strayOption(option: string, name: string | null): Error {
-  const known = [...GLOBAL_OPTIONS, ...COMMANDS[name ?? ""]?.options ?? ["version"]];
+  const known = [...GLOBAL_OPTIONS, ...name === null ? ["version"] : COMMANDS[name]?.options ?? []];
   const hint = didYouMean(option.replace(/^-+/, ""), known, "--");
   return new Error(`${name === null ? "there is" : `${name} takes`} no ${option}${hint}`);
 }
@@ -160,12 +159,12 @@ function plan(
   command: Command,
   { operands, values, notes, defaultUrl, readText }: Arguments,
 ): RequestPlan | ProgramPlan {
-  const [least, most] = command.operands;
+  const [least, most] = operandRange(command);
   if (operands.length < least || operands.length > most) {
     const hint = operands.length > most && most > 0 ? ": quote what has spaces" : "";
     throw new Error(`${name} takes ${command.takes ?? "no operands"}${hint}`);
   }
-  const known: readonly string[] = [...GLOBAL_OPTIONS, ...command.options];
+  const known: readonly string[] = [...GLOBAL_OPTIONS, ...command.options ?? []];
   const stray = Object.keys(values).find((option) => !known.includes(option));
   if (stray !== undefined) throw strayOption(`--${stray}`, name);
   const asking = {

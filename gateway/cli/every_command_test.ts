@@ -86,7 +86,7 @@ async function run(
       });
     },
   });
-  const takesName = (COMMANDS[name]?.operands[1] ?? 0) > 0;
+  const takesName = COMMANDS[name]?.takes !== undefined;
   const more = ARGUMENTS[name]?.(id, queue) ?? (takesName ? [id] : []);
   const done = execute([...name.split(" "), ...more], world, { version: "1" });
   // Whoever follows a job hears of its end.

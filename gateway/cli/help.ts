@@ -40,12 +40,12 @@ export function overview(sections: readonly Section[]): string {
 
 /** One command: its options, and examples. */
 export function helpOf(name: string, form: CommandForm): string {
-  const options = form.options.length === 0 ? "" : " [OPTION…]";
+  const options = form.options === undefined ? "" : " [OPTION…]";
   return [
     `${PROGRAM} ${call(name, form)}${options}`,
     paragraph(`${form.summary.charAt(0).toUpperCase()}${form.summary.slice(1)}.`),
     `Example:\n${form.examples.map((example) => `  ${PROGRAM} ${example}`).join("\n")}`,
-    ...(form.options.length === 0
+    ...(form.options === undefined
       ? []
       : [`Options:\n${optionLines(form.options, form.meanings ?? {})}`]),
     `Everywhere:\n${optionLines(GLOBAL_OPTIONS, {})}`,

@@ -32,10 +32,7 @@ export function table(
 }
 
 /** A page as text; below it, when it is not the last one, which option goes on. */
-export function pageText(
-  rows: string,
-  { option, cursor }: { readonly option: string; readonly cursor: unknown },
-): string {
+export function pageText(rows: string, cursor: unknown, option = "cursor"): string {
   const more = cursor === null ? [] : [`more: --${option} ${cursor}`];
   return [...(rows === "" ? [] : [rows]), ...more].join("\n");
 }

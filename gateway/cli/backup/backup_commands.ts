@@ -14,10 +14,8 @@ const storeFiles = () => import("../../../runtime/store/sqlite/store_file.ts");
 /** The commands by their names. */
 export const BACKUP_COMMANDS: Commands = {
   backup: {
-    operands: [1, 1],
     takes: "FILE",
     summary: "save the embedded store of a running node to a new file, and check it",
-    options: [],
     examples: ["backup backups/monday.db"],
     run: (plan, world) => {
       const [file, client] = [pathOf(plan.operands[0]), connect(plan, world)];
@@ -35,10 +33,8 @@ export const BACKUP_COMMANDS: Commands = {
     },
   },
   restore: {
-    operands: [2, 2],
     takes: "FILE STORE",
     summary: "check a backup and make a new embedded store of it (asks no node)",
-    options: [],
     examples: ["restore backups/monday.db data/orrery.db"],
     run: ({ operands, json }, world) => {
       const [from, to] = [pathOf(operands[0]), pathOf(operands[1])];
@@ -51,10 +47,8 @@ export const BACKUP_COMMANDS: Commands = {
     },
   },
   vacuum: {
-    operands: [1, 1],
     takes: "STORE",
     summary: "shrink a backup, or the store of a stopped node (asks no node)",
-    options: [],
     examples: ["vacuum data/orrery.db"],
     run: ({ operands, json }, world) => {
       const file = pathOf(operands[0]);

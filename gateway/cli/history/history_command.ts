@@ -11,7 +11,6 @@ const COLUMNS = ["COMPLETED", "FAILED", "RETRIED", "RUN P50", "RUN P95", "LAG P9
 
 /** `orrery history`. */
 export const HISTORY_COMMAND: RequestCommand = {
-  operands: [0, 1],
   takes: "[hour|day|week]",
   summary: "show throughput, failures, run times and start lag of the last hour, day or week",
   options: ["name", "queue", "by"],

@@ -30,9 +30,7 @@ function commandsOf(what: keyof typeof KINDS): Record<string, RequestCommand> {
   const pathOf = (name = "") => `/alerts/${what}s/${encodeURIComponent(name)}`;
   return {
     [`${what}s`]: {
-      operands: [0, 0],
       summary: `list the ${what}s of alerts`,
-      options: [],
       examples: [`${what}s`],
       request: () => ({
         path: `/alerts/${what}s`,
@@ -40,10 +38,8 @@ function commandsOf(what: keyof typeof KINDS): Record<string, RequestCommand> {
       }),
     },
     [`${what} put`]: {
-      operands: [2, 2],
       takes: "NAME JSON",
       summary: `create or change a ${what}; JSON may be @FILE or - (stdin)`,
-      options: [],
       examples: [`${what} put ${example}`],
       request: ([name, json = ""], _, readText) => ({
         method: "PUT",
@@ -53,10 +49,8 @@ function commandsOf(what: keyof typeof KINDS): Record<string, RequestCommand> {
       }),
     },
     [`${what} delete`]: {
-      operands: [1, 1],
       takes: "NAME",
       summary: `delete a ${what}`,
-      options: [],
       examples: [`${what} delete old`],
       request: ([name]) => ({
         method: "DELETE",

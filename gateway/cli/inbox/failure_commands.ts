@@ -56,7 +56,6 @@ const search: RunProgram = async (plan, world) => {
 /** The commands by their names. */
 export const FAILURE_COMMANDS: Commands = {
   "failures": {
-    operands: [0, 0],
     summary: "list failed jobs grouped by error",
     options: ["queue", "dismissed", "limit"],
     meanings: { queue: FILTER_MEANINGS.queue },
@@ -67,10 +66,8 @@ export const FAILURE_COMMANDS: Commands = {
     }),
   },
   "failure get": {
-    operands: [1, 1],
     takes: "GROUP",
     summary: "show a group, with the stack of its latest error",
-    options: [],
     examples: [`failure get ${GROUP}`],
     request: ([id = ""]) => ({
       path: `/failures/${encodeURIComponent(id)}`,
@@ -81,7 +78,6 @@ export const FAILURE_COMMANDS: Commands = {
   "failure dismiss": onGroup("dismiss", "take all jobs of a group out of the inbox"),
   "failure restore": onGroup("restore", "put a dismissed group back into the inbox"),
   "failure silence": {
-    operands: [1, 1],
     takes: "GROUP",
     summary: "raise no alerts for this error for a while; --for 0s ends that",
     options: ["for", "note"],
@@ -109,7 +105,6 @@ export const FAILURE_COMMANDS: Commands = {
     }),
   },
   "search": {
-    operands: [1, 1],
     takes: "TEXT",
     summary: "find jobs by a part of their payload or error; Ctrl-C stops it",
     options: ["state", ...FILTER.filter((name) => name !== "search"), "limit"],
@@ -118,7 +113,6 @@ export const FAILURE_COMMANDS: Commands = {
     run: search,
   },
   "matches": {
-    operands: [0, 0],
     summary: "count the jobs of a filter",
     options: ["state", ...FILTER],
     meanings: FILTER_MEANINGS,
@@ -140,7 +134,7 @@ function filterOf({ values, json }: ProgramPlan, world: World): Query {
 
 function onGroup(command: "retry" | "dismiss" | "restore", summary: string): ProgramCommand {
   return {
-    ...{ operands: [1, 1], takes: "GROUP", summary, options: ["dry-run"] },
+    ...{ takes: "GROUP", summary, options: ["dry-run"] },
     examples: [`failure ${command} ${GROUP}${command === "restore" ? "~dismissed" : ""}`],
     run: async (plan, world) => {
       const client = connect(plan, world);

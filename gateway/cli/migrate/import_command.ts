@@ -47,7 +47,6 @@ function sourceOf(operand: string): keyof typeof SOURCE_OPTIONS {
 
 /** The command. */
 export const IMPORT_COMMAND: ProgramCommand = {
-  operands: [1, 1],
   takes: "FILE|URL",
   summary: "import jobs from JSON, YAML or CSV, or from cron, Sidekiq, BullMQ or pg-boss",
   options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],

@@ -40,10 +40,8 @@ const NO_TEST = /no test specified/;
 
 /** The command. */
 export const INIT_COMMAND: ProgramCommand = {
-  operands: [0, 1],
   takes: "[DIR]",
   summary: "write a first handler, its test, and what runs them (asks no node)",
-  options: [],
   examples: ["init"],
   run: ({ operands: [dir = "."] }, world) => {
     for (const [name, text] of Object.entries(FILES)) {

@@ -17,7 +17,6 @@ const RATE = /^([1-9]\d{0,5})\/(\S+)$/;
 
 /** The command. */
 export const KEY_COMMAND: ProgramCommand = {
-  operands: [0, 0],
   summary: "make an API key, and the line with its hash for security.keys (asks no node)",
   options: ["name", "scopes", "namespaces", "expires", "rate"],
   meanings: { name: "whose it is; the audit log names it", rate: "requests per span, like 100/1s" },

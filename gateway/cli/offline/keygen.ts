@@ -7,10 +7,8 @@ import { keyFileText, newKeyPair } from "../../../runtime/transport/zmq/key_file
 
 /** The command. */
 export const KEYGEN_COMMAND: ProgramCommand = {
-  operands: [1, 1],
   takes: "FILE",
   summary: "make a key file for the nodes of a cluster (asks no node)",
-  options: [],
   examples: ["keygen cluster.key"],
   run: async ({ operands }, world) => {
     const { code, text } = await keygen(operands);

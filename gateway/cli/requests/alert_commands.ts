@@ -8,36 +8,27 @@ import { card, pageText, table } from "../table.ts";
 /** The commands by their names. */
 export const ALERT_COMMANDS: Commands = {
   "alerts": {
-    operands: [0, 0],
     summary: "list incidents, those that are over too",
     examples: ["alerts --status firing"],
     options: ["status", "limit", "cursor"],
     request: (_, { status, limit, cursor }) => ({
       path: `/alerts${queryText({ status, limit, cursor })}`,
       show: ({ alerts, cursor }) =>
-        pageText(table((alerts as Answer[]).map(alertRow), ALERT_COLUMNS), {
-          option: "cursor",
-          cursor,
-        }),
+        pageText(table((alerts as Answer[]).map(alertRow), ALERT_COLUMNS), cursor),
     }),
   },
   "alert counts": {
-    operands: [0, 0],
     summary: "count the events that the asked node has raised, by kind",
     examples: ["alert counts"],
-    options: [],
     request: () => ({ path: "/alerts/counts", show: ({ raised }) => card(raised as Answer) }),
   },
   "alert get": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show an incident",
     examples: ["alert get 3f2a"],
-    options: [],
     request: ([id]) => ({ path: alert(id), show: card }),
   },
   "alert silence": {
-    operands: [1, 1],
     takes: "ID",
     summary: "tell nobody of it for a while, but that it is over",
     examples: ["alert silence 3f2a --for 2h --note 'known, being repaired'"],
@@ -50,7 +41,6 @@ export const ALERT_COMMANDS: Commands = {
     }),
   },
   "alert close": {
-    operands: [1, 1],
     takes: "ID",
     summary: "say that it is over, where nothing else does",
     examples: ["alert close 3f2a --note 'the node was removed'"],
@@ -63,11 +53,9 @@ export const ALERT_COMMANDS: Commands = {
     }),
   },
   "alert test": {
-    operands: [1, 1],
     takes: "CHANNEL",
     summary: "tell a channel something, and wait for what comes of it",
     examples: ["alert test ops"],
-    options: [],
     request: ([channel]) => ({
       method: "POST",
       path: "/alerts/test",

@@ -11,10 +11,8 @@ import { table } from "../table.ts";
 /** The commands by their names. */
 export const CALENDAR_COMMANDS: Commands = {
   "calendars": {
-    operands: [0, 0],
     summary: "list the calendars that schedules can exclude",
     examples: ["calendars"],
-    options: [],
     request: () => ({
       path: "/calendars",
       show: ({ calendars }) =>
@@ -31,7 +29,6 @@ export const CALENDAR_COMMANDS: Commands = {
     takes: "NAME DATE\u2026|FILE",
     summary: "make one, or give it other dates; FILE ends in .ics, .json, .csv or .txt",
     examples: ["calendar put de-holidays 2027-12-25 2027-12-26"],
-    options: [],
     request: ([name, ...given], _, readText) => ({
       method: "PUT",
       path: calendar(name),
@@ -40,22 +37,18 @@ export const CALENDAR_COMMANDS: Commands = {
     }),
   },
   "calendar get": {
-    operands: [1, 1],
     takes: "NAME",
     summary: "show its dates",
     examples: ["calendar get de-holidays"],
-    options: [],
     request: ([name]) => ({
       path: calendar(name),
       show: ({ dates }) => (dates as string[]).join("\n"),
     }),
   },
   "calendar delete": {
-    operands: [1, 1],
     takes: "NAME",
     summary: "delete it: nothing is excluded by it any more",
     examples: ["calendar delete de-holidays"],
-    options: [],
     request: ([name]) => ({ method: "DELETE", path: calendar(name), show: line }),
   },
 };

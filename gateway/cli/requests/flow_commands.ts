@@ -8,21 +8,19 @@ import { pageText, table } from "../table.ts";
 /** The commands by their names. */
 export const FLOW_COMMANDS: Commands = {
   "flows": {
-    operands: [0, 0],
     summary: "list flows",
     examples: ["flows --state running"],
     options: ["state", "limit", "cursor"],
     request: (_, { state, limit, cursor }) => ({
       path: `/flows${queryText({ state, limit, cursor })}`,
       show: ({ flows, cursor }) =>
-        pageText(table((flows as Answer[]).map(flowRow), ["ID", "STATE", "CREATED", "JOBS"]), {
-          option: "cursor",
+        pageText(
+          table((flows as Answer[]).map(flowRow), ["ID", "STATE", "CREATED", "JOBS"]),
           cursor,
-        }),
+        ),
     }),
   },
   "flow create": {
-    operands: [1, 1],
     takes: "REQUEST",
     summary: "submit jobs that wait for one another; REQUEST is JSON, @FILE or -",
     examples: [
@@ -42,11 +40,9 @@ export const FLOW_COMMANDS: Commands = {
     },
   },
   "flow get": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show a flow and its jobs",
     examples: ["flow get order-7"],
-    options: [],
     request: ([id]) => ({
       path: flow(id),
       show: (answer) =>
@@ -54,19 +50,15 @@ export const FLOW_COMMANDS: Commands = {
     }),
   },
   "flow cancel": {
-    operands: [1, 1],
     takes: "ID",
     summary: "cancel all of it",
     examples: ["flow cancel order-7"],
-    options: [],
     request: ([id]) => ({ method: "DELETE", path: flow(id), show: flowLine }),
   },
   "flow retry": {
-    operands: [1, 1],
     takes: "ID",
     summary: "run again what did not complete",
     examples: ["flow retry order-7"],
-    options: [],
     request: ([id]) => ({ method: "POST", path: `${flow(id)}/retry`, show: flowLine }),
   },
 };

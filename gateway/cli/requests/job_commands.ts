@@ -29,7 +29,6 @@ const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName
 /** The commands by their names. */
 export const JOB_COMMANDS: Commands = {
   "submit": {
-    operands: [1, 2],
     takes: "NAME [PAYLOAD]",
     summary: "submit a job; PAYLOAD is JSON, @FILE or - (stdin)",
     options: [
@@ -55,15 +54,12 @@ export const JOB_COMMANDS: Commands = {
     }),
   },
   "get": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show a job",
-    options: [],
     examples: ["get order-7"],
     request: ([id]) => ({ path: job(id), show: jobCard }),
   },
   "list": {
-    operands: [0, 0],
     summary: "list jobs",
     options: ["state", ...FILTER, ...PAGE],
     meanings: FILTER_MEANINGS,
@@ -71,7 +67,6 @@ export const JOB_COMMANDS: Commands = {
     request: (_, values) => listed(values, jobTable),
   },
   "failed": {
-    operands: [0, 0],
     summary: "list failed jobs, and why they failed",
     options: [...FILTER, ...PAGE],
     meanings: FILTER_MEANINGS,
@@ -82,7 +77,6 @@ export const JOB_COMMANDS: Commands = {
     request: (_, values) => listed({ ...values, state: "failed" }, failureTable),
   },
   "logs": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show what a job has logged",
     options: ["after", "limit", "follow"],
@@ -95,10 +89,8 @@ export const JOB_COMMANDS: Commands = {
     }),
   },
   "steps": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show the steps that a job has completed",
-    options: [],
     examples: ["steps order-7"],
     request: ([id]) => ({
       path: `${job(id)}/steps`,
@@ -110,7 +102,6 @@ export const JOB_COMMANDS: Commands = {
     }),
   },
   "counts": {
-    operands: [0, 0],
     summary: "count jobs by state and queue",
     options: ["queue"],
     examples: ["counts"],
@@ -121,7 +112,6 @@ export const JOB_COMMANDS: Commands = {
     ...{ method: "POST", suffix: "/run", example: "run order-7" },
   }),
   "retry": {
-    operands: [1, 1],
     takes: "ID",
     summary: "run a finished job again",
     options: ["payload", "from-start"],
@@ -138,10 +128,8 @@ export const JOB_COMMANDS: Commands = {
   },
   "update": UPDATE_COMMAND,
   "purge": {
-    operands: [1, 1],
     takes: "ID",
     summary: "delete a finished job for good, with its log and its steps",
-    options: [],
     examples: ["purge order-7"],
     request: ([id]) => ({
       method: "POST",
@@ -164,7 +152,7 @@ function onOne(
   },
 ): RequestCommand {
   return {
-    ...{ operands: [1, 1], takes: "ID", options: [], summary, examples: [example] },
+    ...{ takes: "ID", summary, examples: [example] },
     request: ([id]) => ({ method, path: job(id) + suffix, show: jobLine }),
   };
 }
@@ -174,7 +162,6 @@ function onMany(
   summary: string,
 ): RequestCommand {
   return {
-    operands: [0, 0],
     options: [
       ...["state", ...FILTER, "ids", "all"] as const,
       ...(command === "dismiss" ? ["undo"] as const : []),
@@ -201,10 +188,7 @@ function onMany(
           limit: optionalNumber("limit", limit),
         }),
         show: ({ matched, done, refused, cursor }) =>
-          pageText(`${matched} matched  ${done} done  ${refused} refused`, {
-            option: "cursor",
-            cursor,
-          }),
+          pageText(`${matched} matched  ${done} done  ${refused} refused`, cursor),
         // Without a state, jobs match that the command is not for.
         failed: ({ done, refused }) =>
           ids ? done !== new Set(ids).size : state !== undefined && refused !== 0,
@@ -231,10 +215,7 @@ function jobTable({ jobs, cursor }: Answer): string {
   const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt }) =>
     [id, state, name, queue, runAt].map(String)
   );
-  return pageText(table(rows, ["ID", "STATE", "NAME", "QUEUE", "RUN AT"]), {
-    option: "cursor",
-    cursor,
-  });
+  return pageText(table(rows, ["ID", "STATE", "NAME", "QUEUE", "RUN AT"]), cursor);
 }
 
 /** A list that is looked at: of several tags the last one counts. */
@@ -252,7 +233,7 @@ function failureTable({ jobs, cursor }: Answer): string {
   const rows = (jobs as Answer[]).map(({ id, name, finishedAt, error }) => {
     return [id, name, finishedAt ?? "-", errorLine(error) || "-"].map(String);
   });
-  return pageText(table(rows, ["ID", "NAME", "FAILED AT", "ERROR"]), { option: "cursor", cursor });
+  return pageText(table(rows, ["ID", "NAME", "FAILED AT", "ERROR"]), cursor);
 }
 
 /** A row per queue, a column per state that any job is in. */

@@ -18,7 +18,6 @@ export function jobLine({ id, state, name, runAt }: Answer): string {
 
 /** `update`. */
 export const UPDATE_COMMAND: RequestCommand = {
-  operands: [1, 1],
   takes: "ID",
   summary: "change a job that waits; what is not given stays",
   options: [

@@ -32,10 +32,8 @@ const MEANINGS = {
 /** The commands by their names. */
 export const KEY_COMMANDS: Commands = {
   "keys": {
-    operands: [0, 0],
     summary: "list the API keys, and when each was last used",
     examples: ["keys"],
-    options: [],
     request: () => ({
       path: "/keys",
       show: ({ keys, usesSince }) => {
@@ -46,14 +44,11 @@ export const KEY_COMMANDS: Commands = {
     }),
   },
   "whoami": {
-    operands: [0, 0],
     summary: "show whose key is used, and what it may do",
     examples: ["whoami"],
-    options: [],
     request: () => ({ path: "/me", show: card }),
   },
   "key add": {
-    operands: [1, 1],
     takes: "NAME",
     summary: "make an API key that all nodes take at once; prints it, once",
     examples: ["key add ci --scopes read,write --namespaces billing --expires 90d"],
@@ -68,7 +63,6 @@ export const KEY_COMMANDS: Commands = {
     }),
   },
   "key change": {
-    operands: [1, 1],
     takes: "NAME",
     summary: "let a key do more or less, or give it an end: what the options name",
     examples: ["key change ci --scopes read --expires 7d"],
@@ -81,11 +75,9 @@ export const KEY_COMMANDS: Commands = {
     },
   },
   "key revoke": {
-    operands: [1, 1],
     takes: "NAME",
     summary: "refuse a key on all nodes at once, and end what it has opened",
     examples: ["key revoke ci"],
-    options: [],
     request: ([name]) => ({ method: "DELETE", path: key(name), show: () => `${name}  revoked` }),
   },
 };

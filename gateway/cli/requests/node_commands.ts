@@ -10,16 +10,12 @@ import { table } from "../table.ts";
 /** The commands by their names. */
 export const NODE_COMMANDS: Commands = {
   "nodes": {
-    operands: [0, 0],
     summary: "list the nodes of the cluster",
-    options: [],
     examples: ["nodes"],
     request: () => ({ path: "/cluster", show: nodeTable }),
   },
   "health": {
-    operands: [0, 0],
     summary: "tell whether the asked node is ready, and if not, why",
-    options: [],
     examples: ["health"],
     run: async (plan, world) => {
       const { response, text } = await exchange({ ...plan, path: "/readyz" }, world);
@@ -30,9 +26,7 @@ export const NODE_COMMANDS: Commands = {
     },
   },
   "metrics": {
-    operands: [0, 0],
     summary: "print the asked node's metrics, as Prometheus reads them",
-    options: [],
     examples: ["metrics"],
     run: async (plan, world) => {
       const { response, text } = await exchange({ ...plan, path: "/metrics" }, world);
@@ -42,10 +36,8 @@ export const NODE_COMMANDS: Commands = {
     },
   },
   "drain": {
-    operands: [1, 1],
     takes: "NODE",
     summary: "let a node finish its work and leave",
-    options: [],
     examples: ["drain a"],
     request: ([id = ""]) => ({
       method: "POST",
@@ -54,16 +46,12 @@ export const NODE_COMMANDS: Commands = {
     }),
   },
   "handlers": {
-    operands: [0, 0],
     summary: "list the handlers that the asked node has loaded, and what is wrong with its files",
-    options: [],
     examples: ["handlers"],
     request: () => ({ path: "/handlers", show: handlerTable }),
   },
   "handlers reload": {
-    operands: [0, 0],
     summary: "have the asked node read its handlers folder again",
-    options: [],
     examples: ["handlers reload"],
     request: () => ({
       method: "POST",

@@ -7,10 +7,8 @@ import { table } from "../table.ts";
 
 /** The list of queues. */
 export const QUEUES_COMMAND: RequestCommand = {
-  operands: [0, 0],
   summary: "list the queues and their limits",
   examples: ["queues"],
-  options: [],
   request: () => ({
     path: "/queues",
     show: ({ queues }) =>
@@ -25,7 +23,6 @@ export const QUEUES_COMMAND: RequestCommand = {
 
 /** One queue. */
 export const QUEUE_COMMAND: RequestCommand = {
-  operands: [1, 1],
   takes: "NAME",
   summary: "show a queue, or set what the options name",
   examples: [

@@ -43,7 +43,6 @@ const AFTER = "only times after this one, as in 2027-01-01T00:00:00Z";
 /** The commands by their names. */
 export const SCHEDULE_COMMANDS: Commands = {
   "schedules": {
-    operands: [0, 0],
     summary: "list recurring schedules",
     examples: ["schedules --state active"],
     options: ["state", "name", "search", "limit", "cursor"],
@@ -54,14 +53,10 @@ export const SCHEDULE_COMMANDS: Commands = {
     request: (_, { state, name, search, limit, cursor }) => ({
       path: `/schedules${queryText({ state, name, search, limit, cursor })}`,
       show: ({ schedules, cursor }) =>
-        pageText(table((schedules as Answer[]).map(scheduleRow), SCHEDULE_COLUMNS), {
-          option: "cursor",
-          cursor,
-        }),
+        pageText(table((schedules as Answer[]).map(scheduleRow), SCHEDULE_COLUMNS), cursor),
     }),
   },
   "schedule create": {
-    operands: [1, 2],
     takes: "NAME [PAYLOAD]",
     summary: "create one whose job is NAME; PAYLOAD is JSON, @FILE or -",
     examples: [
@@ -76,7 +71,6 @@ export const SCHEDULE_COMMANDS: Commands = {
     },
   },
   "schedule preview": {
-    operands: [0, 0],
     summary: "show when one would fire",
     examples: ["schedule preview --cron '0 2 * * *' --timezone Europe/Berlin"],
     options: [...TIMING, "limit", "after"],
@@ -89,15 +83,12 @@ export const SCHEDULE_COMMANDS: Commands = {
       ),
   },
   "schedule get": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show a schedule",
     examples: ["schedule get nightly"],
-    options: [],
     request: ([id]) => ({ path: schedule(id), show: card }),
   },
   "schedule next": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show when it fires next",
     examples: ["schedule next nightly --count 3"],
@@ -109,7 +100,6 @@ export const SCHEDULE_COMMANDS: Commands = {
     }),
   },
   "schedule occurrences": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show what was decided about each of its times",
     examples: ["schedule occurrences nightly --limit 20"],
@@ -117,14 +107,10 @@ export const SCHEDULE_COMMANDS: Commands = {
     request: ([id], { after, limit, order }) => ({
       path: `${schedule(id)}/occurrences${queryText({ after, limit, order })}`,
       show: ({ occurrences, cursor }) =>
-        pageText(table((occurrences as Answer[]).map(entryRow), ENTRY_COLUMNS), {
-          option: "after",
-          cursor,
-        }),
+        pageText(table((occurrences as Answer[]).map(entryRow), ENTRY_COLUMNS), cursor, "after"),
     }),
   },
   "schedule pause": {
-    operands: [1, 1],
     takes: "ID",
     summary: "stop it from firing",
     examples: ["schedule pause nightly --note stocktaking"],
@@ -133,24 +119,19 @@ export const SCHEDULE_COMMANDS: Commands = {
       post(`${schedule(id)}/pause`, scheduleLine, note === undefined ? undefined : { note }),
   },
   "schedule resume": {
-    operands: [1, 1],
     takes: "ID",
     summary: "let it fire again",
     examples: ["schedule resume nightly"],
-    options: [],
     request: ([id]) => post(`${schedule(id)}/resume`, scheduleLine),
   },
   "schedule trigger": {
-    operands: [1, 1],
     takes: "ID",
     summary: "fire now",
     examples: ["schedule trigger nightly"],
-    options: [],
     request: ([id]) =>
       post(`${schedule(id)}/trigger`, ({ jobId, flowId }) => String(flowId ?? jobId)),
   },
   "schedule backfill": {
-    operands: [3, 3],
     takes: "ID FROM TO",
     summary: "make the jobs of past times that have none",
     examples: [
@@ -169,11 +150,9 @@ export const SCHEDULE_COMMANDS: Commands = {
     },
   },
   "schedule delete": {
-    operands: [1, 1],
     takes: "ID",
     summary: "delete it; its jobs stay",
     examples: ["schedule delete nightly"],
-    options: [],
     request: ([id]) => ({ method: "DELETE", path: schedule(id), show: scheduleLine }),
   },
 };

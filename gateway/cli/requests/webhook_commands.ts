@@ -15,11 +15,9 @@ import {
 import { card, table } from "../table.ts";
 
 const plain = (verb: string, summary: string): Command => ({
-  operands: [1, 1],
   takes: "ID",
   summary,
   examples: [`webhook ${verb} billing`],
-  options: [],
   request: ([id]) => ({ method: "POST", path: `${webhook(id)}/${verb}`, show: line }),
 });
 
@@ -34,17 +32,14 @@ const SETTINGS = {
 /** The commands by their names. */
 export const WEBHOOK_COMMANDS: Commands = {
   "webhooks": {
-    operands: [0, 0],
     summary: "list the webhooks, and how far their receivers are",
     examples: ["webhooks"],
-    options: [],
     request: () => ({
       path: "/webhooks",
       show: ({ webhooks }) => table((webhooks as Answer[]).map(row), COLUMNS),
     }),
   },
   "webhook create": {
-    operands: [2, 2],
     takes: "ID URL",
     summary: "have the news of jobs sent there; prints the secret that signs them, once",
     examples: ["webhook create billing https://example.com/in --states completed,failed"],
@@ -58,7 +53,6 @@ export const WEBHOOK_COMMANDS: Commands = {
     }),
   },
   "webhook put": {
-    operands: [2, 2],
     takes: "ID URL",
     summary: "replace all its settings; the secret stays unless one is given",
     examples: ["webhook put billing https://example.com/in --states failed"],
@@ -69,19 +63,15 @@ export const WEBHOOK_COMMANDS: Commands = {
     }),
   },
   "webhook get": {
-    operands: [1, 1],
     takes: "ID",
     summary: "show a webhook",
     examples: ["webhook get billing"],
-    options: [],
     request: ([id]) => ({ path: webhook(id), show: card }),
   },
   "webhook test": {
-    operands: [1, 1],
     takes: "ID",
     summary: "send an event that is none, and say what came of it",
     examples: ["webhook test billing"],
-    options: [],
     request: ([id]) => ({
       method: "POST",
       path: `${webhook(id)}/test`,
@@ -92,7 +82,6 @@ export const WEBHOOK_COMMANDS: Commands = {
   "webhook pause": plain("pause", "send nothing for a while; events wait"),
   "webhook resume": plain("resume", "send what waits, and what comes"),
   "webhook replay": {
-    operands: [1, 1],
     takes: "ID",
     summary: "go on with an earlier event, or a later one",
     examples: ["webhook replay billing --from 2027-01-01T00:00:00Z"],
@@ -110,11 +99,9 @@ export const WEBHOOK_COMMANDS: Commands = {
     },
   },
   "webhook delete": {
-    operands: [1, 1],
     takes: "ID",
     summary: "delete a webhook",
     examples: ["webhook delete billing"],
-    options: [],
     request: ([id]) => ({ method: "DELETE", path: webhook(id), show: line }),
   },
 };

@@ -13,7 +13,6 @@ const FILES_MAX = 1_000;
 /** The commands by their names. */
 export const RUN_COMMANDS = {
   watch: {
-    operands: [0, 1],
     takes: "[ID]",
     summary: "follow a job to its end, or without ID all jobs as they change",
     options: ["state", "name", "queue", "count"],
@@ -30,7 +29,6 @@ export const RUN_COMMANDS = {
     run: apply,
   },
   bench: {
-    operands: [0, 0],
     summary: "measure how fast jobs are taken and done",
     options: ["count", "batch", "concurrency", "name", "payload", "queue"],
     meanings: {
