@@ -220,7 +220,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   /** A page of jobs; the filter's fields are those of `GET /jobs`. */
   async jobs(filter: Query = {}): Promise<Page<"jobs", Job>> {
     const path = `/jobs?${new URLSearchParams(filter)}`;
-    return (await this.#requester.send<Page<"jobs", Job>>({ path })).body;
+    return await this.#requester.call("GET", path);
   }
 
   /** All jobs of a filter, to count them or to act on them; nothing is asked yet. */
@@ -231,14 +231,14 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
   async counts({ queue }: { readonly queue?: string } = {}): Promise<JobCounts> {
     const path = `/jobs/counts${queue === undefined ? "" : `?${new URLSearchParams({ queue })}`}`;
-    return (await this.#requester.send<JobCounts>({ path })).body;
+    return await this.#requester.call("GET", path);
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */
   async history(query: HistoryQuery = {}): Promise<JobHistory> {
     const given = Object.entries(query).filter(([, value]) => value !== undefined);
     const path = `/history?${new URLSearchParams(given)}`;
-    return (await this.#requester.send<JobHistory>({ path })).body;
+    return await this.#requester.call("GET", path);
   }
 
   /**

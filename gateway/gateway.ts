@@ -97,8 +97,6 @@ export interface GatewayServices {
 
 /** A gateway, not yet listening. */
 export interface Gateway {
-  /** The routes, without the door. */
-  readonly app: Hono;
   /** Answers a request (gateway.G1). `connection`: what it came over, for the audit log. */
   fetch(request: Request, connection?: Connection): Response | Promise<Response>;
   /** Refuses requests that could change something (gateway.G3). Idempotent. */
@@ -134,7 +132,6 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const { hosts, names } = options;
   const policy = createRequestPolicy({ hosts, names, requestsMax: limits.requestsMax, lifecycle });
   return {
-    app,
     fetch: guarded(app, { door: policy, lifecycle, unexpected }),
     refuseWork: () => lifecycle.stop(),
     get underWay() {

@@ -12,3 +12,8 @@ const { process } = globalThis;
 /** The module `name`, as in `node:crypto`. */
 export const builtinModule: typeof process.getBuiltinModule = (name: string) =>
   process.getBuiltinModule(name);
+
+/** The SHA-256 of `text`. */
+export function sha256(text: string, encoding: "hex" | "base64" | "base64url" = "hex"): string {
+  return builtinModule("node:crypto").createHash("sha256").update(text).digest(encoding);
+}

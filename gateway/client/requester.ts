@@ -101,6 +101,15 @@ export class Requester {
     return this.#attempts;
   }
 
+  /** The body of the answer to a plain request. Rejects as {@link send} does. */
+  async call<Body>(
+    method: NonNullable<ApiRequest["method"]>,
+    path: string,
+    json?: unknown,
+  ): Promise<Body> {
+    return (await this.send<Body>({ method, path, json })).body;
+  }
+
   /**
    * Sends until it is answered. Rejects with a `RefusedError`, an `UnreachableError`, an `UnsendableError`, or the
    * signal's reason.

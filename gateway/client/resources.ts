@@ -22,43 +22,43 @@ export class Schedules {
 
   /** Creates it, or replaces its whole spec; may be repeated. */
   async put(id: string, spec: Document): Promise<Document> {
-    return await call(this.#requester, "PUT", schedule(id), spec);
+    return await this.#requester.call("PUT", schedule(id), spec);
   }
 
   /** The schedule. */
   async get(id: string): Promise<Document> {
-    return await call(this.#requester, "GET", schedule(id));
+    return await this.#requester.call("GET", schedule(id));
   }
 
   /** A page of them. */
   async list(query: Query = {}): Promise<Page<"schedules", Document>> {
-    return await call(this.#requester, "GET", `/schedules?${new URLSearchParams(query)}`);
+    return await this.#requester.call("GET", `/schedules?${new URLSearchParams(query)}`);
   }
 
   /** Deletes it; its jobs stay. */
   async delete(id: string): Promise<Document> {
-    return await call(this.#requester, "DELETE", schedule(id));
+    return await this.#requester.call("DELETE", schedule(id));
   }
 
   /** Stops it from firing; `note` says why, for people. */
   async pause(id: string, note?: string): Promise<Document> {
     const body = note === undefined ? undefined : { note };
-    return await call(this.#requester, "POST", `${schedule(id)}/pause`, body);
+    return await this.#requester.call("POST", `${schedule(id)}/pause`, body);
   }
 
   /** Lets it fire again. */
   async resume(id: string): Promise<Document> {
-    return await call(this.#requester, "POST", `${schedule(id)}/resume`);
+    return await this.#requester.call("POST", `${schedule(id)}/resume`);
   }
 
   /** Fires now: `{jobId}`. Not repeated without an answer. */
   async trigger(id: string): Promise<Document> {
-    return await call(this.#requester, "POST", `${schedule(id)}/trigger`);
+    return await this.#requester.call("POST", `${schedule(id)}/trigger`);
   }
 
   /** When it fires next. */
   async next(id: string, count = 10): Promise<Document> {
-    return await call(this.#requester, "GET", `${schedule(id)}/next?count=${count}`);
+    return await this.#requester.call("GET", `${schedule(id)}/next?count=${count}`);
   }
 
   /** When one that says `timing` would fire; nothing is made. */
@@ -86,22 +86,22 @@ export class Flows {
 
   /** The flow and its jobs. */
   async get(id: string): Promise<Document> {
-    return await call(this.#requester, "GET", flow(id));
+    return await this.#requester.call("GET", flow(id));
   }
 
   /** A page of them. */
   async list(query: Query = {}): Promise<Page<"flows", Document>> {
-    return await call(this.#requester, "GET", `/flows?${new URLSearchParams(query)}`);
+    return await this.#requester.call("GET", `/flows?${new URLSearchParams(query)}`);
   }
 
   /** Cancels all of it. */
   async cancel(id: string): Promise<Document> {
-    return await call(this.#requester, "DELETE", flow(id));
+    return await this.#requester.call("DELETE", flow(id));
   }
 
   /** Runs again what did not complete. */
   async retry(id: string): Promise<Document> {
-    return await call(this.#requester, "POST", `${flow(id)}/retry`);
+    return await this.#requester.call("POST", `${flow(id)}/retry`);
   }
 }
 
@@ -115,17 +115,17 @@ export class Queues {
 
   /** `{queues}`: all that have jobs or settings, or are in the configuration. */
   async list(): Promise<Document> {
-    return await call(this.#requester, "GET", "/queues");
+    return await this.#requester.call("GET", "/queues");
   }
 
   /** Its settings, and what of them is in use. */
   async get(name: string): Promise<Document> {
-    return await call(this.#requester, "GET", `/queue/${encodeURIComponent(name)}`);
+    return await this.#requester.call("GET", `/queue/${encodeURIComponent(name)}`);
   }
 
   /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
   async put(name: string, settings: Document): Promise<Document> {
-    return await call(this.#requester, "PUT", `/queue/${encodeURIComponent(name)}`, settings);
+    return await this.#requester.call("PUT", `/queue/${encodeURIComponent(name)}`, settings);
   }
 }
 
@@ -139,22 +139,22 @@ export class Keys {
 
   /** All that hold: `{keys, usesSince}`. */
   async list(): Promise<Document> {
-    return await call(this.#requester, "GET", "/keys");
+    return await this.#requester.call("GET", "/keys");
   }
 
   /** Makes one: `{key}` is the key itself, this once. Not repeated without an answer. */
   async create(name: string, grant: Document): Promise<Document> {
-    return await call(this.#requester, "POST", "/key", { name, ...grant });
+    return await this.#requester.call("POST", "/key", { name, ...grant });
   }
 
   /** Changes what `changes` names. */
   async change(name: string, changes: Document): Promise<Document> {
-    return await call(this.#requester, "PUT", `/key/${encodeURIComponent(name)}`, changes);
+    return await this.#requester.call("PUT", `/key/${encodeURIComponent(name)}`, changes);
   }
 
   /** Refuses it on all nodes from now on. */
   async revoke(name: string): Promise<Document> {
-    return await call(this.#requester, "DELETE", `/key/${encodeURIComponent(name)}`);
+    return await this.#requester.call("DELETE", `/key/${encodeURIComponent(name)}`);
   }
 }
 
@@ -164,12 +164,12 @@ export class NodeHandlers {
 
   /** `{node, handlers, problems, loading}`: what is loaded, and what is wrong with which file. */
   async get(): Promise<Document> {
-    return await call(this.requester, "GET", "/handlers");
+    return await this.requester.call("GET", "/handlers");
   }
 
   /** Has the node read its handlers folder again; the same, as it is then. */
   async reload(): Promise<Document> {
-    return await call(this.requester, "POST", "/handlers/reload");
+    return await this.requester.call("POST", "/handlers/reload");
   }
 }
 
@@ -179,15 +179,4 @@ function schedule(id: string): string {
 
 function flow(id: string): string {
   return `/flow/${encodeURIComponent(id)}`;
-}
-
-async function call<Body>(
-  requester: Requester,
-  ...[method, path, json]: [
-    method: "GET" | "POST" | "PUT" | "DELETE",
-    path: string,
-    json?: Document,
-  ]
-): Promise<Body> {
-  return (await requester.send<Body>({ method, path, ...(json !== undefined && { json }) })).body;
 }

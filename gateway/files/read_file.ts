@@ -2,9 +2,9 @@
  * ReadFile: what a sent file holds, by the readers of the command line.
  * @module
  */
-import { createHash } from "node:crypto";
 import { readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
 import { FileError, orFileError } from "../cli/import/file_error.ts";
 import { jobsOf } from "../cli/import/job_file.ts";
@@ -75,7 +75,7 @@ async function readJobs(text: string, options: TableOptions): Promise<JobFileRea
 
 /** Equal jobs are counted in `seen`, and differ by that. */
 function digestOf(json: string, seen: Map<string, number>): string {
-  const digest = createHash("sha256").update(json).digest("hex").slice(0, 16);
+  const digest = sha256(json).slice(0, 16);
   const before = seen.get(digest) ?? 0;
   seen.set(digest, before + 1);
   return before === 0 ? digest : `${digest}-${before}`;

@@ -16,18 +16,18 @@ import {
   type FlowJobPlan,
   type FlowPlan,
 } from "../../actors/flow/spec.ts";
+import type { Naming } from "../../services/jobs/service.ts";
+import { fingerprintsOf, namingOf } from "../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 import { type FlowJobRequest, type FlowRequest, flowRequestSchema } from "./flow_request.ts";
 import { type JobDefaults, jobTemplate } from "../jobs/job_request.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
-import { type Fingerprints, fingerprintsOf } from "../../services/jobs/submit/fingerprint.ts";
-import type { FlowNaming } from "../../services/flows/service.ts";
 
 /** A flow that may be stored. */
 export interface FlowSubmission {
   readonly plan: FlowPlan;
-  readonly naming: FlowNaming;
+  readonly naming: Naming;
 }
 
 /** Keys of a ring that an error names. */
@@ -69,7 +69,7 @@ export class FlowParser {
       traceId,
       fingerprint: prints?.exact ?? null,
     };
-    return { plan, naming: naming(id, idempotencyKey, prints) };
+    return { plan, naming: namingOf(id, idempotencyKey, prints) };
   }
 
   /** Every job with its defaults; the callback's payload must have room for a member. */
@@ -181,15 +181,4 @@ function cycleText(ring: readonly string[]): string {
 
 function flowProblem(errors: readonly FieldError[]): Problem {
   return invalid(errors.slice(0, FIELD_ERRORS_MAX), "unsound-flow");
-}
-
-function naming(
-  id: string | undefined,
-  key: string | null,
-  prints: Fingerprints | undefined,
-): FlowNaming {
-  if (id !== undefined) return { kind: "own", id };
-  if (key === null) return { kind: "generated" };
-  const rounded = prints?.rounded;
-  return { kind: "idempotent", key, ...(rounded !== undefined && { rounded }) };
 }

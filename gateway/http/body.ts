@@ -165,6 +165,11 @@ async function countedBytes(
     }
     chunks.push(read.value);
   }
+  return joined(chunks, total);
+}
+
+/** `chunks`, of `total` bytes, in one piece. */
+export function joined(chunks: readonly Uint8Array[], total: number): Uint8Array {
   const all = new Uint8Array(total);
   let at = 0;
   for (const chunk of chunks) {

@@ -2,7 +2,7 @@
  * Reply: successful answers.
  * @module
  */
-import { builtinModule } from "../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
 
 /** JSON text of a `Value`: payloads and results are sent as they are stored, and never parsed on their way out. */
 export class JsonText<Value> {
@@ -58,7 +58,7 @@ export function withWarnings(text: string, warnings: readonly string[]): string 
 
 /** A page that may load nothing but `style`, which stands in it. */
 export function page(html: string, style: string, status = 200): Response {
-  const hash = builtinModule("node:crypto").createHash("sha256").update(style).digest("base64");
+  const hash = sha256(style, "base64");
   return new Response(html, {
     status,
     headers: {

@@ -22,7 +22,7 @@ export function listen(
 ): ServedGateway {
   const { hosts, tls } = config.node;
   const http = { ...config.node.http, reusePort: siblings !== undefined };
-  const fetch = behindPublicUrl(hosts.publicUrl, (...asked) => front.fetch(...asked));
+  const fetch = behindPublicUrl(hosts.publicUrl, front.fetch.bind(front));
   const gateway = { fetch, stop: () => front.stop() };
   if (tls === null) return serveGateway(gateway, http);
   const warn = (message: string) => log("warn", message, { event: "tls.unusable" });

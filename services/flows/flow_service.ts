@@ -23,14 +23,14 @@ import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { IdempotentNaming, Naming, RequestedBy } from "../jobs/service.ts";
 import { firstTakenId } from "../jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../jobs/submit/fingerprint.ts";
 import { reserveQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId } from "../jobs/submit/submission.ts";
-import type { IdempotentNaming, RequestedBy } from "../jobs/service.ts";
 import { unanswered } from "../refused.ts";
-import type { FlowCreation, FlowNaming, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
+import type { FlowCreation, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
 
 /** Tries to find a free generated id, or to catch a flow that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
@@ -54,7 +54,7 @@ export function createFlowService(deps: FlowServiceDeps): FlowService {
 class Flows implements FlowService {
   constructor(private readonly deps: FlowServiceDeps) {}
 
-  async create(plan: FlowPlan, naming: FlowNaming): Promise<FlowCreation> {
+  async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     await reserveQuota(this.deps.quotas, jobsOfPlan(plan).map(({ job }) => job));
     switch (naming.kind) {
       case "own":

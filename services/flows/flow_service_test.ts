@@ -5,10 +5,10 @@ import { planOf } from "../../actors/flow/testing/samples.ts";
 import { draftOfJob } from "../../actors/job/codec.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { IdMaker } from "../../runtime/ids.ts";
+import type { Naming } from "../jobs/service.ts";
 import { idempotentJobId } from "../jobs/submit/submission.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { createFlowService } from "./flow_service.ts";
-import type { FlowNaming } from "./service.ts";
 
 Deno.test("a flow that is sent twice at once is one flow, though its first job is there already", async () => {
   const plan = { ...planOf({ a: [] }), fingerprint: "print" };
@@ -21,7 +21,7 @@ Deno.test("a flow that is sent twice at once is one flow, though its first job i
       return super.readAll(ids);
     }
   }
-  const create = async (naming: FlowNaming) => {
+  const create = async (naming: Naming) => {
     const system = new Hasty(NOW_MS);
     const ids = new IdMaker((count) => new Uint8Array(count));
     return await createFlowService({ system, clock: system.clock, ids }).create(plan, naming);

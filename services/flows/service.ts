@@ -7,7 +7,7 @@
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import type { FlowState, FlowStateName } from "../../actors/flow/state.ts";
 import type { Within } from "../jobs/search.ts";
-import type { IdempotentNaming, RequestedBy } from "../jobs/service.ts";
+import type { Naming, RequestedBy } from "../jobs/service.ts";
 import type { Unanswered } from "../refused.ts";
 
 /** A flow, as committed. */
@@ -16,13 +16,6 @@ export interface FlowRecord {
   readonly version: number;
   readonly flow: FlowState;
 }
-
-/** How a submission names its flow. */
-export type FlowNaming =
-  | { readonly kind: "generated" }
-  /** The user's own id: taken ids are `taken`. */
-  | { readonly kind: "own"; readonly id: string }
-  | IdempotentNaming;
 
 /** What became of a submission. */
 export type FlowCreation =
@@ -47,7 +40,7 @@ export interface FlowPage {
 
 /** The node's flows. Methods that reach the store reject with `Fault`. */
 export interface FlowService {
-  create(plan: FlowPlan, naming: FlowNaming): Promise<FlowCreation>;
+  create(plan: FlowPlan, naming: Naming): Promise<FlowCreation>;
   get(id: string): Promise<FlowRecord | undefined>;
   /** The newest first. */
   list(

@@ -41,14 +41,15 @@ export interface JobWaitReason {
   readonly detail: string;
 }
 
-/** How a submission names its job. */
-export type JobNaming =
+/** How a submission names its job or flow. */
+export type Naming =
   | { readonly kind: "generated" }
   /** The user's own id: taken ids are `taken`. */
   | { readonly kind: "own"; readonly id: string }
-  | IdempotentNaming
-  /** One that shares a key with others. */
-  | { readonly kind: "gated"; readonly gate: DedupRule };
+  | IdempotentNaming;
+
+/** A job may also share a key with others. */
+export type JobNaming = Naming | { readonly kind: "gated"; readonly gate: DedupRule };
 
 /** From an Idempotency-Key: the same request again is `replayed`, another one is `key-reused`. */
 export interface IdempotentNaming {

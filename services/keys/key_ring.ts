@@ -8,7 +8,7 @@
  * all hashes are compared, without a branch on the outcome.
  * @module
  */
-import { builtinModule } from "../../runtime/builtin_module_driver.ts";
+import { builtinModule, sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { RequestRate } from "../rates/token_bucket.ts";
 import type { Principal, Scope } from "../access/permissions.ts";
 
@@ -101,7 +101,7 @@ export function newKeyText(randomBytes: (count: number) => Uint8Array): string {
 
 /** SHA-256 of a key as hex, as the configuration holds it. */
 export function hashOfKey(key: string): string {
-  return builtinModule("node:crypto").createHash("sha256").update(key).digest("hex");
+  return sha256(key);
 }
 
 function wordsOf(digest: Uint8Array): Int32Array {

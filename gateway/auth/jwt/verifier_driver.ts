@@ -8,7 +8,7 @@
  * and outlives neither the token nor the keys.
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Problem } from "../../http/problem.ts";
 import { JWT_CHECKS_MAX, JWT_PROVED_MAX } from "../../limits.ts";
@@ -45,9 +45,7 @@ export class JwtVerifier {
   verify(token: string): Principal | Problem | Promise<Principal | Problem> {
     const { keys, clock } = this.deps;
     const proved = this.#provedByCurrentKeys();
-    const hash = builtinModule("node:crypto").createHash("sha256").update(token).digest(
-      "base64url",
-    );
+    const hash = sha256(token, "base64url");
     const known = proved.get(hash);
     if (known !== undefined && clock.wallMs() < (known.untilMs ?? 0)) {
       void keys.refreshIfStale();

@@ -2,7 +2,7 @@
  * Fields: names, priorities and rules of other schedulers, in the forms that Orrery takes.
  * @module
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { type SourceOptions, Unsupported } from "./entry.ts";
 
 /** Of a name, and of an id behind its prefix. */
@@ -16,7 +16,7 @@ export const WEEK_MS = 7 * 86_400_000;
 
 /** Tells texts apart. */
 export function hashOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, HASH_CHARS);
+  return sha256(text).slice(0, HASH_CHARS);
 }
 
 /** `text` where it can be an id; else what is left of it, with a hash, so that different texts stay different. */

@@ -62,16 +62,12 @@ export class FailureInbox {
 
   /** The groups; the query's fields are those of `GET /failures`. */
   async list(query: Query = {}): Promise<FailureGroups> {
-    return (await this.requester.send<FailureGroups>({
-      path: `/failures?${new URLSearchParams(query)}`,
-    })).body;
+    return await this.requester.call("GET", `/failures?${new URLSearchParams(query)}`);
   }
 
   /** One group. */
   async get(id: string): Promise<FailureGroup> {
-    return (await this.requester.send<FailureGroup>({
-      path: `/failures/${encodeURIComponent(id)}`,
-    })).body;
+    return await this.requester.call("GET", `/failures/${encodeURIComponent(id)}`);
   }
 
   /** Raises no alerts for this error for a while; 0 ends the silence. */
@@ -103,7 +99,7 @@ export class AlertSettings<Asked, Shown> {
 
   /** Creates or replaces one. */
   async put(name: string, json: Asked): Promise<Shown> {
-    return (await this.requester.send<Shown>({ method: "PUT", path: this.#path(name), json })).body;
+    return await this.requester.call("PUT", this.#path(name), json);
   }
 
   /** Deletes one. */
@@ -130,10 +126,6 @@ export class Alerts {
 
   /** Sends a test to a channel: `{delivered, error}`. */
   async test(channel: string): Promise<Document> {
-    return (await this.requester.send<Document>({
-      method: "POST",
-      path: "/alerts/test",
-      json: { channel },
-    })).body;
+    return await this.requester.call("POST", "/alerts/test", { channel });
   }
 }

@@ -10,7 +10,7 @@
  * submit.HS2. Nor is anything run that the key may not have run, or that there is no room for.
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import {
   type CallOrigin,
   type ReadSubmission,
@@ -156,10 +156,7 @@ function naming(
 
 function nameOf({ jobId, submitter: { series }, count }: Origin, key?: string): string {
   const text = JSON.stringify([jobId, series, key ?? count]);
-  return builtinModule("node:crypto").createHash("sha256").update(text).digest("hex").slice(
-    0,
-    NAME_CHARS,
-  );
+  return sha256(text).slice(0, NAME_CHARS);
 }
 
 function traceOf({ traceparent }: CallOrigin): Submission["trace"] {

@@ -5,6 +5,7 @@
  * once, as `too-long`, and skipped to its end; the lines after it are intact. submit.N3. Blank lines are left out.
  * @module
  */
+import { joined } from "../../http/body.ts";
 
 /** One line, without its end; or word of one that was too long. */
 export type Line = { readonly kind: "line"; readonly bytes: Uint8Array } | {
@@ -60,14 +61,4 @@ export class LineSplitter {
     this.#skipping = true;
     yield { kind: "too-long" };
   }
-}
-
-function joined(parts: readonly Uint8Array[], total: number): Uint8Array {
-  const all = new Uint8Array(total);
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
 }

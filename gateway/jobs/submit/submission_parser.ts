@@ -6,9 +6,9 @@
  */
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
-import { type Fingerprints, fingerprintsOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
   checkJobRequest,
@@ -80,20 +80,9 @@ export class SubmissionParser {
     if (!made.ok) return invalid(made.errors, "too-large");
     return {
       spec: made.spec,
-      naming: gate === null ? naming(id, idempotencyKey, prints) : { kind: "gated", gate },
+      naming: gate === null ? namingOf(id, idempotencyKey, prints) : { kind: "gated", gate },
     };
   }
-}
-
-function naming(
-  id: string | undefined,
-  key: string | null,
-  prints: Fingerprints | undefined,
-): JobNaming {
-  if (id !== undefined) return { kind: "own", id };
-  if (key === null) return { kind: "generated" };
-  const rounded = prints?.rounded;
-  return { kind: "idempotent", key, ...(rounded !== undefined && { rounded }) };
 }
 
 /** What becomes of a submission that made no job, and joined none. */

@@ -9,12 +9,12 @@ import { readFlowJob } from "../../../actors/flow/codec.ts";
 import { type FlowPlan, jobsOfPlan, withJobs } from "../../../actors/flow/spec.ts";
 import type {
   FlowCreation,
-  FlowNaming,
   FlowOutcome,
   FlowPage,
   FlowRecord,
   FlowService,
 } from "../../flows/service.ts";
+import type { Naming } from "../../jobs/service.ts";
 import { covers } from "../permissions.ts";
 import { whyOfKeys } from "../../jobs/submit/claimed_ids.ts";
 import { assertInNamespaces, namespaceKey } from "./jobs.ts";
@@ -27,7 +27,7 @@ export class NamespacedFlows implements FlowService {
     private readonly namespaces: readonly string[],
   ) {}
 
-  async create(plan: FlowPlan, naming: FlowNaming): Promise<FlowCreation> {
+  async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const queues = jobsOfPlan(plan).map(({ job }) => job.queue);
     for (const queue of queues) assertInNamespaces(this.namespaces, queue);
     const why = naming.kind === "own" ? whyOfKeys(naming.id, this.namespaces) : null;

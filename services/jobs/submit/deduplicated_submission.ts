@@ -11,7 +11,7 @@
  * (ownership.J20).
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { decodeJob, isOver, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { isOwn, type OnBehalfOf } from "../../../actors/ownership/ownership.ts";
@@ -91,7 +91,7 @@ export async function submitDeduplicated(
 /** Names a key: 44 characters, the same on every node. */
 export function sharedKeyHash({ mode, key }: DedupRule): string {
   return mode[0] +
-    builtinModule("node:crypto").createHash("sha256").update(key).digest("base64url");
+    sha256(key, "base64url");
 }
 
 /** A job that is over may hold its key: it must not be swept before. */

@@ -6,9 +6,10 @@
  * exact one is like a rounded one; a decimal with more digits than a number keeps is also taken for the rounded one.
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { decimalOf, parseExact } from "../../../runtime/json/numbers.ts";
 import { canonicalJson } from "../../../runtime/json/text.ts";
+import type { Naming } from "../service.ts";
 
 /** The fingerprints of one request. */
 export interface Fingerprints {
@@ -51,6 +52,14 @@ function isLong(number: number): boolean {
   return Number.isInteger(number) && !Number.isSafeInteger(number);
 }
 
-function sha256(text: string): string {
-  return builtinModule("node:crypto").createHash("sha256").update(text).digest("hex");
+/** How a request names its job or flow: by its own id, by its Idempotency-Key, or not at all. */
+export function namingOf(
+  id: string | undefined,
+  key: string | null,
+  prints: Fingerprints | undefined,
+): Naming {
+  if (id !== undefined) return { kind: "own", id };
+  if (key === null) return { kind: "generated" };
+  const rounded = prints?.rounded;
+  return { kind: "idempotent", key, ...(rounded !== undefined && { rounded }) };
 }

@@ -9,7 +9,7 @@
  * job's, or he is told that it is not, and no more.
  * @module
  */
-import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { draftOfDeadline } from "../../../actors/deadline/behaviour.ts";
 import { draftOfState, newJob } from "../../../actors/job/codec.ts";
 import { isOwn, ownJob } from "../../../actors/ownership/ownership.ts";
@@ -60,9 +60,7 @@ export function submit(
 
 /** The id of the job that an Idempotency-Key names: 44 characters, the same on every node. */
 export function idempotentJobId(key: string): ActorId {
-  return actorId(
-    "k" + builtinModule("node:crypto").createHash("sha256").update(key).digest("base64url"),
-  );
+  return actorId("k" + sha256(key, "base64url"));
 }
 
 async function submitGenerated(deps: SubmissionDeps, spec: JobSpec): Promise<SubmitOutcome> {
