@@ -114,7 +114,9 @@ Deno.test("the command line has every operation, parameter and field of the API"
   const all = new Set(declared(api));
   const covered = new Set(
     Object.values(COMMANDS).filter((command) => "request" in command)
-      .flatMap(({ examples, options }) => examples.flatMap((example) => plansOf(example, options)))
+      .flatMap(({ examples, options = [] }) =>
+        examples.flatMap((example) => plansOf(example, options))
+      )
       .flatMap((plan) => sent(plan, api)),
   );
   const exempt = [...Object.values(BY_COMMAND), ...Object.values(LEFT_OUT)].flat();

@@ -16,7 +16,7 @@ Deno.test("every example of every command is one that the command takes", () => 
 });
 
 Deno.test("help of every command shows its example and its options", () => {
-  for (const [name, { examples, options }] of Object.entries(COMMANDS)) {
+  for (const [name, { examples, options = [] }] of Object.entries(COMMANDS)) {
     const help = helpText(name);
     assert.ok(help.includes(`orrery ${examples[0]}`), name);
     for (const option of options) assert.ok(help.includes(`--${option} `), `${name} ${option}`);
@@ -27,7 +27,7 @@ Deno.test("help of every command shows its example and its options", () => {
 Deno.test("every option is taken by a command or by all", () => {
   const taken = new Set<string>([
     ...["url", "key", "key-file", "json", "help", "version"],
-    ...Object.values(COMMANDS).flatMap(({ options }) => options),
+    ...Object.values(COMMANDS).flatMap(({ options = [] }) => options),
   ]);
   assert.deepEqual(Object.keys(OPTIONS).filter((option) => !taken.has(option)), []);
 });

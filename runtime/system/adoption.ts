@@ -35,7 +35,7 @@ export interface Reindexed extends Reindexing<unknown> {
 /** The part of a behaviour that adoption needs. */
 export interface AdoptedKind {
   readonly kind: string;
-  readonly adopts: Omit<Adopting, "kind"> | null;
+  readonly adopts?: Omit<Adopting, "kind">;
   readonly reindexes?: Reindexing<unknown>;
 }
 

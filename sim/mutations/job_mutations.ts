@@ -137,7 +137,7 @@ export const REDUCER_MUTATIONS: readonly Mutation[] = [
   {
     name: "adoption-skipped",
     breaks: "a new owner does not look for jobs that were running",
-    behaviour: (behaviour) => ({ ...behaviour, adopts: null }),
+    behaviour: ({ adopts: _, ...behaviour }) => behaviour,
   },
   {
     name: "priority-ignored",

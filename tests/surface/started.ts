@@ -4,7 +4,7 @@
  */
 import { FLAGS, variableOf } from "../../config/flags.ts";
 import { configJsonSchema } from "../../config/schema.ts";
-import { EXIT } from "../../gateway/cli/command.ts";
+import { EXIT, operandRange } from "../../gateway/cli/command.ts";
 import { COMMANDS } from "../../gateway/cli/commands.ts";
 import { GLOBAL_OPTIONS, type OptionForm, OPTIONS } from "../../gateway/cli/options.ts";
 import { type Json, shapeOfSchema } from "./json_schema.ts";
@@ -14,12 +14,12 @@ const ROOT = new URL("../../", import.meta.url);
 
 /** Every command with its arguments, and the exit codes. */
 export function readCommands(): Shape {
-  const commands = Object.entries(COMMANDS).map(([name, { operands, options }]) => {
-    const taken = [...GLOBAL_OPTIONS, ...options].map((option) => [
+  const commands = Object.entries(COMMANDS).map(([name, command]) => {
+    const taken = [...GLOBAL_OPTIONS, ...command.options ?? []].map((option) => [
       `(--${option})`,
       optionShape(OPTIONS[option]),
     ]);
-    const [least, most] = operands;
+    const [least, most] = operandRange(command);
     const parts = { ...Object.fromEntries(taken), "(operands)": `operands ${least}..${most}` };
     return [name, shapeOf(["command"], parts)];
   });

@@ -5,7 +5,7 @@ import { completionScript, SHELLS } from "./completion.ts";
 Deno.test("completion knows every command and every option", () => {
   for (const shell of SHELLS) {
     const script = completionScript(shell, COMMANDS);
-    for (const [name, { options }] of Object.entries(COMMANDS)) {
+    for (const [name, { options = [] }] of Object.entries(COMMANDS)) {
       for (const word of name.split(" ")) assert.ok(script.includes(word), `${shell} ${name}`);
       for (const option of options) assert.ok(script.includes(option), `${shell} --${option}`);
     }
