@@ -66,6 +66,13 @@ export function shardOf(id: ActorId, shards: number): ShardId {
   return shardOfHash(hash, shards);
 }
 
+/** FNV-1a over the UTF-16 units of `text`, as a signed number of 32 bits. */
+export function fnv1a(text: string): number {
+  let hash = HASH_START;
+  for (let at = 0; at < text.length; at++) hash = hashWith(hash, text.charCodeAt(at));
+  return hash;
+}
+
 function hashWith(hash: number, unit: number): number {
   return Math.imul(hash ^ unit, 0x01000193);
 }

@@ -7,50 +7,39 @@
  */
 
 /** What can be alerted; rules name them in `on`. */
-export type AlertKind =
-  /** A job failed for good; resolved when it completes after a retry by hand. */
-  | "job.failed"
-  /** A job did not start in time; resolved when it starts, or ends. */
-  | "sla.start"
-  /** A job did not end, or not succeed, in time; resolved when it has. */
-  | "sla.finish"
-  /** Fires of a schedule were missed, or its job did not succeed in time. */
-  | "schedule.missed"
-  /** So many runs of a schedule failed in a row that it paused itself; resolved when it is resumed or deleted. */
-  | "schedule.paused"
-  /** Too many due jobs of a queue wait, or the first of them for too long. */
-  | "queue.backlog"
-  /** Too large a part of the jobs that end fail. */
-  | "failure-rate"
-  /** A node died; resolved when one of its name lives. */
-  | "node.lost"
-  /** An actor cannot be loaded, or crashes on everything: it is left alone for a while. */
-  | "shard.quarantined"
-  /** A webhook's receiver failed for too long and is sent nothing more; resolved when it is again. */
-  | "webhook.paused"
-  /** The store was out of reach; told when it is back. */
-  | "store.down";
+export type AlertKind = typeof ALERT_KINDS[number];
 
 /** Every kind, for schemas. */
-export const ALERT_KINDS: readonly AlertKind[] = [
+export const ALERT_KINDS = [
+  /** A job failed for good; resolved when it completes after a retry by hand. */
   "job.failed",
+  /** A job did not start in time; resolved when it starts, or ends. */
   "sla.start",
+  /** A job did not end, or not succeed, in time; resolved when it has. */
   "sla.finish",
+  /** Fires of a schedule were missed, or its job did not succeed in time. */
   "schedule.missed",
+  /** So many runs of a schedule failed in a row that it paused itself; resolved when it is resumed or deleted. */
   "schedule.paused",
+  /** Too many due jobs of a queue wait, or the first of them for too long. */
   "queue.backlog",
+  /** Too large a part of the jobs that end fail. */
   "failure-rate",
+  /** A node died; resolved when one of its name lives. */
   "node.lost",
+  /** An actor cannot be loaded, or crashes on everything: it is left alone for a while. */
   "shard.quarantined",
+  /** A webhook's receiver failed for too long and is sent nothing more; resolved when it is again. */
   "webhook.paused",
+  /** The store was out of reach; told when it is back. */
   "store.down",
-];
+] as const;
 
 /** What rules match and group by. */
-export type LabelName = "queue" | "name" | "schedule" | "node" | "webhook";
+export type LabelName = typeof LABEL_NAMES[number];
 
 /** Every label, for schemas. */
-export const LABEL_NAMES: readonly LabelName[] = ["queue", "name", "schedule", "node", "webhook"];
+export const LABEL_NAMES = ["queue", "name", "schedule", "node", "webhook"] as const;
 
 /** The labels that an event has. */
 export type AlertLabels = { readonly [Name in LabelName]?: string };

@@ -1,13 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { KINDS, LABELS } from "../../config/alerts/rules.ts";
-import { ALERT_KINDS, LABEL_NAMES, oneLine } from "./event.ts";
+import { oneLine } from "./event.ts";
 import { concerns, fits, labelsOf } from "./rule.ts";
 import { eventOf, ruleOf } from "./testing/samples.ts";
-
-Deno.test("the configuration knows every kind of event and every label", () => {
-  assert.deepEqual([[...KINDS], [...LABELS]], [[...ALERT_KINDS], [...LABEL_NAMES]]);
-});
 
 Deno.test("concerns() asks for the kind, and that every label that is matched fits", () => {
   const event = eventOf({ labels: { queue: "mail", name: "send-invoice" }, tags: ["eu", "vip"] });

@@ -103,17 +103,10 @@ export type JobReply =
   | { readonly kind: "missing" };
 
 /** The states of a job, as users see them. */
-export type JobStateName =
-  | "scheduled"
-  | "pending"
-  | "running"
-  | "retrying"
-  | "completed"
-  | "failed"
-  | "cancelled";
+export type JobStateName = typeof JOB_STATES[number];
 
 /** Every state, for schemas and loops. */
-export const JOB_STATES: readonly JobStateName[] = [
+export const JOB_STATES = [
   "scheduled",
   "pending",
   "running",
@@ -121,7 +114,7 @@ export const JOB_STATES: readonly JobStateName[] = [
   "completed",
   "failed",
   "cancelled",
-];
+] as const;
 
 /** A job's effects. */
 export type JobEffect =

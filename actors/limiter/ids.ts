@@ -4,7 +4,7 @@
  * Invariant: no two queues share a limiter, and a key is always in the same part.
  * @module
  */
-import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 import { LIMITER_PARTS_MAX } from "../../runtime/limits.ts";
 
 /** The end of every limiter's id; jobs' own ids must not end so. */
@@ -26,9 +26,6 @@ export function limiterId(queue: string, key: string | null): ActorId {
 
 /** FNV-1a, as for shards, with one more mixing step, so that similar keys are spread. */
 function partOf(key: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < key.length; at++) {
-    hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
-  }
+  const hash = fnv1a(key);
   return ((hash ^ (hash >>> 15)) >>> 0) % LIMITER_PARTS_MAX;
 }

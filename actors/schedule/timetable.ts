@@ -13,6 +13,7 @@
  * schedule.T2. Due times depend on the schedule's id, its spec and the nominal time alone.
  * @module
  */
+import { fnv1a } from "../../runtime/ids.ts";
 import type { Occurrence, Recurrence } from "./recurrence/occurrence.ts";
 
 /** An occurrence with its times, ms. */
@@ -113,10 +114,7 @@ export class Timetable {
     const leftMs = Math.max(0, (endAtMs ?? Infinity) - nominalAtMs);
     const jitterMs = Math.min(this.options.jitterMs, leftMs);
     if (jitterMs === 0) return 0;
-    let hash = 0x811c9dc5;
-    for (const character of `${id}@${nominalAtMs}`) {
-      hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193);
-    }
+    let hash = fnv1a(`${id}@${nominalAtMs}`);
     hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
     hash = Math.imul(hash ^ (hash >>> 12), 0x297a2d39);
     return ((hash ^ (hash >>> 15)) >>> 0) % (jitterMs + 1);

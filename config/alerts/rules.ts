@@ -2,28 +2,12 @@
  * AlertRules: the alert rules in `cluster.json`.
  * @module
  */
+import { ALERT_KINDS, LABEL_NAMES } from "../../actors/alert/event.ts";
 import { z } from "../../deps.ts";
 import { parseInstant } from "../../runtime/instant.ts";
 import { duration, field, name } from "../values.ts";
 
 const DAY_MS = 86_400_000;
-
-/** The kinds of events and the labels, as in actors/alert/event.ts. */
-export const KINDS = [
-  "job.failed",
-  "sla.start",
-  "sla.finish",
-  "schedule.missed",
-  "schedule.paused",
-  "queue.backlog",
-  "failure-rate",
-  "node.lost",
-  "shard.quarantined",
-  "webhook.paused",
-  "store.down",
-] as const;
-/** The labels by which a rule can group alerts. */
-export const LABELS = ["queue", "name", "schedule", "node", "webhook"] as const;
 
 const pattern = z.string().min(1).max(200);
 /** One or several: any of them. */
@@ -103,7 +87,7 @@ export const rule = z.strictObject({
     description:
       "The rule's name, by default made of `on` and `channels`. Changing it starts new incidents.",
   }),
-  on: field(z.array(z.enum(KINDS)).min(1), {
+  on: field(z.array(z.enum(ALERT_KINDS)).min(1), {
     description: "Which events it is for.",
   }),
   match: field(match, {
@@ -115,7 +99,7 @@ export const rule = z.strictObject({
     description: "Channels to notify.",
     relation: "Names of `alerts.channels`.",
   }),
-  groupBy: field(z.array(z.enum(LABELS)).max(LABELS.length).optional(), {
+  groupBy: field(z.array(z.enum(LABEL_NAMES)).max(LABEL_NAMES.length).optional(), {
     description:
       "Labels whose events form one incident; null: queue and name for jobs, otherwise the affected thing.",
   }),

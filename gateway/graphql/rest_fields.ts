@@ -94,7 +94,7 @@ export const MUTATIONS: RestFields = {
   },
   createSchedule: { request: ({ schedule }) => post("/schedule", schedule) },
   putSchedule: {
-    request: ({ id, schedule }) => ({ method: "PUT", path: one("schedule", id), body: schedule }),
+    request: ({ id, schedule }) => put(one("schedule", id), schedule),
   },
   deleteSchedule: { request: ({ id }) => remove(one("schedule", id)) },
   pauseSchedule: {
@@ -110,36 +110,31 @@ export const MUTATIONS: RestFields = {
   cancelFlow: { request: ({ id }) => remove(one("flow", id)) },
   retryFlow: { request: ({ id }) => post(`${one("flow", id)}/retry`) },
   setQueue: {
-    request: ({ name, settings }) => ({ method: "PUT", path: one("queue", name), body: settings }),
+    request: ({ name, settings }) => put(one("queue", name), settings),
   },
   silenceAlert: {
-    request: ({ id, ...how }) =>
-      post(`/alerts/${encodeURIComponent(String(id))}/silence`, given(how)),
+    request: ({ id, ...how }) => post(`${one("alerts", id)}/silence`, given(how)),
   },
   closeAlert: {
     request: ({ id, note }) =>
-      post(`/alerts/${encodeURIComponent(String(id))}/close`, note == null ? undefined : { note }),
+      post(`${one("alerts", id)}/close`, note == null ? undefined : { note }),
   },
   putAlertRule: {
-    request: ({ name, rule }) => ({ method: "PUT", path: one("alerts/rules", name), body: rule }),
+    request: ({ name, rule }) => put(one("alerts/rules", name), rule),
   },
   deleteAlertRule: {
     request: ({ name }) => remove(one("alerts/rules", name)),
     pick: ({ name }) => name,
   },
   putAlertChannel: {
-    request: ({ name, channel }) => ({
-      method: "PUT",
-      path: one("alerts/channels", name),
-      body: channel,
-    }),
+    request: ({ name, channel }) => put(one("alerts/channels", name), channel),
   },
   deleteAlertChannel: {
     request: ({ name }) => remove(one("alerts/channels", name)),
     pick: ({ name }) => name,
   },
   reloadHandlers: { request: () => post("/handlers/reload") },
-  drainNode: { request: ({ id }) => post(`/cluster/node/${encodeURIComponent(String(id))}/drain`) },
+  drainNode: { request: ({ id }) => post(`${one("cluster/node", id)}/drain`) },
 };
 
 /** Fields of other types that ask for more. */
@@ -194,6 +189,10 @@ function post(path: string, body?: unknown, idempotencyKey?: unknown): RestReque
     ...(body !== undefined && { body }),
     ...(idempotencyKey != null && { idempotencyKey: String(idempotencyKey) }),
   };
+}
+
+function put(path: string, body: unknown): RestRequest {
+  return { method: "PUT", path, body };
 }
 
 function remove(path: string): RestRequest {

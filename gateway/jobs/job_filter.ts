@@ -6,6 +6,7 @@ import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import type { JobFilter } from "../../services/jobs/service.ts";
+import { given } from "../schemas/validate.ts";
 import { fromStart } from "./job_request.ts";
 import {
   instant,
@@ -113,16 +114,7 @@ type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape
 
 /** The service's terms for the filter in a validated request. */
 export function jobFilter(fields: FilterFields): JobFilter {
-  return {
-    ...(fields.state !== undefined && { state: fields.state }),
-    ...(fields.name !== undefined && { name: fields.name }),
-    ...(fields.queue !== undefined && { queue: fields.queue }),
-    ...(fields.tag !== undefined && { tag: fields.tag }),
-    ...(fields.flowId !== undefined && { flowId: fields.flowId }),
-    ...(fields.scheduleId !== undefined && { scheduleId: fields.scheduleId }),
-    ...(fields.failure !== undefined && { failure: fields.failure }),
-    ...(fields.search !== undefined && { search: fields.search }),
-    ...(fields.from !== undefined && { fromMs: fields.from }),
-    ...(fields.to !== undefined && { toMs: fields.to }),
-  };
+  const { state, name, queue, tag, flowId, scheduleId, failure, search } = fields;
+  const { from: fromMs, to: toMs } = fields;
+  return given({ state, name, queue, tag, flowId, scheduleId, failure, search, fromMs, toMs });
 }

@@ -5,8 +5,8 @@
 import type { JobChanges, RetryPolicy } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
 import { checkExpires, duration, expires, instant } from "../schemas/fields.ts";
+import { type FieldError, given } from "../schemas/validate.ts";
 import { EITHER_TIME_RULE, type JobRequest, jobShape, payloadText } from "./job_request.ts";
-import type { FieldError } from "../schemas/validate.ts";
 
 const { payload, queue, priority, retry, timeout, tags, concurrencyKey } = jobShape;
 const OR_NONE = "Null: none.";
@@ -54,12 +54,4 @@ function retryChanges(
   { base: baseMs, max: maxMs, ...same }: NonNullable<JobRequest["retry"]>,
 ): Partial<RetryPolicy> {
   return given({ ...same, baseMs, maxMs });
-}
-
-/** The fields that have a value. */
-function given<Fields extends object>(
-  fields: Fields,
-): { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> } {
-  const some = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(some) as never;
 }

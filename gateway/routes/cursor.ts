@@ -6,6 +6,7 @@
  * secret: it guards against mistakes; whoever forges one gets an odd page of what they may read anyway.
  * @module
  */
+import { fnv1a } from "../../runtime/ids.ts";
 const HASH_CHARS = 7;
 
 /** The text for clients. `terms` are the filter and order it belongs to. */
@@ -28,9 +29,5 @@ export function openCursor(sealed: string, terms: string): string | undefined {
 
 /** FNV-1a in base 36. */
 function hash(text: string): string {
-  let value = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) {
-    value = Math.imul(value ^ text.charCodeAt(at), 0x01000193);
-  }
-  return (value >>> 0).toString(36).padStart(HASH_CHARS, "0");
+  return (fnv1a(text) >>> 0).toString(36).padStart(HASH_CHARS, "0");
 }

@@ -59,3 +59,11 @@ function pathText(path: readonly PropertyKey[]): string {
   }
   return text;
 }
+
+/** The fields that have a value. */
+export function given<Fields extends object>(
+  fields: Fields,
+): { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> } {
+  const some = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(some) as never;
+}

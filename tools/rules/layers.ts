@@ -102,6 +102,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       ...SURFACE,
       "config/**",
+      "actors/alert/event.ts",
       "actors/calendar/*.ts",
       "actors/schedule/recurrence/zone.ts",
       DEPS,

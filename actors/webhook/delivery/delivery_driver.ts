@@ -190,14 +190,7 @@ export class WebhookDeliveryDriver {
 
 /** Events by job, each job's in their order; jobs in the order of their first. */
 function chainsOf(events: readonly NumberedEvent[]): readonly (readonly NumberedEvent[])[] {
-  const chains = new Map<string, NumberedEvent[]>();
-  for (const event of events) {
-    const { id } = event.event.job;
-    const chain = chains.get(id);
-    if (chain === undefined) chains.set(id, [event]);
-    else chain.push(event);
-  }
-  return [...chains.values()];
+  return [...Map.groupBy(events, ({ event }) => event.job.id).values()];
 }
 
 function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: number): Outcome {
