@@ -8,7 +8,7 @@ import { moment } from "../schemas/responses.ts";
 import { duration, simpleName, userDefinedName, whole } from "../schemas/fields.ts";
 import { parseInstant } from "../../runtime/instant.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
-import { type Principal, SCOPES } from "../../services/access/permissions.ts";
+import { SCOPES } from "../../services/access/permissions.ts";
 import type { KeyGrant, KeyRecord } from "../../services/keys/key_service.ts";
 
 const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ -";
@@ -69,25 +69,6 @@ export function keyChangesOf(asked: Change, nowMs: number): Partial<KeyGrant> {
     ...(queue !== undefined && { queue }),
     ...(waitingMax !== undefined && { waitingMax }),
   };
-}
-
-/** Why `principal` may not give a key this much, for people; null: he may. Nobody gives more than he has. */
-export function excessiveGrantReason(
-  principal: Principal,
-  grant: Partial<KeyGrant>,
-): string | null {
-  const { scopes, untilMs, limits, person } = principal;
-  const lacking = (grant.scopes ?? []).filter((scope) => !scopes.has(scope));
-  if (lacking.length > 0) {
-    return `a key can give scopes that it has itself, and yours lacks ${lacking.join(", ")}`;
-  }
-  if (limits !== undefined) return "a key that is limited to handlers or jobs makes no others";
-  // What tokens and people prove ends soon, and is proved again.
-  const isKey = person === undefined && !principal.name.startsWith("jwt:");
-  const later = grant.expiresMs === null || (grant.expiresMs ?? 0) > (untilMs ?? Infinity);
-  return isKey && untilMs !== null && later
-    ? "a key can't give another that ends later than itself: say expires"
-    : null;
 }
 
 function parseExpiry(text: string, nowMs: number): number | undefined {

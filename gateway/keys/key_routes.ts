@@ -7,14 +7,14 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { excessiveGrantReason, grantedBy } from "../../services/keys/grants.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Problem } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
-import { ANONYMOUS_FULL_ACCESS, covers } from "../../services/access/permissions.ts";
+import { ANONYMOUS_FULL_ACCESS } from "../../services/access/permissions.ts";
 import {
-  excessiveGrantReason,
   keyChangeSchema,
   keyChangesOf,
   keyCreatedResponseSchema,
@@ -98,7 +98,7 @@ function changeRoute({ keys, clock }: KeyDeps): Route {
     responses: { 200: { description: "As it is now", schema: keyResponseSchema }, ...IN_A_FILE },
     handle: async ({ params: { name }, body }, { principal }) => {
       const changes = keyChangesOf(body, clock.wallMs());
-      const why = excessiveGrantReason(principal, await given(keys, name, changes));
+      const why = excessiveGrantReason(principal, await grantedBy(keys, name, changes));
       return why === null ? result(await keys.change(name, changes), name) : forbidden(why);
     },
   });
@@ -112,20 +112,6 @@ function revokeRoute({ keys }: KeyDeps): Route {
     responses: { 200: { description: "As it was", schema: keyResponseSchema }, ...IN_A_FILE },
     handle: async ({ params: { name } }) => result(await keys.revoke(name), name),
   });
-}
-
-/** What `changes` give the key: where it comes to more queues, its scopes too. */
-async function given(
-  keys: KeyService,
-  name: string,
-  changes: Partial<KeyGrant>,
-): Promise<Partial<KeyGrant>> {
-  const { namespaces } = changes;
-  if (namespaces === undefined) return changes;
-  const before = (await keys.list()).keys.find(({ entry }) => entry.name === name)?.entry;
-  if (before === undefined || before.namespaces === null) return changes;
-  const isWider = namespaces === null || !namespaces.every((one) => covers(before.namespaces, one));
-  return isWider ? { scopes: before.scopes, ...changes } : changes;
 }
 
 function result(outcome: KeyOutcome, name: string): z.output<typeof keyResponseSchema> | Problem {

@@ -1,0 +1,39 @@
+/**
+ * Grants: how much a caller may give an API key (gateway.KR2).
+ * @module
+ */
+import { covers, type Principal } from "../access/permissions.ts";
+import type { KeyGrant, KeyService } from "./key_service.ts";
+
+/** Why `principal` may not give a key this much, for people; null: it may. */
+export function excessiveGrantReason(
+  principal: Principal,
+  grant: Partial<KeyGrant>,
+): string | null {
+  const { scopes, untilMs, limits, person } = principal;
+  const lacking = (grant.scopes ?? []).filter((scope) => !scopes.has(scope));
+  if (lacking.length > 0) {
+    return `a key can give scopes that it has itself, and yours lacks ${lacking.join(", ")}`;
+  }
+  if (limits !== undefined) return "a key that is limited to handlers or jobs makes no others";
+  // What tokens and people prove ends soon, and is proved again.
+  const isKey = person === undefined && !principal.name.startsWith("jwt:");
+  const later = grant.expiresMs === null || (grant.expiresMs ?? 0) > (untilMs ?? Infinity);
+  return isKey && untilMs !== null && later
+    ? "a key can't give another that ends later than itself: say expires"
+    : null;
+}
+
+/** What `changes` give the key: where it comes to more queues, its scopes too. */
+export async function grantedBy(
+  keys: KeyService,
+  name: string,
+  changes: Partial<KeyGrant>,
+): Promise<Partial<KeyGrant>> {
+  const { namespaces } = changes;
+  if (namespaces === undefined) return changes;
+  const before = (await keys.list()).keys.find(({ entry }) => entry.name === name)?.entry;
+  if (before === undefined || before.namespaces === null) return changes;
+  const isWider = namespaces === null || !namespaces.every((one) => covers(before.namespaces, one));
+  return isWider ? { scopes: before.scopes, ...changes } : changes;
+}
