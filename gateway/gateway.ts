@@ -1,7 +1,7 @@
 /**
  * Gateway: the HTTP API of a node: every route on one Hono app, and what holds for all of them.
  *
- * Intuition: a request passes the door (bounds, stop, host name, other sites), is found by Hono, passes the guard
+ * Intuition: a request passes the policy (bounds, stop, host name, other sites), is found by Hono, passes the guard
  * (who asks, and whether he may), and is answered by its route with a response or a problem. What a route throws
  * is a fault of the store or a bug; both become problems, so that nothing ever escapes.
  *
@@ -11,7 +11,7 @@
  *   gateway.G3. After `refuseWork`, requests that could change something are refused with 503.
  *   gateway.G4. A failure that nobody expected is logged once, and tells clients nothing of our inside.
  *
- * Not here: sockets (serve.ts), what happens between the door and a route (http/mount.ts).
+ * Not here: sockets (serve.ts), what happens between the policy and a route (http/mount.ts).
  * @module
  */
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
@@ -132,7 +132,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const { hosts, names } = options;
   const policy = createRequestPolicy({ hosts, names, requestsMax: limits.requestsMax, lifecycle });
   return {
-    fetch: guarded(app, { door: policy, lifecycle, unexpected }),
+    fetch: guarded(app, { policy, lifecycle, unexpected }),
     refuseWork: () => lifecycle.stop(),
     get underWay() {
       return lifecycle.underWay;
@@ -150,11 +150,11 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
 const SEE_DOCS = "see /docs for what is offered";
 const NO_API = "this node runs jobs and has no API: ask a node with the role gateway";
 
-/** The app behind its door, counting what is under way (gateway.G1, gateway.G3). */
+/** The app behind its policy, counting what is under way (gateway.G1, gateway.G3). */
 function guarded(
   app: Hono,
-  { door: policy, lifecycle, unexpected }: {
-    door: RequestPolicy;
+  { policy, lifecycle, unexpected }: {
+    policy: RequestPolicy;
     lifecycle: Lifecycle;
     unexpected: Unexpected;
   },

@@ -1,5 +1,5 @@
 /**
- * Notice: what a channel is told of an incident, and how people read it.
+ * Notification: what a channel is told of an incident, and how people read it.
  *
  * Intuition: it is the payload of the job that delivers it, so it holds nothing secret, and everything that
  * any channel wants to say. Whatever a channel does, it says of an incident the same words.

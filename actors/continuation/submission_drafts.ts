@@ -1,5 +1,5 @@
 /**
- * Made: the jobs that a completed job's submissions come to.
+ * SubmissionDrafts: the jobs that a completed job's submissions come to.
  *
  * Invariants: continuation.SB1. They are inserted in the commit that completes the job which submitted them: each is
  * there exactly if that one has completed (ADR 0028). continuation.SB2. They may go where the submitting job may, are

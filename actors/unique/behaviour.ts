@@ -116,7 +116,7 @@ export function decodeUniqueKey({ id, head }: Snapshot): UniqueKeyState {
   try {
     return JSON.parse(head) as UniqueKeyState;
   } catch {
-    throw new Fault("unique.decode", "corrupt", { message: `${id} does not hold a gatekeeper` });
+    throw new Fault("unique.decode", "corrupt", { message: `${id} does not hold a unique key` });
   }
 }
 

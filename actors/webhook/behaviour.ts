@@ -1,5 +1,5 @@
 /**
- * Webhook: a receiver outside that is sent the news of jobs, one after the other, until it has taken them.
+ * Webhook: a receiver outside that is sent the events of jobs, one after the other, until it has taken them.
  *
  *     idle ──news──▶ due ──sent──▶ idle, or due at once when there is more
  *                     │ ▲ ──failed──▶ due later, ever later ──for too long──▶ paused ──resume──▶ due

@@ -79,7 +79,7 @@ export function decodeWebhook({ id, head, body, createdAtMs }: Snapshot): Webhoo
   throw new Fault("webhook.decode", "corrupt", { message: `${id} does not hold a webhook` });
 }
 
-/** What is inserted for the event `news`, which `webhook` counts as `sequence`. */
+/** What is inserted for `event`, which `webhook` counts as `sequence`. */
 export function draftOfEvent(
   event: WebhookEvent,
   { webhook, sequence, nowMs }: {

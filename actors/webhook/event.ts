@@ -1,8 +1,8 @@
 /**
- * News: what a job's transition is to those who follow jobs from outside.
+ * WebhookEvent: what a job's transition is to those who follow jobs from outside.
  *
  * Invariants: webhook.NW2. A change of a job is one event with an id of its own, however often it is sent. webhook.NW3.
- * Jobs in queues of the program's own are no news.
+ * Jobs in queues of the program's own have no events.
  * @module
  */
 import { OWN_PREFIX } from "../alert/job_alert_events.ts";

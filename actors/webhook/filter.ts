@@ -1,5 +1,5 @@
 /**
- * Filter: which jobs' news a webhook is sent.
+ * Filter: which jobs' events a webhook is sent.
  * @module
  */
 import { fits } from "../alert/rule.ts";
@@ -19,7 +19,7 @@ export interface WebhookFilter {
   readonly progress: boolean;
 }
 
-/** Tells whether `filter` lets `news` through. Cost: O(length of patterns and texts). */
+/** Tells whether `filter` lets `event` through. Cost: O(length of patterns and texts). */
 export function matchesFilter(
   { states, queues, names, tags, progress }: WebhookFilter,
   { job, progressOnly }: Pick<WebhookEvent, "job" | "progressOnly">,

@@ -1,8 +1,8 @@
 /**
  * Ids of what webhooks are made of: `billing` is the actor `billing@webhook`, what it is to send `billing@webhook-…`,
- * and the news that jobs bring about `order-7@news-…`.
+ * and the events that jobs bring about `order-7@news-…`.
  *
- * Intuition: what stands before the `@` decides the shard, so news commit with their job, and what a webhook keeps
+ * Intuition: what stands before the `@` decides the shard, so events commit with their job, and what a webhook keeps
  * commits with the webhook.
  * @module
  */
@@ -22,7 +22,7 @@ export function keptEventId(webhook: ActorId, sequence: number): ActorId {
   return actorId(`${webhook}-${sequence.toString(36)}`);
 }
 
-/** The news of `job`, created at `createdAtMs`, that its change to `version` is: jobs of one id that follow one another differ. */
+/** The event of `job`, created at `createdAtMs`, that its change to `version` is: jobs of one id that follow one another differ. */
 export function webhookEventId(
   job: ActorId,
   { createdAtMs, version }: { readonly createdAtMs: number; readonly version: number },

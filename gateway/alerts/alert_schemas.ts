@@ -1,5 +1,5 @@
 /**
- * AlertAnswers: what users send about alerts, and the shapes that the gateway answers with.
+ * AlertSchemas: what users send about alerts, and the shapes that the gateway answers with.
  * @module
  */
 import { ALERT_KINDS } from "../../actors/alert/event.ts";

@@ -1,5 +1,5 @@
 /**
- * Guard: who a request is from, whether he may, and not too often.
+ * Guard: authenticates a request, and checks its rate limit and its scope.
  *
  * Order: what is shown → whose it is, and still is → the rate → the scope. So a key is charged for what it is
  * refused, and a stranger learns nothing but that he is one.
@@ -45,7 +45,7 @@ export interface Security {
   readonly limiter: RateLimiter;
 }
 
-/** Who was turned away, as far as he is known, and why. */
+/** A caller that was refused, as far as it is known, and why. */
 export class DeniedCaller {
   constructor(readonly problem: Problem, readonly principal: Principal | null) {}
 }
@@ -77,7 +77,7 @@ export class Guard {
     this.#clock = clock;
   }
 
-  /** The caller of a request to a route that asks for `access`, or why he is turned away (auth.U1, auth.U2). */
+  /** The caller of a request to a route that asks for `access`, or why it is refused (auth.U1, auth.U2). */
   authorize(
     headers: Headers,
     access: AccessRequirement,

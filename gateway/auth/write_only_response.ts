@@ -1,5 +1,5 @@
 /**
- * Unread: what a caller without the scope `read` is told of what he wrote.
+ * WriteOnlyResponse: what a caller without the scope `read` is told of what he wrote.
  *
  * Intuition: the answer to a write shows what was written: a cancelled job with its payload, a replayed one
  * with its result. Whoever may not read gets the ids, states and counts of it, no more.

@@ -1,5 +1,5 @@
 /**
- * Story: the events of one job in the order of its versions, wherever they come from.
+ * EventSequencer: the events of one job in the order of its versions, wherever they come from.
  *
  * Intuition: every change of a job makes its next version, and one event. So a version that is missing shows, and
  * whatever was lost on the way, the job itself says how far it has come: its state is its latest event.

@@ -1,7 +1,7 @@
 /**
  * FlowRequest: what a user may send about flows.
  *
- * Not here: whether its jobs hold together (flows/flow_reader.ts).
+ * Not here: whether its jobs hold together (flows/flow_parser.ts).
  * @module
  */
 import { FLOW_ID_CHARS_MAX, isFlowId } from "../../actors/flow/ids.ts";

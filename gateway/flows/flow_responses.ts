@@ -1,5 +1,5 @@
 /**
- * FlowAnswers: the shapes of flows that the gateway sends.
+ * FlowResponses: the shapes of flows that the gateway sends.
  * @module
  */
 import { EDGE_POLICIES } from "../../actors/flow/spec.ts";

@@ -1,5 +1,5 @@
 /**
- * Desk: where GraphQL's fields ask the HTTP API, as the one who sent the document.
+ * InternalClient: where GraphQL's fields ask the HTTP API, as the one who sent the document.
  *
  * Invariants: graphql.K1. Every ask passes the guard with the caller's own credentials: scopes, namespaces and rates
  * hold, and writes are written down, as if each had been sent by itself. graphql.K2. At most {@link
@@ -7,7 +7,7 @@
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
-import { type RestRequest, type RestResponse } from "./rest_fields.ts";
+import type { RestRequest, RestResponse } from "./rest_fields.ts";
 import { GraphQLError } from "./deps.ts";
 
 /** Asks of one document under way: a page's nested fields would be hundreds. */

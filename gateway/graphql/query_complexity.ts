@@ -1,5 +1,5 @@
 /**
- * Bounds: what one GraphQL document may ask for, judged before anything of it is executed.
+ * QueryComplexity: what one GraphQL document may ask for, judged before anything of it is executed.
  *
  * Intuition: a short document can mean much work: aliases ask the same many times, lists multiply what is below
  * them, fragments what is within. So it is counted what an answer could hold at most, with fragments counted where

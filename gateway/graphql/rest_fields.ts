@@ -1,5 +1,5 @@
 /**
- * Asks: which request of the HTTP API each GraphQL field is.
+ * RestFields: which request of the HTTP API each GraphQL field is.
  *
  * Intuition: the routes already say what is valid, who may, what is written down and how it is answered. So a field
  * that needs something is a request of a route, and there is nothing here that a key could get around.

@@ -58,7 +58,7 @@ const NAME_IT = "node.hosts names what it is served as";
 const FULL = new Problem("overloaded", "too many requests are under way");
 const STOPPING = new Problem("draining", "the node is stopping and takes no new work");
 
-/** Makes the door. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
+/** Makes the policy. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
 export function createRequestPolicy(
   { hosts, names, requestsMax, lifecycle }: {
     hosts: readonly string[] | undefined;

@@ -52,7 +52,7 @@ export const INVALID_EVENT_ID: Problem = invalid([{
 
 /**
  * The `Last-Event-ID` split at its last colon; a place alone has no `boot`. Null when there is none. A place is a
- * number, or 22 characters that hide one (events/event_places.ts).
+ * number, or 22 characters that hide one (events/event_cursors.ts).
  */
 export function lastEventId(
   headers: Headers,

@@ -1,5 +1,5 @@
 /**
- * ScheduleAnswers: the shapes that the gateway sends about schedules (see answers.ts).
+ * ScheduleResponses: the shapes that the gateway sends about schedules (see answers.ts).
  * @module
  */
 import { DECISIONS } from "../../actors/schedule/ledger.ts";

@@ -5,7 +5,7 @@
  * repository; a POST makes a new one and refuses an id that is taken. What a schedule's state allows is
  * decided by the schedule.
  *
- * Not here: its fires (schedule_fires.ts).
+ * Not here: its fires (schedule_fires_routes.ts).
  * @module
  */
 import { z } from "../../deps.ts";

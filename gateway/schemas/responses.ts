@@ -1,5 +1,5 @@
 /**
- * Answers: the shapes that the gateway sends. OpenAPI is derived from them, and tests hold the real
+ * Responses: the shapes that the gateway sends. OpenAPI is derived from them, and tests hold the real
  * answers against them; nothing validates them at run time.
  * @module
  */

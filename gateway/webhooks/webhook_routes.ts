@@ -1,7 +1,7 @@
 /**
  * Webhooks: `GET /webhooks`, `POST /webhook`, `GET|PUT|DELETE /webhook/{id}`, `POST /webhook/{id}/pause|resume|replay|test`.
  *
- * Whoever may use them sees the news of every queue, so all of it needs `admin` over the cluster.
+ * Whoever may use them sees the events of every queue, so all of it needs `admin` over the cluster.
  * @module
  */
 import { z } from "../../deps.ts";
@@ -69,7 +69,7 @@ function listRoute({ webhooks }: WebhookDeps): Route {
 function createRoute({ webhooks, rules }: WebhookDeps): Route {
   return route({
     ...{ method: "POST", path: "/webhook", access },
-    ...{ id: "createWebhook", tag, summary: "Have the news of jobs sent to a receiver" },
+    ...{ id: "createWebhook", tag, summary: "Have the events of jobs sent to a receiver" },
     description: "It hears of what happens from now on, on other nodes within some seconds.",
     body: { schema: webhookPostSchema },
     responses: {

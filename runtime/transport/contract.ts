@@ -2,7 +2,7 @@
  * The contract suite of the transport port: one or more tests per invariant (transport.T1 to transport.T6) and per
  * method. Every driver must pass it unchanged.
  *
- *     memoryStage());=>transportContract("memory", () => new MemoryTransportFixture()); => memoryStage());
+ *     transportContract("memory", () => new MemoryTransportFixture());
  * @module
  */
 import { askContract } from "./testing/ask_contract.ts";

@@ -1,5 +1,5 @@
 /**
- * Signed: the services with the caller's name on what he submits, changes and cancels.
+ * CallerName: the services with the caller's name on what is submitted, changed and cancelled.
  *
  * A schedule's jobs have the name of who made it what it is, a flow's that of who submitted it.
  * @module

@@ -1,5 +1,5 @@
 /**
- * Limited: the services as a key has them that may have only some handlers run, or only so many jobs wait.
+ * KeyLimits: the services as a key has them that may have only some handlers run, or only so many jobs wait.
  *
  * Intuition: whatever makes a job run, or run again, is asked for its name first; reading, cancelling and deleting are
  * the affair of scopes and namespaces. How many jobs wait is looked at where jobs are made (actors/quota): they carry

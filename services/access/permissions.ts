@@ -1,5 +1,5 @@
 /**
- * Permissions: who calls, and what he may.
+ * Permissions: callers, and what they may do.
  *
  * Intuition: a right has two sides. The scope says what may be done: `read`, `write` (jobs, schedules,
  * flows) or `admin` (settings of queues, nodes, keys); `metrics` and `alerts` are small parts of the first two.
@@ -36,7 +36,7 @@ export interface Principal {
   readonly rate: RequestRate | null;
   /** Aborts when the proof is taken back, with the reason for people; absent: it can't be. */
   readonly revoked?: AbortSignal;
-  /** Who it is, if he signed in; absent: it is a program. */
+  /** The user who signed in; absent: it is a program. */
   readonly person?: SignedInUser;
   /** Whether the audit log has its reads, too. */
   readonly auditReads?: boolean;
@@ -46,11 +46,11 @@ export interface Principal {
 
 /** Somebody who signed in through the identity provider. */
 export interface SignedInUser {
-  /** What people call him. */
+  /** The display name. */
   readonly name: string;
-  /** What the provider calls him, for ever. */
+  /** The provider's id of the user, which never changes. */
   readonly subject: string;
-  /** When he has to sign in again at the latest, ms of the wall clock. */
+  /** When the user has to sign in again at the latest, ms of the wall clock. */
   readonly endsAtMs: number;
 }
 

@@ -2,10 +2,10 @@
  * CalendarCache: the calendars that this node's schedules go by, in memory.
  *
  * Intuition: a schedule asks of every occurrence whether its date is excluded, and cannot wait for the
- * store. The book answers at once; it is filled from the store and from the node's files, and told of
+ * store. The cache answers at once; it is filled from the store and from the node's files, and told of
  * every change as soon as that is committed.
  *
- * Invariants: calendars.K1. News that is older than what is known changes nothing, whatever way it took.
+ * Invariants: calendars.K1. An update that is older than what is known changes nothing, whatever way it took.
  * calendars.K2. A calendar from a file comes before a stored one of the same name.
  * Bound: `CALENDARS_MAX` stored calendars, about, deleted ones included, and those of the configuration.
  * @module
@@ -34,7 +34,7 @@ export function calendarUpdateOf(snapshot: Snapshot): CalendarUpdate {
   return { name, dates, deleted: deletedAtMs !== null, createdAtMs, version };
 }
 
-/** The book. `missing` is told once of each name that a schedule goes by and nobody knows. */
+/** The cache. `missing` is told once of each name that a schedule goes by and nobody knows. */
 export class CalendarCache {
   readonly #stored = new Map<string, Stored>();
   readonly #missing = new Set<string>();
@@ -80,19 +80,19 @@ export class CalendarCache {
   }
 
   /** Takes in what was committed (calendars.K1). */
-  apply(news: CalendarUpdate): void {
-    if (!isNewer(news, this.#stored.get(news.name))) return;
-    this.#stored.set(news.name, { ...news, dates: new Set(news.dates) });
-    if (!news.deleted) this.#missing.delete(news.name);
+  apply(update: CalendarUpdate): void {
+    if (!isNewer(update, this.#stored.get(update.name))) return;
+    this.#stored.set(update.name, { ...update, dates: new Set(update.dates) });
+    if (!update.deleted) this.#missing.delete(update.name);
   }
 
   /** Reads every calendar from the store, and forgets those that were deleted and are swept. */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
     const gone = new Set(this.#deleted());
     for await (const page of findPages(system, { kind: CALENDAR_KIND, labels: [LABEL_CALENDAR] })) {
-      for (const news of page.map(calendarUpdateOf)) {
-        this.apply(news);
-        gone.delete(news.name);
+      for (const update of page.map(calendarUpdateOf)) {
+        this.apply(update);
+        gone.delete(update.name);
       }
     }
     for (const name of this.#deleted()) if (gone.has(name)) this.#stored.delete(name);

@@ -1,7 +1,7 @@
 /**
  * CalendarService over the actor system.
  *
- * Intuition: as with queues, the store has the truth, the book what this node goes by, and the other nodes are
+ * Intuition: as with queues, the store has the truth, the cache what this node goes by, and the other nodes are
  * told of what was committed.
  * @module
  */
@@ -25,7 +25,7 @@ export interface CalendarServiceDeps {
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: CalendarCache;
   /** Tells the other nodes. */
-  readonly broadcast: (news: CalendarUpdate) => void;
+  readonly broadcast: (update: CalendarUpdate) => void;
 }
 
 /** The node's calendar service. It holds no resources: nothing to close. */
@@ -81,10 +81,10 @@ class Calendars implements CalendarService {
   }
 
   #done(snapshot: Snapshot): CalendarOutcome {
-    const news = calendarUpdateOf(snapshot);
-    this.deps.cache.apply(news);
-    this.deps.broadcast(news);
-    const { name, dates } = news;
+    const update = calendarUpdateOf(snapshot);
+    this.deps.cache.apply(update);
+    this.deps.broadcast(update);
+    const { name, dates } = update;
     return { kind: "done", calendar: { name, source: "api", dates } };
   }
 }

@@ -9,7 +9,7 @@
  * Events of a job that come within that time of each other pass in the order of their versions. events.I3. At most
  * `REORDER_BUFFERED_MAX` events wait, and `REORDER_JOBS_MAX` jobs are remembered; beyond it events pass as they come.
  *
- * Not here: what is lost on the way (story.ts knows for one job, the feed's gaps for all).
+ * Not here: what is lost on the way (event_sequencer.ts knows for one job, the feed's gaps for all).
  * @module
  */
 import { REORDER_BUFFERED_MAX, REORDER_JOBS_MAX, REORDER_WAIT_MS } from "../limits.ts";

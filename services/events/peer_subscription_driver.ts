@@ -1,5 +1,5 @@
 /**
- * Source: another node's events, as they come to this one.
+ * PeerSubscription: another node's events, as they come to this one.
  *
  * Intuition: two loops. One tells that node what is wanted here, whenever that changes; the other asks it for what
  * comes next, and remembers how far it got: an answer that is lost is asked for again. When that node has forgotten

@@ -1,5 +1,5 @@
 /**
- * Audience: the nodes that listen to this one's events, and what each wants to hear.
+ * Subscribers: the nodes that listen to this one's events, and what each wants to hear.
  *
  * Intuition: this node holds its latest events anyway. A listener says what it wants, and asks for what came after
  * the last event it got: so a lost answer is asked for again, a slow listener asks less often, and nothing waits
@@ -25,7 +25,7 @@ interface Subscriber {
   leaseUntilMs: number;
 }
 
-/** The audience of one node. */
+/** The subscribers of one node. */
 export class Subscribers {
   readonly #feed: Pick<BufferedFeed, "since" | "latest">;
   readonly #startedAtMs: number;

@@ -1,5 +1,5 @@
 /**
- * Interest: which events this node wants to hear from the others, because clients listen here.
+ * Subscriptions: which events this node wants to hear from the others, because clients listen here.
  *
  * Intuition: listeners come and go; every change makes a revision. What another node was told last is one of them, so
  * it needs to be told the difference only, or everything when it forgot.

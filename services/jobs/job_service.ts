@@ -5,7 +5,7 @@
  * committed states are. Nothing is cached here but the settings of queues, which the dispatcher needs
  * at hand anyway.
  *
- * Not here: HTTP and validation (routes/, schemas/); the parts are in jobs/.
+ * Not here: HTTP and validation (gateway/jobs).
  * @module
  */
 import { decodeStep, stepStream } from "../../actors/dispatch/step_journal.ts";
@@ -121,8 +121,8 @@ class Jobs implements JobService {
 
   async #page(query: JobListQuery): Promise<JobPage> {
     const { snapshots, cursor } = await findJobs(this.#system, query);
-    const sight = this.#recordContext();
-    return { records: snapshots.flatMap((one) => recordOf(one, sight) ?? []), cursor };
+    const context = this.#recordContext();
+    return { records: snapshots.flatMap((one) => recordOf(one, context) ?? []), cursor };
   }
 
   matches(query: MatchQuery): Promise<MatchCounts> {

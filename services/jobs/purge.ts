@@ -5,7 +5,7 @@
  * to be asked for again. A flow has the payloads of its jobs, and each job that waited for others what they left.
  *
  * Invariant: services.PG1. When a purge is answered as done, no read finds anything of the job.
- * Not here: what is left of a job (actors/job/purge.ts), and of its flow (actors/flow/forget.ts).
+ * Not here: what is left of a job (actors/job/commands/purge.ts), and of its flow (actors/flow/forget.ts).
  * @module
  */
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";

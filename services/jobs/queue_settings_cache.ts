@@ -2,7 +2,7 @@
  * QueueSettingsCache: what this node knows of its queues' settings, in memory.
  *
  * Intuition: the dispatcher asks at every start whether a queue is paused or full, and cannot wait for
- * the store. The book answers at once; it is filled from the store at the start of the node, and told
+ * the store. The cache answers at once; it is filled from the store at the start of the node, and told
  * of every change as soon as that is committed, so that a pause works on the next start.
  *
  * Bound: it holds the configured queues and those that were ever set, nothing per job.
@@ -35,7 +35,7 @@ export interface NamespaceSlots {
   readonly slots: number;
 }
 
-/** The book. `configured`: the queues of the configuration; what was set later goes before it. */
+/** The cache. `configured`: the queues of the configuration; what was set later goes before it. */
 export class QueueSettingsCache {
   readonly #settings = new Map<string, QueueSettings>();
   readonly #versions = new Map<string, number>();

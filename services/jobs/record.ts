@@ -24,33 +24,33 @@ export interface RecordContext {
 }
 
 /** The record of a stored job; undefined when the snapshot is none, or of one that is deleted. Throws `corrupt` faults. */
-export function recordOf(snapshot: Snapshot, sight: RecordContext): JobRecord | undefined {
+export function recordOf(snapshot: Snapshot, context: RecordContext): JobRecord | undefined {
   if (snapshot.kind !== JOB_KIND) return undefined;
   const job = decodeJob(snapshot);
-  return job.purged ? undefined : recordOfState(job, snapshot, sight);
+  return job.purged ? undefined : recordOfState(job, snapshot, context);
 }
 
 /** The record of a job whose state is at hand already. */
 export function recordOfState(
   job: JobState,
   { id, version, shard }: Pick<Snapshot, "id" | "version" | "shard">,
-  sight: RecordContext,
+  context: RecordContext,
 ): JobRecord {
   return {
     id,
     version,
-    job: withBreaches(job, sight.nowMs),
+    job: withBreaches(job, context.nowMs),
     shard,
-    waiting: waitingOf(job, sight),
+    waiting: waitingOf(job, context),
   };
 }
 
 /** Why a due job does not run; null when it runs, is not due or has not waited for long. */
-export function waitingOf(job: JobState, sight: RecordContext): JobWaitReason | null {
+export function waitingOf(job: JobState, context: RecordContext): JobWaitReason | null {
   const { name, queue } = job.spec;
-  const { nowMs, queues } = sight;
+  const { nowMs, queues } = context;
   if (job.waiting === "handler") {
-    const detail = sight.explainMissingHandler?.(name) ?? `no handler named "${name}" is loaded`;
+    const detail = context.explainMissingHandler?.(name) ?? `no handler named "${name}" is loaded`;
     return { reason: "handler-unknown", detail };
   }
   if (job.waiting === "key") {
@@ -65,7 +65,7 @@ export function waitingOf(job: JobState, sight: RecordContext): JobWaitReason | 
     return { reason: "queue-paused", detail: `queue "${queue}" is paused` };
   }
   if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
-  return waitingForRoom(job, sight);
+  return waitingForRoom(job, context);
 }
 
 /** What was refused here lately says it; else the limits that there are. */

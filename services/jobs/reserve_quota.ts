@@ -1,5 +1,5 @@
 /**
- * Room: has services ask for room before they make jobs.
+ * ReserveQuota: has services ask for room before they make jobs.
  * @module
  */
 import type { QuotaCheck, RequestedJob } from "../../actors/quota/quota_counter.ts";

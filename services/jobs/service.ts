@@ -55,7 +55,7 @@ export type JobNaming = Naming | { readonly kind: "gated"; readonly gate: DedupR
 export interface IdempotentNaming {
   readonly kind: "idempotent";
   readonly key: string;
-  /** The request's other fingerprint, if it has two (jobs/fingerprint.ts). */
+  /** The request's other fingerprint, if it has two (submit/fingerprint.ts). */
   readonly rounded?: string;
 }
 
@@ -86,7 +86,7 @@ export type CommandOutcome =
 
 /** Who asks for a change. */
 export interface RequestedBy {
-  /** His name; absent: nobody who is known. */
+  /** The caller's name; absent: nobody who is known. */
   readonly by?: string;
   /** For whom: jobs of others are `missing`; absent: there are no others. */
   readonly onBehalfOf?: OnBehalfOf;

@@ -1,10 +1,10 @@
 /**
  * KeyCache: the keys that this node takes now: those of its configuration, and those of the store.
  *
- * Intuition: a request can't wait for the store to learn whose key it shows. So all keys are in memory; the book is
+ * Intuition: a request can't wait for the store to learn whose key it shows. So all keys are in memory; the cache is
  * told of every change as soon as it is committed, and what was let in with a key that is no more ends with it.
  *
- * Invariants: keys.B1. News that is older than what is known changes nothing, whatever way it took. keys.B2. A key of
+ * Invariants: keys.B1. An update that is older than what is known changes nothing, whatever way it took. keys.B2. A key of
  * the configuration comes before a stored one of the same name. keys.B3. Whoever came in with a key that was revoked or
  * changed learns it at once, by its principal's signal; other keys' holders notice nothing. keys.B4. A node that has
  * asked for keys asks for them until it ends, also when the last one is gone.
@@ -40,7 +40,7 @@ interface ActiveKey {
   readonly end: AbortController;
 }
 
-/** The book. `asked`: keys are asked for even if there is none (keys.B4). */
+/** The cache. `asked`: keys are asked for even if there is none (keys.B4). */
 export class KeyCache {
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #stored = new Map<string, KeyUpdate>();
@@ -100,16 +100,18 @@ export class KeyCache {
   }
 
   /** Takes in what was committed (keys.B1). */
-  apply(news: KeyUpdate): void {
-    if (this.#take(news)) this.#rebuild();
+  apply(update: KeyUpdate): void {
+    if (this.#take(update)) this.#rebuild();
   }
 
   /** Takes in all that the store has. Those of `known`, what was known before it was read, that it has not are gone. */
   applyAll(all: readonly KeyUpdate[], known: ReadonlySet<KeyUpdate>): void {
     const there = new Set(all.map(({ entry }) => entry.name));
-    const gone = [...this.#stored].filter(([name, news]) => known.has(news) && !there.has(name));
+    const gone = [...this.#stored].filter(([name, update]) =>
+      known.has(update) && !there.has(name)
+    );
     for (const [name] of gone) this.#stored.delete(name);
-    const taken = all.filter((news) => this.#take(news));
+    const taken = all.filter((update) => this.#take(update));
     if (gone.length + taken.length > 0) this.#rebuild();
   }
 
@@ -119,10 +121,10 @@ export class KeyCache {
   }
 
   /** Whether it is newer than what was known (keys.B1). */
-  #take(news: KeyUpdate): boolean {
-    const { name } = news.entry;
-    const isNew = isNewer(news, this.#stored.get(name));
-    if (isNew) this.#stored.set(name, news);
+  #take(update: KeyUpdate): boolean {
+    const { name } = update.entry;
+    const isNew = isNewer(update, this.#stored.get(name));
+    if (isNew) this.#stored.set(name, update);
     return isNew;
   }
 

@@ -1,7 +1,7 @@
 /**
  * KeyService: the use cases of API keys.
  *
- * Intuition: as with calendars, the store has the truth, the book what this node goes by, and the other nodes are
+ * Intuition: as with calendars, the store has the truth, the cache what this node goes by, and the other nodes are
  * told of what was committed. Uses are known to the gateway that was shown the key: all of them are asked.
  * @module
  */
@@ -63,7 +63,7 @@ export interface KeyServiceDeps {
   readonly cache: KeyCache;
   readonly randomBytes: (count: number) => Uint8Array;
   /** Tells the other nodes. */
-  readonly broadcast: (news: KeyUpdate) => void;
+  readonly broadcast: (update: KeyUpdate) => void;
   /** The other gateways; undefined: there are none. */
   readonly peers?: Peers | undefined;
 }
@@ -85,7 +85,7 @@ function keyUpdateOf(snapshot: Snapshot): KeyUpdate {
   return { entry: { name, ...terms, scopes }, revoked: revokedAtMs !== null, createdAtMs, version };
 }
 
-/** Reads every stored key into `book`. Rejects with a `Fault`. */
+/** Reads every stored key into `cache`. Rejects with a `Fault`. */
 export async function loadKeyCache(
   cache: KeyCache,
   system: Pick<ActorSystem, "find">,
@@ -172,12 +172,15 @@ export class KeyService {
   }
 
   #done(snapshot: Snapshot): { readonly kind: "done"; readonly key: KeyRecord } {
-    const news = keyUpdateOf(snapshot);
+    const update = keyUpdateOf(snapshot);
     const { cache, broadcast } = this.deps;
-    cache.apply(news);
-    broadcast(news);
-    const key: KnownKey = { entry: news.entry, source: "api" };
-    return { kind: "done", key: { ...key, usedAtMs: cache.usedAtMs.get(news.entry.name) ?? null } };
+    cache.apply(update);
+    broadcast(update);
+    const key: KnownKey = { entry: update.entry, source: "api" };
+    return {
+      kind: "done",
+      key: { ...key, usedAtMs: cache.usedAtMs.get(update.entry.name) ?? null },
+    };
   }
 }
 

@@ -21,7 +21,7 @@ interface Known extends Revision {
   readonly state: WebhookState;
 }
 
-/** The book. */
+/** The cache. */
 export class WebhookCache {
   readonly #known = new Map<string, Known>();
   #live: readonly WebhookState[] = [];
@@ -36,9 +36,9 @@ export class WebhookCache {
     return this.#live;
   }
 
-  /** The names of those that `news` are for. Cost: O(webhooks). */
-  matching(news: WebhookEvent): readonly string[] {
-    return this.#live.filter(({ spec }) => matchesFilter(spec.filter, news)).map(({ spec }) =>
+  /** The names of those that `event` is for. Cost: O(webhooks). */
+  matching(event: WebhookEvent): readonly string[] {
+    return this.#live.filter(({ spec }) => matchesFilter(spec.filter, event)).map(({ spec }) =>
       spec.name
     );
   }

@@ -1,7 +1,7 @@
 /**
  * WebhookService: the use cases of webhooks.
  *
- * Intuition: as with calendars, changes are questions to the actor, and what was committed goes into the book.
+ * Intuition: as with calendars, changes are questions to the actor, and what was committed goes into the cache.
  * @module
  */
 import {

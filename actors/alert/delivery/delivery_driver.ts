@@ -75,14 +75,14 @@ export function deliveryHandler(
     if (channel === undefined) {
       throw new DeliveryError(`there is no channel ${name} in this node's configuration`);
     }
-    const errand: DeliveryAttempt = {
+    const attempt: DeliveryAttempt = {
       ...{ notice: notification, openedBy, ctx, clock, publicUrl, secrets: new Secrets(secrets) },
       keysFor: (keys) => routingKeys.seen(receiverOf(name, channel), keys),
     };
     try {
-      return await deliver(channel, errand);
+      return await deliver(channel, attempt);
     } catch (error) {
-      throw redacted(error, errand.secrets);
+      throw redacted(error, attempt.secrets);
     }
   };
 }
@@ -93,11 +93,11 @@ function receiverOf(name: string, channel: AlertChannel): string {
   return isStored ? JSON.stringify([name, channel.url]) : name;
 }
 
-async function deliver(channel: AlertChannel, errand: DeliveryAttempt): Promise<unknown> {
-  const { notice: notification, secrets, clock, publicUrl, ctx: { signal } } = errand;
+async function deliver(channel: AlertChannel, attempt: DeliveryAttempt): Promise<unknown> {
+  const { notice: notification, secrets, clock, publicUrl, ctx: { signal } } = attempt;
   switch (channel.type) {
     case "email":
-      return await sendEmail(channel, errand);
+      return await sendEmail(channel, attempt);
     case "alertmanager":
       return await sendToAlertmanagers(channel, [notification], {
         clock,
@@ -106,9 +106,9 @@ async function deliver(channel: AlertChannel, errand: DeliveryAttempt): Promise<
         publicUrl,
       });
     case "pagerduty":
-      return await sendToPagerDuty(channel, errand);
+      return await sendToPagerDuty(channel, attempt);
     default:
-      return await post(await httpMessage(channel, errand), { channel, clock, signal, secrets });
+      return await post(await httpMessage(channel, attempt), { channel, clock, signal, secrets });
   }
 }
 

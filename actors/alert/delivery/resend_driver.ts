@@ -2,7 +2,7 @@
  * Resend: tells Alertmanagers again what is open, and for a while what is over.
  *
  * Intuition: they keep alerts in memory, and expect to hear of them for as long as they last. An incident is told of
- * first, and of its end, by jobs (incident/turn.ts); in between one node reads which are open, and repeats it. Whatever a
+ * first, and of its end, by jobs (incident/transition.ts); in between one node reads which are open, and repeats it. Whatever a
  * resend gets wrong, because an incident ended meanwhile, the next one puts right.
  *
  * Invariants: alert.RS1. Only what a channel was told by a job is repeated to it. alert.RS2. What one resend told to be

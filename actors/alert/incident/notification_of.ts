@@ -1,5 +1,5 @@
 /**
- * Noticed: what is said of an incident at one moment.
+ * NotificationOf: what is said of an incident at one moment.
  * @module
  */
 import type { ActorId } from "../../../runtime/ids.ts";

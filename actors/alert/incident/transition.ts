@@ -1,5 +1,5 @@
 /**
- * Turn: what one message makes of an incident: whether it is open, and what its channels are told.
+ * Transition: what one message makes of an incident: whether it is open, and what its channels are told.
  *
  *     quiet ──threshold reached──▶ firing ──nothing wrong any more, or no news──▶ resolved ──event──▶ firing …
  *

@@ -5,7 +5,7 @@
  * of expiry deletes it first, with its journals. A crash in between leaves only empty rows.
  *
  * Invariant: job.J17. A purged job only answers that it is missing, and never changes again.
- * Not here: copies held elsewhere (see gateway/jobs/purge.ts).
+ * Not here: copies held elsewhere (see services/jobs/purge.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";

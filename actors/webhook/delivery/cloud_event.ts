@@ -1,5 +1,5 @@
 /**
- * Message: events as CloudEvents, one or several in one request.
+ * CloudEvent: events as CloudEvents, one or several in one request.
  *
  * Source: CloudEvents 1.0, JSON format and JSON batch format; its extension `sequence`.
  * @module

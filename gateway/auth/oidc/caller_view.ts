@@ -1,21 +1,21 @@
 /**
- * CallerView: whoever asks, as the API tells it to him.
+ * CallerView: the caller, as the API shows it.
  * @module
  */
 import { z } from "../../../deps.ts";
 import { type Principal, SCOPES } from "../../../services/access/permissions.ts";
 
-/** Who asks, and what he may do. */
+/** The caller and its permissions. */
 export const callerResponseSchema = z.strictObject({
   name: z.string(),
   scopes: z.array(z.enum(SCOPES)),
   namespaces: z.array(z.string()).nullable(),
   person: z.strictObject({
     name: z.string(),
-    subject: z.string().meta({ description: "What the identity provider calls him." }),
-    until: z.iso.datetime().meta({ description: "When he has to sign in again." }),
+    subject: z.string().meta({ description: "The user's id at the identity provider." }),
+    until: z.iso.datetime().meta({ description: "When the user has to sign in again." }),
   }).optional().meta({ description: "Who signed in; absent: it is a key or a token." }),
-}).meta({ id: "Caller", description: "Who asks, and what he may do." });
+}).meta({ id: "Caller", description: "The caller and its permissions." });
 
 /** `principal` as {@link callerResponseSchema}. */
 export function callerView(

@@ -1,5 +1,5 @@
 /**
- * Provider: asks the identity provider: where people sign in, who came back, and whether he still may.
+ * OidcClient: asks the identity provider: where people sign in, who came back, and whether he still may.
  *
  * Intuition: the protocol is a library's. Here is what it is asked, what is kept of an answer, and what its failures
  * mean to people: either the person is not let in, or the provider cannot be asked now.

@@ -1,5 +1,5 @@
 /**
- * Rights: from a person's groups to what he may do.
+ * Rights: from a user's groups to permissions.
  *
  * Intuition: a key has scopes and namespaces, and each scope holds over all of them. Somebody in two groups may read
  * everything and write in `billing` alone: no one pair says that. So each request is answered with the pair that fits

@@ -106,7 +106,7 @@ function endRoute({ signIn, audit }: SignInRouteDeps): Route {
 function meRoute(): Route {
   return route({
     ...{ method: "GET", path: "/me", access: "known" },
-    ...{ id: "me", tag, summary: "Who asks, and what he may do" },
+    ...{ id: "me", tag, summary: "The caller and its permissions" },
     responses: {
       200: { description: "The key, or who signed in", schema: callerResponseSchema },
     },

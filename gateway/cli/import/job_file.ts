@@ -1,5 +1,5 @@
 /**
- * JobHistory: the jobs of a file: one JSON object a line, one array, objects over several lines, YAML, or a table.
+ * JobFile: the jobs of a file: one JSON object a line, one array, objects over several lines, YAML, or a table.
  *
  * Intuition: a file of one object a line may be larger than memory, so it is read as its jobs are taken. The others are
  * whole only with their last line. Which one it is, its first line tells.

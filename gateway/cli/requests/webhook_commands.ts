@@ -41,7 +41,7 @@ export const WEBHOOK_COMMANDS: Commands = {
   },
   "webhook create": {
     takes: "ID URL",
-    summary: "have the news of jobs sent there; prints the secret that signs them, once",
+    summary: "have the events of jobs sent there; prints the secret that signs them, once",
     examples: ["webhook create billing https://example.com/in --states completed,failed"],
     ...SETTINGS,
     request: ([id, url], values, readText) => ({

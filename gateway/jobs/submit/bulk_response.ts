@@ -1,5 +1,5 @@
 /**
- * BulkAnswer: the two forms of a bulk submission's answer.
+ * BulkResponse: the two forms of a bulk submission's answer.
  *
  * Collected: one JSON document at the end, its lists bounded, its counts exact. It is sent only once
  * the request has been read, because most clients read no answer before that: sending it earlier

@@ -1,7 +1,7 @@
 /**
  * NamespacedFlows: the flows all of whose jobs go to queues of some namespaces, as if there were no others.
  *
- * Invariants: access.N1–access.N3 as of confined jobs, in jobs.ts. Cost: whether a flow is seen is read from all of its
+ * Invariants: access.N1–access.N3 as of namespaced jobs, in jobs.ts. Cost: whether a flow is seen is read from all of its
  * jobs.
  * @module
  */

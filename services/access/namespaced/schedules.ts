@@ -1,7 +1,7 @@
 /**
  * NamespacedSchedules: the schedules whose jobs go to queues of some namespaces, as if there were no others.
  *
- * Invariants: access.N1–access.N3 as of confined jobs, in jobs.ts. A schedule that is deleted by one and made again by
+ * Invariants: access.N1–access.N3 as of namespaced jobs, in jobs.ts. A schedule that is deleted by one and made again by
  * another between a look and a change may be changed by who looked: a change of milliseconds in an id that
  * both use.
  * @module

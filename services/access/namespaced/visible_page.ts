@@ -1,5 +1,5 @@
 /**
- * OwnPage: a page of a list of which a caller sees a part.
+ * VisiblePage: a page of a list of which a caller sees a part.
  *
  * Intuition: the store finds things by the queues of the caller, and so hardly any but his own. Others come along where it
  * can't: flows that go on in another team's queue, more queues than one search takes, a store whose flows and schedules

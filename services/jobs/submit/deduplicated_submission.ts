@@ -1,5 +1,5 @@
 /**
- * GatedSubmission: unique jobs, debounce and throttle over the actor system.
+ * DeduplicatedSubmission: unique jobs, debounce and throttle over the actor system.
  *
  * Intuition: read who holds the key, decide (actors/unique/dedup_rule.ts), do it, and begin again where another one
  * was faster meanwhile: the key's gatekeeper admits a job only in the place of the one that was read, and a job

@@ -97,8 +97,8 @@ async function submitIdempotent(
     const snapshot = await deps.system.read(id);
     // Its retention ran out in between: the key is free again.
     if (snapshot === undefined) continue;
-    const sight = { nowMs: deps.clock.wallMs(), queues: deps.queues };
-    const existing = recordOf(snapshot, sight);
+    const context = { nowMs: deps.clock.wallMs(), queues: deps.queues };
+    const existing = recordOf(snapshot, context);
     // Deleted for good a moment ago.
     if (existing === undefined) continue;
     // Whoever chose this id for a job did not make it of a key (submit.U5).
