@@ -21,16 +21,10 @@ export type NodeEnd = JobEnd | "s" | "n";
 export type JobEnd = "c" | "f" | "x";
 
 /** `running`: jobs are open or wait; `cancelling`: open jobs are being stopped; the others: the flow has ended. */
-export type FlowStateName = "running" | "cancelling" | "completed" | "failed" | "cancelled";
+export type FlowStateName = typeof FLOW_STATES[number];
 
 /** Every state, for schemas. */
-export const FLOW_STATES: readonly FlowStateName[] = [
-  "running",
-  "cancelling",
-  "completed",
-  "failed",
-  "cancelled",
-];
+export const FLOW_STATES = ["running", "cancelling", "completed", "failed", "cancelled"] as const;
 
 /** A flow: its spec and all that changes. */
 export interface FlowState {

@@ -15,15 +15,10 @@ export interface WaitingFire {
  * `active`: it fires; `paused`: by a user, or after failures; `ended`: there are no more occurrences; `deleted`: users
  * don't see it any more.
  */
-export type ScheduleStateName = "active" | "paused" | "ended" | "deleted";
+export type ScheduleStateName = typeof SCHEDULE_STATES[number];
 
 /** Every state, for schemas. */
-export const SCHEDULE_STATES: readonly ScheduleStateName[] = [
-  "active",
-  "paused",
-  "ended",
-  "deleted",
-];
+export const SCHEDULE_STATES = ["active", "paused", "ended", "deleted"] as const;
 
 /** A schedule: its spec and all that changes. */
 export interface ScheduleState {

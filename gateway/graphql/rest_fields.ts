@@ -32,18 +32,6 @@ export interface RestField {
 /** Fields by their names. */
 export type RestFields = Readonly<Record<string, RestField>>;
 
-const FILTER = [
-  "state",
-  "name",
-  "queue",
-  "tag",
-  "scheduleId",
-  "flowId",
-  "failure",
-  "search",
-  "ids",
-];
-
 /** The fields of `Query`. */
 export const QUERIES: RestFields = {
   job: { request: ({ id }) => get(one("job", id)), orNull: true },
@@ -208,8 +196,7 @@ function given(fields: Args): Args {
 }
 
 function actionOf({ filter, ...terms }: Args): Args {
-  const named = Object.entries((filter ?? {}) as Args).filter(([name]) => FILTER.includes(name));
-  return given({ ...Object.fromEntries(named), ...terms });
+  return given({ ...filter as Args | null, ...terms });
 }
 
 /** A page with its list under the one name that all pages have. */
