@@ -8,12 +8,14 @@ export function decorate<Service extends object>(
   service: Service,
   overrides: NoInfer<Partial<Service>>,
 ): Service {
+  const inner = service as Record<string, (...args: unknown[]) => unknown>;
   const members: Record<string, unknown> = {};
   for (let owner = service; owner !== Object.prototype; owner = Object.getPrototypeOf(owner)) {
     for (const name of Object.getOwnPropertyNames(owner)) {
       if (name === "constructor") continue;
-      const member = Reflect.get(service, name);
-      members[name] = typeof member === "function" ? member.bind(service) : member;
+      members[name] = typeof inner[name] === "function"
+        ? (...args: unknown[]) => inner[name]!(...args)
+        : inner[name];
     }
   }
   return { ...members, ...overrides } as Service;

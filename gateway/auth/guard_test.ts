@@ -28,7 +28,7 @@ Deno.test("Guard.admit() answers at once for keys, and makes one caller of each 
   const keys = new KeyRing([entry("root")]);
   const security = { keys, limiter: new RateLimiter({ clock }) };
   const { jobs, schedules, node } = setup();
-  const services = { jobs, schedules, node, flows: undefined as never };
+  const services = { jobs, schedules, node, flows: {} as never };
   const guard = new Guard(services, { security, clock });
   const headers = new Headers({ "x-api-key": "root" });
   const first = guard.authorize(headers, { scope: "admin", over: "cluster" });

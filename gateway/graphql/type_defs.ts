@@ -12,6 +12,12 @@ import { failuresResponseSchema } from "../jobs/failure_routes.ts";
 import { flowResponseSchema } from "../flows/flow_responses.ts";
 import { historyResponseSchema } from "../history/history_view.ts";
 import { jobRequestSchema } from "../jobs/job_request.ts";
+import {
+  actionResponseSchema,
+  bulkResponseSchema,
+  logResponseSchema,
+  matchesResponseSchema,
+} from "../jobs/job_responses.ts";
 import { jobUpdateSchema } from "../jobs/job_update_request.ts";
 import { queueSettingsSchema } from "../queues/queue_settings.ts";
 import { scheduleRequestSchema } from "../schedules/schedule_request.ts";
@@ -27,7 +33,6 @@ import {
   handlersResponseSchema,
   queueResponseSchema,
 } from "../schemas/responses.ts";
-import { bulkResponseSchema, logResponseSchema } from "../jobs/job_responses.ts";
 import { jobEventSchema, jobResponseSchema } from "../jobs/job_view.ts";
 import { type TypeHints, TypeWriter } from "./type_writer.ts";
 
@@ -45,6 +50,7 @@ const NAMES: TypeHints["names"] = {
   "Job.submittedBy": "ID",
   "Job.submitted": "ID",
   "Job.traceId": "String",
+  "JobMatches.at": "String",
   "Job.waiting": "Waiting",
   "LogPage.lines": "LogLine",
   "BulkSubmission.jobs": "BulkJob",
@@ -108,6 +114,8 @@ function apiTypes(): string {
     .type("JobEvent", { schema: jobEventSchema })
     .type("LogPage", { schema: logResponseSchema })
     .type("BulkSubmission", { schema: bulkResponseSchema })
+    .type("BulkAction", { schema: actionResponseSchema })
+    .type("JobMatches", { schema: matchesResponseSchema })
     .input("JobInput", { schema: jobRequestSchema, without: ["schedule"] })
     .input("JobUpdateInput", { schema: jobUpdateSchema })
     .type("Schedule", { schema: scheduleResponseSchema, more: SCHEDULE_FIELDS })
@@ -154,13 +162,11 @@ const LISTS = /* GraphQL */ `
   type Counts { total: Int states: [StateCount!] queues: [QueueCount!] }
   type StateCount { state: JobState! count: Int! }
   type QueueCount { queue: String! states: [StateCount!]! }
-  type BulkAction { matched: Int done: Int refused: Int cursor: String }
   type Drained { id: ID state: String }
   input JobFilter {
     state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
     failure: ID search: String ids: [ID!]
   }
-  type JobMatches { total: Int states: JSON at: String cursor: String }
 `;
 
 const ROOTS = /* GraphQL */ `
