@@ -28,7 +28,7 @@ import type { JobSubscriber } from "../actors/job/events.ts";
 import { outboxBehaviour } from "../actors/outbox/outbox.ts";
 import type { BeginTrace } from "../actors/trace/job_trace.ts";
 import type { ReportMissed, ReportPaused } from "../actors/schedule/context.ts";
-import { AlertService } from "../services/alerts/alert_service.ts";
+import { Alerts, type AlertService } from "../services/alerts/alert_service.ts";
 import type { ReducerContext } from "../runtime/actor/behaviour.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Fault } from "../runtime/fault.ts";
@@ -170,7 +170,7 @@ export class NodeAlerts {
   /** The service behind the API; `ids` generates ids of jobs. */
   service(ids: { next(nowMs: number): ActorId }): AlertService {
     const { clock, node, system } = this.#options;
-    return new AlertService({
+    return new Alerts({
       system: system(),
       clock,
       ids,

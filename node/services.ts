@@ -8,7 +8,7 @@ import type { Refusal } from "../actors/limiter/limits.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { Recurrences } from "../actors/schedule/recurrence/recurrences.ts";
 import type { KeyCache } from "../services/keys/key_cache.ts";
-import { KeyService } from "../services/keys/key_service.ts";
+import { Keys } from "../services/keys/key_service.ts";
 import type { Config } from "../config/schema.ts";
 import type { CalendarCache } from "../services/calendars/calendar_cache.ts";
 import { createCalendarService } from "../services/calendars/calendar_service.ts";
@@ -83,7 +83,7 @@ export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "nod
     }),
     alerts: watch.service(ids),
     webhooks: options.webhooks.service(),
-    keys: new KeyService({
+    keys: new Keys({
       ...{ system, clock, cache: options.keys, peers: others?.gateways },
       randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
       broadcast: (update) => others?.broadcastKey(update),

@@ -19,7 +19,7 @@ import {
 } from "../actors/webhook/outbox.ts";
 import type { Config } from "../config/schema.ts";
 import { WEBHOOKS_REREAD_MS } from "../services/limits.ts";
-import { WebhookService } from "../services/webhooks/webhook_service.ts";
+import { Webhooks, type WebhookService } from "../services/webhooks/webhook_service.ts";
 import { WebhookCache } from "../services/webhooks/webhook_cache.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ActorId } from "../runtime/ids.ts";
@@ -112,7 +112,7 @@ export class NodeWebhooks {
   /** The service behind the API. */
   service(): WebhookService {
     const { clock, system } = this.#options;
-    return new WebhookService({
+    return new Webhooks({
       ...{ system: system(), clock, cache: this.#cache },
       makeSecret: () => {
         const bytes = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));

@@ -4,7 +4,7 @@
  */
 import { flowBehaviour } from "../actors/flow/behaviour.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
-import { AlertService } from "../services/alerts/alert_service.ts";
+import { Alerts } from "../services/alerts/alert_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { FakeSystem } from "../gateway/testing/fake_system.ts";
 import { IdMaker } from "../runtime/ids.ts";
@@ -42,7 +42,7 @@ export function startServer(
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));
   const flows = createFlowService({ system, clock: systemClock, ids });
   const logged: string[] = [];
-  const alerts = new AlertService({
+  const alerts = new Alerts({
     ...{ system, clock: systemClock, ids, node: "a" },
     settings: new AlertSettingsService({
       system: () => system,

@@ -8,7 +8,7 @@ import { AlertSettingsService } from "../../services/alerts/settings_service.ts"
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
-import { AlertService } from "../../services/alerts/alert_service.ts";
+import { Alerts } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway, type GatewayOptions } from "../gateway.ts";
@@ -85,7 +85,7 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
     rules: [],
     channels: { ops },
   });
-  const alerts = new AlertService({
+  const alerts = new Alerts({
     ...{ system: alertSystem, clock, ids, node: "a", settings },
     installation: () => "prod",
     raised: () => new Map([["job.failed", 3]]),

@@ -73,8 +73,11 @@ export interface AlertServiceDeps {
   readonly raised: () => ReadonlyMap<AlertKind, number>;
 }
 
+/** The public members alone, so that programs that embed a node can substitute their own. */
+export type AlertService = Pick<Alerts, keyof Alerts>;
+
 /** The node's alerts. Methods that reach the store reject with `Fault`. */
-export class AlertService {
+export class Alerts {
   constructor(private readonly deps: AlertServiceDeps) {}
 
   /** Rules, channels and silenced failures. */

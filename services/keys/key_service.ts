@@ -98,8 +98,11 @@ export async function loadKeyCache(
   cache.applyAll(all, known);
 }
 
+/** The public members alone, so that programs that embed a node can substitute their own. */
+export type KeyService = Pick<Keys, keyof Keys>;
+
 /** The keys. Methods reject with `Fault` when the store is out of reach. */
-export class KeyService {
+export class Keys {
   readonly #sinceMs: number;
 
   /** Other gateways are answered as long as their channel lasts. */

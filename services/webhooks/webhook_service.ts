@@ -52,8 +52,11 @@ export interface WebhookServiceDeps {
   readonly test: (spec: WebhookSpec) => Promise<{ readonly message: string } | null>;
 }
 
+/** The public members alone, so that programs that embed a node can substitute their own. */
+export type WebhookService = Pick<Webhooks, keyof Webhooks>;
+
 /** The webhooks. Methods reject with `Fault` when the store is out of reach. */
-export class WebhookService {
+export class Webhooks {
   constructor(private readonly deps: WebhookServiceDeps) {}
 
   /** Every webhook, by name. */
