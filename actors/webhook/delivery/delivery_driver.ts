@@ -190,7 +190,14 @@ export class WebhookDeliveryDriver {
 
 /** Events by job, each job's in their order; jobs in the order of their first. */
 function chainsOf(events: readonly NumberedEvent[]): readonly (readonly NumberedEvent[])[] {
-  return [...Map.groupBy(events, ({ event }) => event.job.id).values()];
+  const chains = new Map<string, NumberedEvent[]>();
+  for (const event of events) {
+    const { id } = event.event.job;
+    const chain = chains.get(id);
+    if (chain === undefined) chains.set(id, [event]);
+    else chain.push(event);
+  }
+  return [...chains.values()];
 }
 
 function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: number): Outcome {
