@@ -7,14 +7,12 @@
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
  * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the unit tests begin theirs.
+ * The simulated program is imported where it runs: with many seeds, only the threads need it.
  * Exit code 1 when a promise was broken or a mutation survived, 2 when the command line is wrong.
  * @module
  */
 import { parseArguments, type SimArguments } from "./arguments.ts";
-import { MUTATIONS } from "./mutations/all.ts";
-import { hunt } from "./mutations/hunt.ts";
 import { runSeeds } from "./pool.ts";
-import { run } from "./run.ts";
 import { textOfFailure, type Verdict, verdictOf } from "./verdict.ts";
 
 /** Failures that are printed in full. */
@@ -52,6 +50,7 @@ async function runMany(
 
 /** Runs one seed and prints the end of its trace. */
 async function runOne({ seed, ticksMax, trace, cluster }: SimArguments): Promise<boolean> {
+  const { run } = await import("./run.ts");
   const verdict = verdictOf(await run(seed, { ticksMax, cluster }), trace);
   if (verdict.failure) console.error(textOfFailure(verdict));
   else console.log([...verdict.lines, `seed ${seed}: trace ${verdict.hash}, ok`].join("\n"));
@@ -60,6 +59,8 @@ async function runOne({ seed, ticksMax, trace, cluster }: SimArguments): Promise
 
 /** Runs the mutations; true when each was caught. */
 async function huntAll({ seeds, seed, mutation: only }: SimArguments): Promise<boolean> {
+  const { MUTATIONS } = await import("./mutations/all.ts");
+  const { hunt } = await import("./mutations/hunt.ts");
   let survivors = 0;
   const caughtAt: Record<string, number> = {};
   for (const mutation of MUTATIONS.filter(({ name }) => only === null || name === only)) {

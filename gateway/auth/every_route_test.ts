@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
 import { setup } from "../testing/setup.ts";
 import { jobOf as job, teams, unlike } from "./testing/teams.ts";
 
@@ -75,7 +76,8 @@ Deno.test("every operation keeps what is another team's: unseen, unchanged, and 
     if (needsKey) assert.equal((await ask(null, ...request("red-one", "red"))).status, 401);
     const before = await ofRed();
     // Its things by their names, with a queue of the team's own and with its own queue.
-    for (const queue of ["blue", "red"]) {
+    const namesQueue = !isDeepStrictEqual(request("red-one", "blue"), request("red-one", "red"));
+    for (const queue of namesQueue ? ["blue", "red"] : ["blue"]) {
       const other = await ask("blue", ...request("red-one", queue));
       assert.doesNotMatch(other.text, /red secret/, operationId);
       assert.equal(await ofRed(), before, operationId);

@@ -48,17 +48,26 @@ const someNodes = fc.uniqueArray(
 
 const shardCounts = fc.constantFrom(1, 7, 256, 256, 1_024);
 
+/** Properties draw the same histories, so that each is worked out once. */
+const seed = Date.now();
+const pasts = new Map<string, { readonly nodes: readonly RingNode[]; readonly places: Places }>();
+
 /** The placement after equal nodes come and go, as each number says which. */
 function history(shards: number, toggles: readonly number[]) {
-  let nodes = [node("n0")];
-  let places = place(nodes, NOBODY, shards);
+  let past = {
+    nodes: [node("n0")] as readonly RingNode[],
+    places: place([node("n0")], NOBODY, shards),
+  };
+  let key = `${shards}`;
   for (const toggle of toggles) {
     const name = `n${toggle}`;
-    const rest = nodes.filter((one) => one.name !== name);
-    nodes = rest.length < nodes.length && rest.length > 0 ? rest : [...rest, node(name)];
-    places = place(nodes, places, shards);
+    const rest = past.nodes.filter((one) => one.name !== name);
+    const nodes = rest.length < past.nodes.length && rest.length > 0 ? rest : [...rest, node(name)];
+    key += name;
+    past = pasts.get(key) ?? { nodes, places: place(nodes, past.places, shards) };
+    pasts.set(key, past);
   }
-  return { nodes, places };
+  return past;
 }
 
 const histories = fc.tuple(
@@ -133,7 +142,7 @@ Deno.test("placement() of its own result changes nothing (ring.PL5)", () => {
       const { nodes, places } = history(shards, toggles);
       assert.deepEqual(place(nodes, places, shards), places);
     }),
-    { numRuns: 30 },
+    { seed, numRuns: 30 },
   );
 });
 
@@ -154,7 +163,7 @@ Deno.test("while moves are under way, no further ones are added (ring.PL5)", () 
       const left = movedBetween(under, place(nodes, under, shards));
       assert.ok(left.length <= moves.length - done, `${left.length} of ${moves.length} - ${done}`);
     }),
-    { numRuns: 60 },
+    { seed, numRuns: 60 },
   );
 });
 
@@ -173,7 +182,7 @@ Deno.test("a node that goes moves its own shards alone, and spreads them evenly 
         assert.ok(count <= Math.max(had.get(other) ?? 0, fair), `${other} has ${count}`);
       }
     }),
-    { numRuns: 60 },
+    { seed, numRuns: 60 },
   );
 });
 
@@ -207,7 +216,7 @@ Deno.test("a node that comes gets its fair share at most, and little more moves 
       const moved = movedBetween(before, after).length;
       assert.ok(moved <= Math.ceil(1.1 * share), `${moved} moved for a share of ${share}`);
     }),
-    { numRuns: 100 },
+    { seed, numRuns: 100 },
   );
 });
 

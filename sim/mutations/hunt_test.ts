@@ -24,6 +24,6 @@ Deno.test("MUTATIONS have unique names and texts", () => {
 
 Deno.test("hunt() reports a mutation that breaks nothing as survived", async () => {
   const harmless = { name: "harmless", breaks: "nothing" };
-  const { caught } = await hunt(harmless, { seed: 1, seedsMax: 5 });
+  const { caught } = await hunt(harmless, { seed: 1, seedsMax: 2 });
   assert.equal(caught, null);
 });

@@ -95,6 +95,7 @@ Deno.test("after() moves every time once, wherever the search begins", () => {
   );
   const rules = fc.constantFrom("0 9 * * *", "15 9,17 * * FRI", "0 */5 26 * *", "0 9 25-29 3 *");
   const days = fc.uniqueArray(fc.nat(40), { maxLength: 12 });
+  const unmoved = new Map<string, ReturnType<typeof listOf>>();
   fc.assert(
     fc.property(moves, rules, days, fc.nat(40 * 24), (move, text, days, hour) => {
       const firstMs = Date.UTC(2027, 2, 1);
@@ -111,11 +112,9 @@ Deno.test("after() moves every time once, wherever the search begins", () => {
         );
         return localMs;
       };
-      const plain = listOf(
-        setup({ ...spec, exclude: { dates: [], calendars: [] } }),
-        firstMs - 40 * DAY_MS,
-        400,
-      );
+      const plain = unmoved.get(text) ??
+        listOf(setup({ ...NOW_READ, rule: cron(text) }), firstMs - 40 * DAY_MS, 400);
+      unmoved.set(text, plain);
       const lastMs = all.at(-1)!.localMs;
       const wanted = new Set(plain.map(({ localMs }) => target(localMs)));
       const found = all.filter(({ fires }) => fires).map(({ localMs }) => localMs);

@@ -108,10 +108,17 @@ Deno.test("localOf() and instantsOf() undo each other in every zone", () => {
   ));
 });
 
-Deno.test("stretchAt() changes where Temporal says that clocks are changed", () => {
+Deno.test("stretchAt() changes where Temporal says that clocks are changed, and no gap lies across midnight", () => {
   const range = { fromMs: Date.UTC(1970, 0, 1), toMs: Date.UTC(2040, 0, 1) };
+  const dateOf = (ms: number) => new Date(ms).toISOString().slice(0, 10);
   for (const name of LONG ? ALL_ZONES : ZONES) {
-    assert.deepEqual(changesOf(timeZone(name), range), clockChanges(name, range), name);
+    const changes = changesOf(timeZone(name), range);
+    assert.deepEqual(changes, clockChanges(name, range), name);
+    for (const { atMs, beforeMs, afterMs } of changes) {
+      if (afterMs > beforeMs) {
+        assert.equal(dateOf(atMs + beforeMs), dateOf(atMs + afterMs - 1), name);
+      }
+    }
   }
 });
 
@@ -134,18 +141,6 @@ Deno.test("localOf() answers for times before time zones existed", () => {
     for (let year = 1800; year < 1970; year += 5) {
       const ms = Date.UTC(year, 3, 1);
       assert.ok(Math.abs(timeZone(name).localOf(ms) - ms) < 16 * HOUR_MS);
-    }
-  }
-});
-
-Deno.test("stretchAt() puts no gap across midnight, so that its local times have one date", () => {
-  const range = { fromMs: 0, toMs: Date.UTC(2040, 0, 1) };
-  const dateOf = (ms: number) => new Date(ms).toISOString().slice(0, 10);
-  for (const name of LONG ? ALL_ZONES : ZONES) {
-    for (const { atMs, beforeMs, afterMs } of changesOf(timeZone(name), range)) {
-      if (afterMs > beforeMs) {
-        assert.equal(dateOf(atMs + beforeMs), dateOf(atMs + afterMs - 1), name);
-      }
     }
   }
 });
