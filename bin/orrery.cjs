@@ -12,7 +12,9 @@ const DIST = join(__dirname, "../dist");
 const EXIT_FAILED = 1;
 /** What every verb may do, and what a node may besides. */
 const ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"];
-const ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi", "--v8-flags=--expose-gc"];
+const ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"];
+/** Nodes need it. A verb without it would replace their entries in Deno's cache of compiled code. */
+const V8_FLAGS = "--v8-flags=--expose-gc";
 
 /** Deno itself, not the program that npm has for it: that one passes no signals on, and needs install scripts. */
 function findDeno() {
@@ -33,7 +35,7 @@ function argumentsOf(words) {
   const [verb, ...rest] = words;
   // SQLite's VACUUM attaches a second file, which Deno allows only with all permissions.
   const allowed = verb === "vacuum" ? ["--allow-all"] : ALLOWED;
-  const common = [...run, "--unstable-worker-options", ...allowed];
+  const common = [...run, V8_FLAGS, "--unstable-worker-options", ...allowed];
   return Object.hasOwn(NODES, verb ?? "")
     ? [...common, ...ALLOWED_NODE, join(DIST, NODES[verb]), ...rest]
     : [...common, join(DIST, "gateway/cli.js"), ...words];
