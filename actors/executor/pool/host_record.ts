@@ -14,6 +14,8 @@ export const RETIRING_HOSTS_MAX = 4;
 
 /** A host with a suspect counts as this many attempts fuller. */
 const ATTEMPTS_PER_SUSPECT = 1_000;
+/** The same for a replacement whose workers are not up yet. */
+const ATTEMPTS_WHILE_COLD = 500;
 
 /** Pause before a host is started after one that failed to start; doubles up to the second value. */
 const RESTART_MS = [100, 5_000] as const;
@@ -47,6 +49,8 @@ export interface HostPurpose {
   readonly generation: Generation;
   /** It is started later than the first of its generation: when that has attempts, or after a while. */
   readonly reserve?: boolean;
+  /** It replaces a stuck host. */
+  readonly replacement?: boolean;
 }
 
 export class HostRecord {
@@ -54,6 +58,7 @@ export class HostRecord {
   readonly solo: boolean;
   generation: Generation;
   readonly reserve: boolean;
+  readonly replacement: boolean;
   /** A reserve that is needed now. */
   #called = false;
   readonly attempts = new ChurnMap<number, PooledAttempt>();
@@ -65,7 +70,7 @@ export class HostRecord {
   evicted = false;
   /** It has a thread that only its end stops. */
   stuck = false;
-  /** It takes no new attempts, because it is stuck. */
+  /** It is stuck, and its replacement was started. */
   retiring = false;
   /** It has connected. */
   up = false;
@@ -74,11 +79,12 @@ export class HostRecord {
   /** Ids of the profiles that it has. */
   readonly #loaded = new Set<string>();
 
-  constructor(id: number, { solo, generation, reserve = false }: HostPurpose) {
+  constructor(id: number, { solo, generation, reserve = false, replacement = false }: HostPurpose) {
     this.id = id;
     this.solo = solo;
     this.generation = generation;
     this.reserve = reserve;
+    this.replacement = replacement;
   }
 
   /** The pause before its start after that many failed starts in a row. */
@@ -89,8 +95,7 @@ export class HostRecord {
   }
 
   /** Leaves its generation for one that is not in use, so that it ends like the hosts of earlier ones. */
-  retire(): void {
-    this.retiring = true;
+  leave(): void {
     this.generation = { ...this.generation };
   }
 
@@ -160,8 +165,13 @@ export class HostSet extends Map<number, HostRecord> {
   /** Tells whether `host` is stuck and can retire now: there is room for that, or it needs none. */
   mayRetire(host: HostRecord): boolean {
     if (!host.stuck || host.retiring) return false;
-    return host.solo || host.attempts.size === 0 ||
+    return host.solo ||
       this.#where(({ retiring }) => retiring).length < RETIRING_HOSTS_MAX;
+  }
+
+  /** Tells whether `host` is retiring, and new attempts can begin elsewhere without waiting for a worker. */
+  mayLeave({ retiring, solo, generation }: HostRecord): boolean {
+    return retiring && (solo || this.shared(generation).some((one) => one.warm && !one.retiring));
   }
 
   #where(test: (host: HostRecord) => boolean): HostRecord[] {
@@ -171,7 +181,8 @@ export class HostSet extends Map<number, HostRecord> {
 
 /** The reasons against giving a host another attempt: its attempts, and above all the risk that it runs out of memory. */
 function loadScore(host: HostRecord): number {
-  return host.attempts.size + (host.suspects.size > 0 ? ATTEMPTS_PER_SUSPECT : 0);
+  const cold = host.replacement && !host.warm ? ATTEMPTS_WHILE_COLD : 0;
+  return host.attempts.size + cold + (host.suspects.size > 0 ? ATTEMPTS_PER_SUSPECT : 0);
 }
 
 /** The host for the next attempt; null while none is up. Cost: O(hosts). */

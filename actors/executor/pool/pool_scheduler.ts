@@ -173,6 +173,7 @@ export class PoolScheduler {
         return;
       case "warm":
         host.warm = true;
+        this.#stopOld();
         return this.#takeOver();
       case "stuck":
         host.stuck = true;
@@ -232,7 +233,7 @@ export class PoolScheduler {
     if (!host.up && ++this.#failedStarts >= FAILED_STARTS_MAX) this.#sendBack(exit);
     if (host.solo) return this.#fillSolo();
     if (!this.#isInUse(host.generation)) return this.#stopOld();
-    this.#start({ solo: false, generation: host.generation });
+    if (!host.retiring) this.#start({ solo: false, generation: host.generation });
     this.#takeOver();
     this.#fillShared(); // They waited only for this host.
   }
@@ -364,6 +365,7 @@ export class PoolScheduler {
   #stopOld(): void {
     for (const host of [...this.#hosts.values()]) {
       if (this.#hosts.mayRetire(host)) this.#retire(host);
+      if (this.#hosts.mayLeave(host)) host.leave();
       if (host.attempts.size === 0 && !this.#isInUse(host.generation)) this.#stop(host);
     }
   }
@@ -371,8 +373,9 @@ export class PoolScheduler {
   /** Replaces a stuck host (executor.D4). */
   #retire(host: HostRecord): void {
     const { solo, generation } = host;
-    host.retire();
-    if (!solo && !this.#closed && this.#isInUse(generation)) this.#start({ solo, generation });
+    host.retiring = true;
+    if (solo || this.#closed || !this.#isInUse(generation)) return;
+    this.#start({ solo, generation, replacement: true });
   }
 
   #isInUse(generation: Generation): boolean {

@@ -343,7 +343,7 @@ Deno.test("PoolScheduler runs an attempt that waited for a host although its han
   world.up(3);
   world.say("a", OK);
   assert.deepEqual(world.ended, ["a:ok"]);
-  assert.deepEqual(world.stopped, [3, 4]);
+  assert.deepEqual(world.stopped, [4, 3]);
 });
 
 Deno.test("PoolScheduler starts a host for an attempt that comes while the last handlers are removed (executor.D1)", () => {

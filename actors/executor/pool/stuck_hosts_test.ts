@@ -7,12 +7,20 @@ Deno.test("a stuck host is replaced once, and ends with its last attempt (execut
   world.order("long");
   world.stuck(1);
   world.stuck(1);
-  world.order("next");
+  world.step({ kind: "host-up", host: 2 });
+  world.order("meanwhile");
+  assert.equal(world.hostOf("meanwhile"), 1, "nothing waits for the replacement's workers");
+  world.say("meanwhile", OK);
   world.up(2);
+  world.order("next");
   assert.deepEqual([world.hostOf("next"), world.stopped], [2, []]);
   world.say("long", OK);
   world.down(1, KILLED);
-  assert.deepEqual([world.ended, world.stopped, world.newest()], [["long:ok"], [1], 2]);
+  assert.deepEqual([world.ended, world.stopped, world.newest()], [
+    ["meanwhile:ok", "long:ok"],
+    [1],
+    2,
+  ]);
 });
 
 Deno.test("a stuck host stays in use while too many others wait for their last attempts", () => {
@@ -27,6 +35,13 @@ Deno.test("a stuck host stays in use while too many others wait for their last a
   assert.deepEqual([world.hostOf("next"), world.newest()], [last, last]);
   world.say("in 1", OK);
   assert.deepEqual([world.stopped, world.newest()], [[1], last + 1]);
+});
+
+Deno.test("a stuck host that dies while its replacement starts gets no second one", () => {
+  const world = poolWorld({ hosts: 1 });
+  world.stuck(1);
+  world.down(1, KILLED);
+  assert.equal(world.newest(), 2);
 });
 
 Deno.test("a stuck solo host gets no further attempt", () => {
