@@ -2,15 +2,15 @@
  * TestSuites: unit tests that share a module graph.
  *
  * Intuition: the runner gives each file an isolate of its own, which loads, compiles and optimises all that the file
- * imports; that costs more than most tests do. So two files import all unit tests, and are run in their place: one for
- * the scheduler's core, and one for the rest, which runs little of the same code.
+ * imports; that costs more than most tests do. So three files import all unit tests, and are run in their place: the
+ * scheduler's core, the simulator, and the rest.
  * @module
  */
 import { rmSync } from "node:fs";
 
 /** The folder of the generated files. */
 const SUITES = ".cache/tests";
-const CORE = /^(actors|runtime|sim)\//;
+const CORE = /^(actors|runtime)\//;
 
 /**
  * For programs that run much code for a few seconds: the last tier of the optimiser would cost more than it saves, and
@@ -21,7 +21,10 @@ export const SHORT_RUN_FLAGS =
 
 /** The files to run in place of `files`: suites by path, with their texts. */
 export function suitesOf(files: readonly string[]): ReadonlyMap<string, string> {
-  const suites = Map.groupBy(files, (file) => CORE.test(file) ? "core" : "rest");
+  const suites = Map.groupBy(
+    files,
+    (file) => file.startsWith("sim/") ? "sim" : CORE.test(file) ? "core" : "rest",
+  );
   return new Map([...suites].map(([name, files]) => [
     `${SUITES}/${name}_test.ts`,
     files.map((file) => `import "../../${file}";\n`).join(""),
