@@ -83,7 +83,7 @@ async function looksRight(browser: Browser, url: string, look: Look): Promise<vo
     }
     await page.evaluate("document.querySelectorAll('details').forEach((one) => one.open = true)");
     await picture(page, `odd-${name}-${look.theme}-${look.width}`);
-    const found = await faults(page, complaints, name);
+    const found = await faults(page, complaints, { name });
     const isCut =
       "[...document.querySelectorAll('dialog')].some((d) => d.scrollWidth > d.clientWidth)";
     if (await page.evaluate(isCut)) found.push("its dialog is too narrow");

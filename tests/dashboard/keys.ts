@@ -17,7 +17,7 @@ export async function managesKeys({ page, complaints, url }: Visit): Promise<voi
       await setLook(page, look);
       const where = `${name}-${look.theme}-${look.width}`;
       await picture(page, where);
-      const found = await faults(page, complaints, name);
+      const found = await faults(page, complaints, { name });
       assert.deepEqual(found.map((fault) => `${where}: ${fault}`), []);
     }
   };

@@ -28,8 +28,11 @@ const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
   "keys-none": ["/keys", ".empty"],
 };
 
+/** What is the same on every page. The first and the last check it, which scroll a narrow one to its two ends. */
+const SIDEBAR = [".side .brand", ".side nav a:not([aria-current])", ".side .foot > :not(.live)"];
+
 async function complete(page: Page, seen: string): Promise<void> {
-  await page.waitForSelector(seen);
+  await page.locator(seen).first().waitFor();
   await page.waitForSelector(".loading", { state: "detached" });
 }
 
@@ -47,7 +50,10 @@ export async function looksRight({ page, complaints, url }: Visit): Promise<void
       });
       await picture(page, `${name}-${look.theme}-${look.width}`);
       const where = `${name}, ${look.theme}, ${look.width} px`;
-      for (const fault of await faults(page, complaints, name)) wrong.push(`${where}: ${fault}`);
+      const known = ["overview", "keys-none"].includes(name) ? [] : SIDEBAR;
+      for (const fault of await faults(page, complaints, { name, known })) {
+        wrong.push(`${where}: ${fault}`);
+      }
     }
   }
   assert.deepEqual(wrong, []);

@@ -85,38 +85,40 @@ export async function picture(page: Page, name: string): Promise<void> {
 }
 
 /**
- * Serious violations of WCAG 2 A and AA on the page, as axe finds them, one line each. Of a table's rows that differ
- * only in digits it checks the first and the last; in long tests, all.
+ * Serious violations of WCAG 2 A and AA on the page, as axe finds them, one line each; `known` selects parts that have
+ * been checked. Of rows and lines that differ only in digits it checks the first and the last. Long tests check all.
  */
-export async function violations(page: Page): Promise<string[]> {
+export async function violations(page: Page, known: readonly string[] = []): Promise<string[]> {
   // Through the debugger, because the page's policy only allows its own scripts.
   if (!await page.evaluate(`"axe" in globalThis`)) {
     await page.evaluate(await Deno.readTextFile(AXE));
   }
-  return await page.locator("tbody tr").evaluateAll(async (rows, checksAll) => {
-    const { axe } = globalThis as unknown as {
-      axe: { run(context: unknown, options: unknown): Promise<Found> };
-    };
-    interface Found {
-      violations: {
-        id: string;
-        impact: string;
-        nodes: { html: string; failureSummary: string }[];
-      }[];
-    }
-    const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-    const alike = Map.groupBy(rows, (row) => row.outerHTML.replace(/\d+/g, "0"));
-    const exclude = checksAll ? [] : [...alike.values()].flatMap((same) => same.slice(1, -1));
-    const found = await axe.run({ exclude }, {
-      selectors: false,
-      runOnly: { type: "tag", values: tags },
-      resultTypes: ["violations"],
-    });
-    return found.violations.filter(({ impact }) => ["serious", "critical"].includes(impact))
-      .flatMap(({ id, nodes }) =>
-        nodes.slice(0, 3).map(({ html, failureSummary }) =>
-          `${id}: ${html.slice(0, 160)} ${failureSummary.slice(0, 200)}`
-        )
-      );
-  }, LONG);
+  return await page.locator("tbody tr, [role=log] > *").evaluateAll(
+    async (rows, { known, all }) => {
+      const { axe } = globalThis as unknown as {
+        axe: { run(context: unknown, options: unknown): Promise<Found> };
+      };
+      interface Found {
+        violations: {
+          id: string;
+          impact: string;
+          nodes: { html: string; failureSummary: string }[];
+        }[];
+      }
+      const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
+      const alike = Map.groupBy(rows, (row) => row.outerHTML.replace(/\d+/g, "0"));
+      const repeats = [...alike.values()].flatMap((same) => same.slice(1, -1));
+      const found = await axe.run({ exclude: all ? [] : [...repeats, ...known] }, {
+        runOnly: { type: "tag", values: tags },
+        resultTypes: ["violations"],
+      });
+      return found.violations.filter(({ impact }) => ["serious", "critical"].includes(impact))
+        .flatMap(({ id, nodes }) =>
+          nodes.slice(0, 3).map(({ html, failureSummary }) =>
+            `${id}: ${html.slice(0, 160)} ${failureSummary.slice(0, 200)}`
+          )
+        );
+    },
+    { known, all: LONG },
+  );
 }

@@ -72,12 +72,16 @@ function overflow(page: Page): Promise<number> {
   );
 }
 
-/** All problems of one page, as text. */
-export async function faults(page: Page, complaints: string[], name: string): Promise<string[]> {
+/** All problems of one page, as text. `known`: see {@link violations}. */
+export async function faults(
+  page: Page,
+  complaints: string[],
+  { name, known = [] }: { name: string; known?: readonly string[] },
+): Promise<string[]> {
   const expected = name === "job-missing" ? /404/ : /^$/;
   const out = await overflow(page);
   return [
-    ...await violations(page),
+    ...await violations(page, known),
     ...(out > 0 ? [`sticks out by ${out} px`] : []),
     ...complaints.splice(0).filter((text) => !expected.test(text)),
   ];
