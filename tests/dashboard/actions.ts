@@ -307,6 +307,8 @@ async function staysInert({ page, complaints, url }: Visit): Promise<void> {
 /** After the first key was created, every caller needs one: the tab that created it has it. */
 async function makesFirstKey({ page, url }: Visit): Promise<void> {
   await page.goto(`${url}/#/keys`);
+  // An older tab polls, and would be refused between the key's creation and its arrival.
+  await page.reload();
   await page.getByRole("button", { name: "New key…" }).click();
   await page.getByLabel("Name", { exact: true }).fill("first");
   await page.getByRole("button", { name: "Make the key" }).click();

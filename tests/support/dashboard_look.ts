@@ -34,10 +34,11 @@ export async function runSteps(
 ): Promise<void> {
   const { page, complaints, url } = visit;
   for (const [name, run] of Object.entries(steps)) {
-    await test.step(name, async (step) => {
+    const passed = await test.step(name, async (step) => {
       await run(visit, step);
-      assert.deepEqual(complaints.splice(0), []);
+      assert.deepEqual(complaints, []);
     });
+    if (!passed) complaints.length = 0;
     await page.goto(`${url}/#/nowhere`);
     await page.getByText("No such page").waitFor();
     await page.evaluate(
