@@ -32,7 +32,9 @@ browserTest("a new node with keys is run from the dashboard", async (test, brows
     "a key is asked for, stays in the tab, and says what is offered": signsIn,
     "a key is made, narrowed and revoked": managesKeys,
     "ordinary tasks are done on the page alone": doesTasks,
+    async "a node that is gone is reported"(visit) {
+      await node.end("SIGKILL");
+      await missesNode(visit);
+    },
   });
-  await node.end("SIGKILL");
-  await test.step("a node that is gone is reported", () => missesNode(tab.page));
 });

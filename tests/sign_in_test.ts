@@ -264,7 +264,9 @@ Deno.test({
         if (request.url().includes("/sign-in/callback")) answers.push(request.url());
       });
       const setting = { page, other: await page.context().newPage(), answers, provider, rig, url };
-      for (const [step, run] of Object.entries(STEPS)) await test.step(step, () => run(setting));
+      for (const [step, run] of Object.entries(STEPS)) {
+        if (!await test.step(step, () => run(setting))) break;
+      }
     } finally {
       await browser.close();
     }

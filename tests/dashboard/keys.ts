@@ -82,7 +82,9 @@ export async function signsIn({ page, complaints, url }: Visit): Promise<void> {
 }
 
 /** For a tab whose node has ended. */
-export async function missesNode(page: Page): Promise<void> {
+export async function missesNode({ page, complaints }: Visit): Promise<void> {
+  page.removeAllListeners("console"); // Every request fails from now on.
+  complaints.length = 0;
   await page.evaluate("location.hash = '#/queues'");
   await page.getByText("The node does not answer").first().waitFor();
   await page.getByRole("button", { name: "Try again" }).first().waitFor();

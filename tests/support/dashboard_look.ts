@@ -26,7 +26,7 @@ export interface Visit {
 /** A part of a test. */
 export type Step = (visit: Visit, test: Deno.TestContext) => Promise<void>;
 
-/** Runs steps in one tab; a complaint fails its step. None finds the page, toasts or look of the one before it. */
+/** Runs steps in one tab until one fails, or leaves a complaint. None finds the page, toasts or look of another. */
 export async function runSteps(
   test: Deno.TestContext,
   visit: Visit,
@@ -38,7 +38,7 @@ export async function runSteps(
       await run(visit, step);
       assert.deepEqual(complaints, []);
     });
-    if (!passed) complaints.length = 0;
+    if (!passed) return;
     await page.goto(`${url}/#/nowhere`);
     await page.getByText("No such page").waitFor();
     await page.evaluate(
