@@ -11,8 +11,8 @@ import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
 /** Long files of {@link REAL_TESTS}, the longest first; the others follow by name. */
 const LONG_ONES: readonly string[] = [
-  "tests/sign_in_test.ts",
   "tests/dashboard_test.ts",
+  "tests/sign_in_test.ts",
   "tests/cluster_test.ts",
   "tests/executor_test.ts",
   "tests/handler_packages_test.ts",
