@@ -12,6 +12,14 @@ const ROOT = new URL("../", import.meta.url).pathname;
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
 console.log(await job.result());`;
+/** Parts of a test node that could use what Deno has and Node.js 20 lacks. */
+const TEST_NODE = `import { createTestNode } from "orrery/testing";
+const { client, pass } = createTestNode();
+await client.submitMany(Array(3).fill({ name: "noop" }));
+await pass("2m");
+const { cursor } = await client.jobs({ limit: 2 });
+const { jobs } = await client.jobs({ limit: 2, cursor });
+console.log(jobs.length, (await client.history()).total.completed);`;
 const HANDLER = `import { greet } from "greet";
 import { defineJob } from "orrery";
 export default defineJob({ name: "greet", run: (_ctx, { to }: { to: string }) => greet(to) });`;
@@ -44,6 +52,7 @@ async function writeProject(dir: string): Promise<void> {
     "greet/package.json": '{"name": "greet", "version": "1.0.0", "main": "index.js"}',
     "greet/index.js": "exports.greet = (to) => `Hello, ${to}!`;",
     "handlers/greet.ts": HANDLER,
+    "paging.js": TEST_NODE,
     "client.js": CLIENT,
   };
   for (const [name, text] of Object.entries(files)) {
@@ -93,6 +102,9 @@ Deno.test({
       await test.step("init writes a test that passes", async () => {
         await run(dir, orrery, "init");
         await run(dir, "npm", "test");
+      });
+      await test.step("a test node has pages and a history in Node.js", async () => {
+        assert.equal(await run(dir, "node", "paging.js"), "1 3\n");
       });
       assert.equal(await stampsOf(`${dir}/node_modules/orrery`), installed);
     } finally {

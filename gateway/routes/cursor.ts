@@ -6,25 +6,21 @@
  * secret: it guards against mistakes; whoever forges one gets an odd page of what they may read anyway.
  * @module
  */
+import { Buffer } from "node:buffer";
 import { fnv1a } from "../../runtime/ids.ts";
+
 const HASH_CHARS = 7;
 
 /** The text for clients. `terms` are the filter and order it belongs to. */
 export function sealCursor(cursor: string, terms: string): string {
-  const bytes = new TextEncoder().encode(cursor);
   return hash(`${terms}\n${cursor}`) +
-    bytes.toBase64({ alphabet: "base64url", omitPadding: true });
+    Buffer.from(cursor).toString("base64url");
 }
 
 /** The store's cursor; undefined when it was damaged or belongs to other terms. */
 export function openCursor(sealed: string, terms: string): string | undefined {
-  try {
-    const bytes = Uint8Array.fromBase64(sealed.slice(HASH_CHARS), { alphabet: "base64url" });
-    const cursor = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    return sealCursor(cursor, terms) === sealed ? cursor : undefined;
-  } catch {
-    return undefined;
-  }
+  const cursor = Buffer.from(sealed.slice(HASH_CHARS), "base64url").toString();
+  return sealCursor(cursor, terms) === sealed ? cursor : undefined;
 }
 
 /** FNV-1a in base 36. */

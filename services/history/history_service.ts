@@ -18,6 +18,7 @@ import { JobStats } from "../../actors/history/job_stats.ts";
 import { type RangeName, RANGES, stepStartMs } from "../../actors/history/ranges.ts";
 import { OTHER, readSeries, type Series } from "../../actors/history/series_table.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { groupBy } from "../../runtime/group_by.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { assertQueueAccess, covers } from "../access/permissions.ts";
 
@@ -71,7 +72,7 @@ export class HistoryService {
     assertQueueAccess(query, query.queue);
     const { range } = query;
     const history = emptyHistory(range, this.deps.clock.wallMs());
-    const deltas = Map.groupBy(await this.#deltas(), ({ minuteMs }) => recordId(range, minuteMs));
+    const deltas = groupBy(await this.#deltas(), ({ minuteMs }) => recordId(range, minuteMs));
     const unread = [...history.steps.keys()].reverse();
     while (unread.length > 0) {
       const steps = unread.splice(0, RECORDS_PER_READ);

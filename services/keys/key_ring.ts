@@ -95,8 +95,8 @@ const KEY_BYTES = 32;
 
 /** A new key. */
 export function newKeyText(randomBytes: (count: number) => Uint8Array): string {
-  const text = randomBytes(KEY_BYTES).toBase64({ alphabet: "base64url", omitPadding: true });
-  return PREFIX + text;
+  const { Buffer } = builtinModule("node:buffer");
+  return PREFIX + Buffer.from(randomBytes(KEY_BYTES)).toString("base64url");
 }
 
 /** SHA-256 of a key as hex, as the configuration holds it. */
