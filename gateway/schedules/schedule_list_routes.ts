@@ -31,14 +31,7 @@ export function scheduleListRoute(): Route {
         terms: JSON.stringify(["schedules", filter]),
         cursor,
         limit,
-        fetch: async (step) => {
-          const page = await schedules.list({ ...filter, ...step });
-          const has = (text: string) => text.toLowerCase().includes(search.toLowerCase());
-          const records = page.records.filter((one) =>
-            has(one.id) || has(one.schedule.spec.job.name)
-          );
-          return { ...page, records };
-        },
+        fetch: (step) => schedules.list({ ...filter, search, ...step }),
         textOf: scheduleText,
       });
     },

@@ -136,7 +136,7 @@ class Schedules implements ScheduleService {
   }
 
   async list(
-    { state, name, limit, cursor, ...whose }: Parameters<ScheduleService["list"]>[0],
+    { state, name, search = "", limit, cursor, ...whose }: Parameters<ScheduleService["list"]>[0],
   ): ReturnType<ScheduleService["list"]> {
     const labels = [state === undefined ? LABEL_KEPT : stateLabel(state)];
     if (name !== undefined) labels.push(jobNameLabel(name));
@@ -149,10 +149,10 @@ class Schedules implements ScheduleService {
       limit,
       ...(cursor !== undefined && { cursor }),
     });
-    return {
-      records: await withLastStates(page.snapshots.map((one) => this.#recordOf(one)), system),
-      cursor: page.cursor,
-    };
+    const has = (text: string) => text.toLowerCase().includes(search.toLowerCase());
+    const records = page.snapshots.map((one) => this.#recordOf(one))
+      .filter(({ id, schedule }) => has(id) || has(schedule.spec.job.name));
+    return { records: await withLastStates(records, system), cursor: page.cursor };
   }
 
   pause(id: string, note: string | null): Promise<ScheduleOutcome> {

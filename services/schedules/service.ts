@@ -79,6 +79,8 @@ export interface ScheduleService {
     query: Within & {
       readonly state?: ScheduleStateName;
       readonly name?: string;
+      /** Part of its id or of its job's name, in any case; pages may then be short. */
+      readonly search?: string;
       readonly limit: number;
       readonly cursor?: string;
     },
