@@ -67,10 +67,6 @@ export class RedisCluster implements AsyncDisposable {
     }, { what: () => "a cluster that is whole" });
   }
 
-  async flush(): Promise<void> {
-    await this.each((client) => client.flushall());
-  }
-
   /** The initial primary of a slot. */
   primaryOf(slot: number): RedisProcess {
     return this.primaries[Math.floor(slot * this.primaries.length / SLOTS)] as RedisProcess;
