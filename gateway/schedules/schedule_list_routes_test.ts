@@ -34,8 +34,6 @@ Deno.test("GET /schedules follows its filters", async () => {
   assert.deepEqual((await page(test, "?name=even")).ids, ["s2", "s0"]);
   assert.deepEqual((await page(test, "?name=even&state=active")).ids, ["s0"]);
   assert.deepEqual((await page(test, "?state=ended")).ids, []);
-  assert.deepEqual((await page(test, "?search=OD")).ids, ["s3", "s1"]);
-  assert.deepEqual((await page(test, "?search=s0")).ids, ["s0"]);
 });
 
 Deno.test("GET /schedules refuses other states and cursors of other lists", async () => {

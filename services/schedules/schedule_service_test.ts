@@ -93,12 +93,14 @@ Deno.test("list() finds schedules by state and by their jobs' name, a page at a 
   const { service } = setup();
   for (const id of ["a", "b", "c"]) await service.create(SPEC, id);
   await service.pause("b", "why");
-  const ids = async (query: { state?: "active" | "paused"; name?: string }) =>
+  const ids = async (query: { state?: "active" | "paused"; name?: string; search?: string }) =>
     (await service.list({ ...query, limit: 9 })).records.map(({ id }) => id);
   assert.deepEqual(await ids({}), ["c", "b", "a"]);
   assert.deepEqual(await ids({ state: "paused" }), ["b"]);
   assert.deepEqual(await ids({ state: "active", name: SPEC.job.name }), ["c", "a"]);
   assert.deepEqual(await ids({ name: "other" }), []);
+  assert.deepEqual(await ids({ search: SPEC.job.name.slice(1).toUpperCase() }), ["c", "b", "a"]);
+  assert.deepEqual(await ids({ search: "B" }), ["b"]);
   const page = await service.list({ limit: 2 });
   assert.ok(page.cursor !== null);
   const rest = await service.list({ limit: 2, cursor: page.cursor });
