@@ -9,7 +9,7 @@ import { checkCircles } from "./rules/circles.ts";
 import { describeFinding, type Finding } from "./rules/findings.ts";
 import { checkImports } from "./rules/imports.ts";
 import { checkInvariants } from "./rules/invariants.ts";
-import { checkShape, checkSizes, describeShape } from "./rules/sizes.ts";
+import { checkLengths, checkShape, checkSizes, describeShape } from "./rules/sizes.ts";
 import { readFacts, readSourceFiles } from "./rules/source_files.ts";
 import { runDeno, runSteps, type Step, type StepResult } from "./steps.ts";
 import { unitTestArguments } from "./test_plan.ts";
@@ -72,6 +72,8 @@ function rules(): Step[] {
   const sources = readSourceFiles(".");
   const facts = readFacts(sources, ".cache/facts.json");
   const shape = checkShape(facts);
+  const others = readSourceFiles(".", [".js", ".css", ".lua"])
+    .map(({ path, text }) => ({ path, lines: text.trimEnd().split("\n").length }));
   return [
     {
       name: "imports",
@@ -96,7 +98,11 @@ function rules(): Step[] {
     {
       name: "sizes",
       remedy: "split by concern, and say in a comment what the signature can't",
-      run: () => judged([...checkSizes(facts), ...shape.findings], describeShape(shape.report)),
+      run: () =>
+        judged(
+          [...checkSizes(facts), ...checkLengths(others), ...shape.findings],
+          describeShape(shape.report),
+        ),
     },
     {
       name: "words",

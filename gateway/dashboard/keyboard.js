@@ -2,7 +2,8 @@
  * Keyboard: shortcuts of one or two keys. They can be switched off, and never act while somebody types.
  * @module
  */
-import { el, find, modal } from "./parts/dom.js";
+import { modal } from "./parts/dialogs.js";
+import { el, find } from "./parts/dom.js";
 import { goTo } from "./browse/go_to.js";
 
 const OFF = "orrery.shortcuts-off";

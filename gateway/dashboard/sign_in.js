@@ -3,7 +3,8 @@
  * @module
  */
 import { post, signedIn, signOut } from "./api.js";
-import { ask, button, el, toast } from "./parts/dom.js";
+import { ask } from "./parts/dialogs.js";
+import { button, el, toast } from "./parts/dom.js";
 
 const KEY = {
   label: "API key",

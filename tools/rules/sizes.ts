@@ -37,14 +37,19 @@ export interface SizeReport {
   readonly testRatio: number;
 }
 
+/** The bound of files in any language. */
+export function checkLengths(files: readonly Pick<FileFacts, "path" | "lines">[]): Finding[] {
+  return files.filter(({ lines }) => lines > FILE_LINES_MAX).map(({ path, lines }) => ({
+    path,
+    line: 0,
+    problem: `${lines} lines; at most ${FILE_LINES_MAX}: split it by concern`,
+  }));
+}
+
 /** The hard bounds, file by file and folder by folder. */
 export function checkSizes(files: readonly FileFacts[]): Finding[] {
-  const findings: Finding[] = [];
+  const findings = checkLengths(files);
   for (const file of files) {
-    if (file.lines > FILE_LINES_MAX) {
-      const problem = `${file.lines} lines; at most ${FILE_LINES_MAX}: split it by concern`;
-      findings.push({ path: file.path, line: 0, problem });
-    }
     if (isTest(file.path)) continue;
     for (const { name, line, lines } of file.functions) {
       if (lines <= FUNCTION_LINES_MAX) continue;

@@ -5,7 +5,8 @@
  */
 import { get, part } from "../api.js";
 import { handlerPath } from "../pages/handlers.js";
-import { el, link, modal, show } from "../parts/dom.js";
+import { modal } from "../parts/dialogs.js";
+import { el, link, show } from "../parts/dom.js";
 import { savedViews } from "./saved_views.js";
 
 /** @typedef {{kind: string, name: string, path: string}} Place */

@@ -3,7 +3,8 @@
  * @module
  */
 import { part } from "../api.js";
-import { ask, badge, el, link } from "../parts/dom.js";
+import { ask } from "../parts/dialogs.js";
+import { badge, el, link } from "../parts/dom.js";
 import { moment, span } from "../parts/format.js";
 
 const KEPT = "orrery.columns";

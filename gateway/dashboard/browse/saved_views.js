@@ -2,7 +2,8 @@
  * SavedViews: filters of the job list that this browser keeps under a name.
  * @module
  */
-import { ask, button, el, link, show } from "../parts/dom.js";
+import { ask } from "../parts/dialogs.js";
+import { button, el, link, show } from "../parts/dom.js";
 
 const PREFIX = "orrery.view.";
 

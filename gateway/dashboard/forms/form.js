@@ -6,7 +6,8 @@
  * @module
  */
 import { ApiError } from "../api.js";
-import { button, el, modal, show } from "../parts/dom.js";
+import { modal } from "../parts/dialogs.js";
+import { button, el, show } from "../parts/dom.js";
 
 /**
  * How a field is read and set; undefined: empty. `read` throws an error that says what it can't read.

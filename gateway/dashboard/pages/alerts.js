@@ -5,9 +5,9 @@
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
 import { settingsCards } from "../parts/alert_settings.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   card,

@@ -6,9 +6,9 @@ import { call, get, part, post } from "../api.js";
 import { listField, textField } from "../forms/fields.js";
 import { contentOf, fileField } from "../forms/file_field.js";
 import { formDialog, showRefusal } from "../forms/form.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   button,
   card,
   crumb,

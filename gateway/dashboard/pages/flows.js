@@ -3,9 +3,9 @@
  * @module
  */
 import { call, get, part, post } from "../api.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   card,

@@ -5,9 +5,9 @@
  * @module
  */
 import { call, get, part, post, signIn } from "../api.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   copyable,

@@ -5,9 +5,9 @@
 import { call, get, part } from "../api.js";
 import { durationText } from "../forms/fields.js";
 import { editKeyLimits, editLimits, rateText } from "../forms/queue_limits.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   card,

@@ -6,9 +6,9 @@ import { call, get, part, post } from "../api.js";
 import { firesList } from "../editors/fires.js";
 import { planGraph } from "../editors/flow_editor.js";
 import { ruleText } from "../editors/rule_fields.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   card,

@@ -14,9 +14,9 @@ import {
   textField,
 } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
+import { ask } from "../parts/dialogs.js";
 import {
   act,
-  ask,
   badge,
   button,
   card,

@@ -4,7 +4,8 @@
  */
 import { call, part } from "../api.js";
 import { CHANNEL_TYPES, editChannel, editRule, testChannel } from "../forms/alert_forms.js";
-import { act, ask, button, card, el, empty, table } from "./dom.js";
+import { ask } from "./dialogs.js";
+import { act, button, card, el, empty, table } from "./dom.js";
 import { span } from "./format.js";
 
 const ACTIONS = { label: "Actions", kind: "bare full acts" };

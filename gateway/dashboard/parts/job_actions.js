@@ -6,7 +6,8 @@
  * @module
  */
 import { get, post } from "../api.js";
-import { button, el, modal, show, toast } from "./dom.js";
+import { modal } from "./dialogs.js";
+import { button, el, show, toast } from "./dom.js";
 import { count, many } from "./format.js";
 
 /** Jobs of one request. */

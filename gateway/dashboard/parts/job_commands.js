@@ -7,7 +7,8 @@ import { fieldRow, jsonField, momentField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
-import { act, ask, button, editorLink, toast } from "./dom.js";
+import { ask } from "./dialogs.js";
+import { act, button, editorLink, toast } from "./dom.js";
 import { COMMANDS } from "./job_actions.js";
 
 const WAITING = ["scheduled", "pending", "retrying"];

@@ -3,7 +3,8 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { ask, el, field, link, select } from "./dom.js";
+import { ask } from "./dialogs.js";
+import { el, field, link, select } from "./dom.js";
 import { clock, span } from "./format.js";
 import { parseQuery } from "../browse/job_query.js";
 
