@@ -17,7 +17,12 @@ Deno.test(
     const names = Array.from({ length: NODES }, (_, at) => `n${at + 1}`);
     await using rig = await ClusterRig.start(names, { inline: ["ledger"] });
     await rig.untilBalanced();
-    const load = new PersistentLoad({ client: rig.anyone, job: ledgerJob, paceMs: 1_200 });
+    const load = new PersistentLoad({
+      client: rig.anyone,
+      job: ledgerJob,
+      paceMs: 1_200,
+      bulkJobs: LONG ? 40 : 10,
+    });
     const submitting = load.run();
     await pause(WATCHED_MS);
     load.stop();

@@ -57,6 +57,7 @@ async function scrape(client: Client) {
 Deno.test("a node's metrics count events, and agree with /jobs/counts about the store", async () => {
   await using workspace = await Workspace.create();
   const { client } = await workspace.serve();
+  if (PROMETHEUS) await promtool(["check", "metrics"], (await scrape(client)).text);
   await work(client);
   assert.equal((await client.queue("held", { paused: true, concurrency: 3 })).status, 200);
   const schedule = { every: "1d", job: { name: "noop", queue: "scheduled" } };
@@ -67,11 +68,12 @@ Deno.test("a node's metrics count events, and agree with /jobs/counts about the 
     return scheduled?.completed === 1 || undefined;
   }, { what: "the end of the schedule's job" });
   const { queues } = await client.counts();
-  const { metrics } = await eventually(async () => {
+  const { metrics, text } = await eventually(async () => {
     const scraped = await scrape(client);
     const labels = { queue: "held", state: "pending" };
     return valueOf(scraped.metrics, "orrery_jobs", labels) === HELD ? scraped : undefined;
   }, { what: "a reading of the end" });
+  if (PROMETHEUS) await promtool(["check", "metrics"], text);
   for (const [queue, states] of Object.entries(queues)) {
     for (const [state, count] of Object.entries(states)) {
       assert.equal(valueOf(metrics, "orrery_jobs", { queue, state }), count, `${queue} ${state}`);
@@ -111,17 +113,12 @@ Deno.test("a node with disabled metrics has none", async () => {
 });
 
 Deno.test({
-  name: "promtool accepts the configuration, the rules, their tests and a node's metrics",
+  name: "promtool accepts the configuration, the rules and their tests",
   ignore: !PROMETHEUS,
   fn: async () => {
     await promtool(["check", "config", "prometheus.yml"]);
     await promtool(["check", "rules", "rules.yml"]);
     await promtool(["test", "rules", "rules_test.yml"]);
-    await using workspace = await Workspace.create();
-    const { client } = await workspace.serve();
-    await promtool(["check", "metrics"], (await scrape(client)).text);
-    await work(client);
-    await promtool(["check", "metrics"], (await scrape(client)).text);
   },
 });
 

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { readLedger, reconcileJobs } from "./support/reconciliation.ts";
 import { Client, type JobView } from "./support/client.ts";
 import { eventually, pause } from "./support/eventually.ts";
+import { LONG } from "./support/test_length.ts";
 import { Workspace } from "./support/workspace.ts";
 
 /** Longer than a session of 3 s: other nodes on the same store could have taken the shards over. */
 const PAUSE_MS = 5_000;
-const JOBS = 300;
+const JOBS = LONG ? 300 : 100;
 
 Deno.test("a node that is frozen for longer than its session recovers by itself", async () => {
   await using workspace = await Workspace.create({ handlers: ["ledger"] });

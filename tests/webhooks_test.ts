@@ -3,6 +3,7 @@ import { createHmac } from "node:crypto";
 import type { Client } from "./support/client.ts";
 import { eventually } from "./support/eventually.ts";
 import { type Received, Receiver } from "./support/receiver.ts";
+import { LONG } from "./support/test_length.ts";
 import { Workspace } from "./support/workspace.ts";
 
 /** A webhook, as the API shows it. */
@@ -128,7 +129,7 @@ Deno.test("committed events are sent although the node is killed before and duri
   const first = await workspace.serve();
   await subscribe(first.client, receiver);
   receiver.answer(503);
-  const ids = Array.from({ length: 300 }, (_, at) => `job-${at}`);
+  const ids = Array.from({ length: LONG ? 300 : 100 }, (_, at) => `job-${at}`);
   await first.client.bulk(ids.map((id) => ({ id, name: "noop" })));
   await first.client.reach("job-50", "completed");
   await first.node.end("SIGKILL");

@@ -9,24 +9,34 @@
 import { REAL_TESTS } from "./test_files.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
-/** Long files of {@link REAL_TESTS}, the longest first; the others follow by name. */
+/** Long files of {@link REAL_TESTS}, and those that would leave the cores idle at the end; the others follow by name. */
 const LONG_ONES: readonly string[] = [
-  "tests/dashboard_test.ts",
-  "tests/sign_in_test.ts",
-  "tests/cluster_test.ts",
-  "tests/executor_test.ts",
-  "tests/handler_packages_test.ts",
   "tests/package_test.ts",
-  "tests/node_hostile_handlers_test.ts",
+  "tests/dashboard_test.ts",
+  "tests/cluster_test.ts",
   "tests/cluster_events_test.ts",
-  "tests/cluster_moves_test.ts",
-  "tests/cluster_cut_test.ts",
   "tests/schedule_test.ts",
-  "tests/cluster_kill_test.ts",
-  "tests/limits_test.ts",
+  "tests/cluster_cut_test.ts",
+  "tests/sign_in_test.ts",
+  "tests/cluster_moves_test.ts",
+  "tests/cluster_store_faults_test.ts",
+  "tests/alerts_test.ts",
+  "tests/executor_test.ts",
   "tests/store_redis_cluster_test.ts",
   "tests/sla_test.ts",
+  "tests/node_hostile_handlers_test.ts",
+  "tests/node_signals_test.ts",
+  "tests/store_redis_faults_test.ts",
   "tests/webhooks_test.ts",
+  "tests/store_redis_kinds_test.ts",
+  "tests/node_kill_test.ts",
+  "tests/node_terminal_test.ts",
+  "tests/quotas_test.ts",
+  "tests/store_redis_tls_test.ts",
+  "tests/transport_process_test.ts",
+  "tests/transport_strangers_test.ts",
+  "tests/unique_test.ts",
+  "tests/traces_test.ts",
 ];
 
 /** One process of Deno's test runner. */

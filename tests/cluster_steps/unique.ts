@@ -43,15 +43,17 @@ export const UNIQUE: ClusterSteps = {
       unique: { key: `key-${key}` },
     });
     const accepted = new Map<number, Set<string>>();
+    const answered = new Set<number>();
     /** Submits each key in turn; a node that does not answer is not used again in this round. */
-    const crowd = async (node: RigNode) => {
-      for (let round = 0; round < ROUNDS; round++) {
+    const crowd = async (node: RigNode, rounds = ROUNDS) => {
+      for (let round = 0; round < rounds; round++) {
         for (let key = 0; key < KEYS; key++) {
           const { status, body } = await node.client.post(job(key)).catch(() => ({
             ...{ status: 0, body: { id: "" } },
           }));
           if (status === 202) accepted.set(key, (accepted.get(key) ?? new Set()).add(body.id));
           if (status !== 202 && status !== 409) break;
+          answered.add(key);
         }
       }
     };
@@ -62,7 +64,11 @@ export const UNIQUE: ClusterSteps = {
     await c.process.end("SIGKILL");
     await crowds;
     await rig.untilAgreed([a, b]);
-    await crowd(a);
+    answered.clear();
+    await eventually(async () => {
+      await crowd(a, 1);
+      return answered.size === KEYS || undefined;
+    }, { what: "an answer for each key" });
     for (let key = 0; key < KEYS; key++) {
       const jobs = await b.client.list(`tag=key-${key}`);
       assert.equal(jobs.length, 1, `key ${key} has ${jobs.length} jobs`);

@@ -12,7 +12,7 @@ const EVERY_MS = 40;
  * The longer a wait, the less often it polls, to leave processor time for the process it waits for. A pause is this
  * part…
  */
-const PAUSE_PART = 1 / 20;
+const PAUSE_PART = 1 / 10;
 /** …of the wait so far, but no longer than this, ms. */
 const PAUSE_MS_MAX = 250;
 /**

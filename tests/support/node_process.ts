@@ -214,7 +214,9 @@ function nodeArguments(asked: string | undefined): string[] {
   if (program !== "deno" || command !== "run" || flags.pop() !== "main.ts") {
     throw new Error(`the task "node" is not as expected: ${tasks.node}`);
   }
-  return ["run", ...flags, `--config=${source}deno.json`, bundle ?? `${source}main.ts`];
+  // The bundler has found the packages installed.
+  const main = bundle ? ["--node-modules-dir=manual", "--no-lock", bundle] : [`${source}main.ts`];
+  return ["run", ...flags, `--config=${source}deno.json`, ...main];
 }
 
 function parse(text: string): LogRecord {
