@@ -93,6 +93,19 @@ Deno.test("an endless loop ends with its host, which waits for the attempts of o
   });
 });
 
+Deno.test("a loop that begins as its worker is terminated ends with its host, too", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  await withExecutor({ workers: 1 }, async ({ run }) => {
+    const [host = assert.fail("no host")] = await hostPids();
+    // Repeated, because a busy machine may end the worker before its loop begins.
+    await eventually(async () => {
+      if (!(await hostPids()).includes(host)) return true;
+      assert.equal((await run("hostile", "last-loop", { timeoutMs: 400 })).kind, "timeout");
+    }, { what: "the end of the host with the loop", everyMs: 5_000 });
+  });
+});
+
 Deno.test("a handler may patch built-ins: the worker's own code keeps the original ones", async () => {
   await withExecutor({ workers: 1 }, async ({ run, strays }) => {
     for (const patch of PATCHES) {

@@ -10,6 +10,11 @@ const acts: Record<string, Act> = {
   "sync-loop": () => {
     for (;;);
   },
+  // Shortly before the end of the grace period, with a time-out of 400 ms.
+  "last-loop": async () => {
+    await new Promise((next) => setTimeout(next, 640));
+    for (;;);
+  },
   "microtask-loop": async () => {
     for (;;) await null;
   },

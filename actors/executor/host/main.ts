@@ -109,6 +109,7 @@ class Host {
     const listener = {
       up: () => on({ kind: "seat-up", worker: worker.id }),
       down: (problem: string) => on({ kind: "seat-down", worker: worker.id, problem }),
+      stuck: () => this.#channel.send({ kind: "stuck" }),
       reported: (events: readonly WorkerEvent[]) =>
         on({ kind: "worker-said", worker: worker.id, events }),
     };

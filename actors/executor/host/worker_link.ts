@@ -23,14 +23,20 @@ import { variablesOf, workerPermissions } from "./worker_permissions.ts";
 /** Batches that a worker may send ahead: with two, it is seldom woken only to be given a credit. */
 const CREDITS = 2;
 
+/** A terminated worker that still computes after this long is taken to be in an endless loop, ms. */
+const END_MS_MAX = 2_000;
+
 /** The callbacks of a link. */
 export interface LinkListener {
   up(): void;
   down(problem: string): void;
+  /** Its thread runs on after `terminate`. */
+  stuck(): void;
   reported(events: readonly WorkerEvent[]): void;
 }
 
 export class WorkerLink {
+  readonly #id: number;
   readonly #worker: Worker;
   readonly #port: MessagePort;
   readonly #listener: LinkListener;
@@ -44,6 +50,7 @@ export class WorkerLink {
     worker: WorkerRecord,
     { telemetry, listener }: { readonly telemetry: string | null; readonly listener: LinkListener },
   ) {
+    this.#id = worker.id;
     this.#listener = listener;
     const { profile } = worker;
     this.#worker = new Worker(handlerEntry(profile, telemetry), {
@@ -91,12 +98,13 @@ export class WorkerLink {
     this.#port.postMessage(message);
   }
 
-  /** Ends the worker, whatever it does. Idempotent. */
+  /** Ends the worker at the next turn of its event loop. Idempotent. */
   terminate(): void {
     if (this.#over) return;
     this.#over = true;
     this.#worker.terminate();
     this.#port.close();
+    setTimeout(() => isComputing(this.#id) && this.#listener.stuck(), END_MS_MAX);
   }
 
   /** Handles one batch. */
@@ -113,6 +121,21 @@ export class WorkerLink {
     this.terminate();
     this.#listener.down(problem);
   }
+}
+
+/** Tells whether the thread of a process's `nth` worker is running, by the name that Deno gives it. Only Linux tells. */
+function isComputing(nth: number): boolean {
+  const read = <Result>(what: () => Result): Result | undefined => {
+    try {
+      return what();
+    } catch {
+      return undefined; // Another system, or a thread that has just ended.
+    }
+  };
+  const threads = read(() => [...Deno.readDirSync("/proc/self/task")]) ?? [];
+  return threads.some(({ name }) =>
+    read(() => Deno.readTextFileSync(`/proc/self/task/${name}/stat`))?.includes(`(worker-${nth}) R`)
+  );
 }
 
 function isEvents(value: unknown): value is readonly WorkerEvent[] {

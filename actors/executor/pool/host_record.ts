@@ -162,6 +162,11 @@ export class HostSet extends Map<number, HostRecord> {
     );
   }
 
+  /** All hosts; the end of a retiring one makes room for those behind it to retire. */
+  retiringFirst(): HostRecord[] {
+    return [...this.values()].sort((a, b) => Number(b.retiring) - Number(a.retiring));
+  }
+
   /** Tells whether `host` is stuck and can retire now: there is room for that, or it needs none. */
   mayRetire(host: HostRecord): boolean {
     if (!host.stuck || host.retiring) return false;

@@ -363,7 +363,7 @@ export class PoolScheduler {
 
   /** Ends the hosts that have nothing left to run: stuck ones, those of earlier generations, or without any code. */
   #stopOld(): void {
-    for (const host of [...this.#hosts.values()]) {
+    for (const host of this.#hosts.retiringFirst()) {
       if (this.#hosts.mayRetire(host)) this.#retire(host);
       if (this.#hosts.mayLeave(host)) host.leave();
       if (host.attempts.size === 0 && !this.#isInUse(host.generation)) this.#stop(host);
