@@ -7,7 +7,7 @@ import { pause } from "./support/eventually.ts";
 import { assertRecovers, FAULT_MS, RunningJobs } from "./support/running_jobs.ts";
 import { snapshotRedis } from "./support/redis_snapshot.ts";
 import { clusterSuite } from "./support/suite.ts";
-import { LONG } from "./support/test_length.ts";
+import { LONG, NODE_NAMES } from "./support/test_length.ts";
 
 /** Applies an operator's action to the rig's Redis. */
 async function operate({ redis }: ClusterRig, act: (client: Redis) => Promise<unknown>) {
@@ -19,7 +19,10 @@ async function operate({ redis }: ClusterRig, act: (client: Redis) => Promise<un
   }
 }
 
-clusterSuite("two nodes on a Redis with faults", { names: ["a", "b"], handlers: ["ledger"] }, {
+clusterSuite("nodes on a Redis with faults", {
+  names: LONG ? NODE_NAMES : ["a", "b"],
+  handlers: ["ledger"],
+}, {
   "killed under load: 503 meanwhile, and nothing accepted is lost": async (rig) => {
     const size = LONG ? { kills: 5, awayMs: 5_000 } : { kills: 1, awayMs: 1_000 };
     assert.equal((await outage(rig, size)).length, size.kills);

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { answerCloud } from "../bench/packages/cloud.ts";
 import { installHandlers } from "../bench/packages/project.ts";
 import { withExecutor } from "./executor_harness.ts";
+import { LONG } from "./support/test_length.ts";
 
 /** The result of each handler. Several of these packages change built-ins for their whole worker. */
 const RESULTS: Readonly<Record<string, unknown>> = {
@@ -29,7 +30,7 @@ const AWAY = /error sending request/;
 /** The project with the packages; null, with a message, when they can't be installed. */
 async function install(): Promise<string | null> {
   try {
-    return await installHandlers(Object.keys(RESULTS));
+    return await installHandlers(Object.keys(RESULTS), LONG ? "npm" : "deno");
   } catch (error) {
     if (!(error instanceof Error && AWAY.test(error.message))) throw error;
     console.log(`skipped: the package registry is away: ${error.message}`);

@@ -39,7 +39,10 @@ export interface PackageHandler {
 }
 
 /** Creates a temporary project with the handlers called `names`, by default all, and installs their packages. */
-export async function installHandlers(names: readonly string[] = []): Promise<string> {
+export async function installHandlers(
+  names: readonly string[] = [],
+  by: "npm" | "deno" = "npm",
+): Promise<string> {
   const project = await Deno.makeTempDir({ prefix: "orrery-packages-" });
   const { dependencies, ...about } = JSON.parse(Deno.readTextFileSync(`${HANDLERS}/package.json`));
   const chosen = listHandlers(HANDLERS).filter(({ name }) =>
@@ -55,7 +58,7 @@ export async function installHandlers(names: readonly string[] = []): Promise<st
     : Object.fromEntries(chosen.map(({ specifier, version }) => [specifier, version]));
   const manifest = JSON.stringify({ ...about, dependencies: wanted }, null, 2);
   await Deno.writeTextFile(`${project}/package.json`, manifest);
-  const [program, ...args] = names.length === 0 ? BY_NPM : BY_DENO;
+  const [program, ...args] = by === "npm" ? BY_NPM : BY_DENO;
   const { success, stderr } = await new Deno.Command(program, { args, cwd: project }).output();
   if (!success) throw new Error(`${program} install failed: ${new TextDecoder().decode(stderr)}`);
   return project;

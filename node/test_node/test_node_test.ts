@@ -106,3 +106,12 @@ Deno.test("pass() runs all jobs that are due at its end, also more than start in
   await node.pass(new Date(runAt));
   assert.deepEqual(seen, Array(230).fill(false));
 });
+
+Deno.test("schedules are searched through the API", async () => {
+  const { client } = createTestNode();
+  for (const id of ["nightly", "weekly"]) {
+    await client.schedules.put(id, { every: "1d", job: { name: "noop" } });
+  }
+  const { schedules } = await client.schedules.list({ search: "NIGHT" });
+  assert.deepEqual(schedules.map(({ id }) => id), ["nightly"]);
+});

@@ -14,8 +14,12 @@ export async function runBehindBacklog(client: Client): Promise<void> {
   for (let at = 0; at < BACKLOG; at += PAGE) {
     // A page whose outcome is unknown is sent again: a longer backlog does no harm.
     await eventually(async () => {
-      const { body } = await client.bulk(Array(PAGE).fill({ ...JOB, concurrencyKey: "busy" }));
-      return body.accepted === PAGE || undefined;
+      const { status, body } = await client.bulk(
+        Array(PAGE).fill({ ...JOB, concurrencyKey: "busy" }),
+      );
+      if (status === 503 || status === 504) return undefined;
+      assert.deepEqual([status, body.rejected], [202, 0]);
+      return true;
     }, { what: "an accepted page of the backlog" });
   }
   const { body } = await client.bulk(

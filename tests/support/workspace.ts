@@ -7,11 +7,12 @@
  */
 import { Client } from "./client.ts";
 import { NodeProcess } from "./node_process.ts";
+import { LONG } from "./test_length.ts";
 
 export interface WorkspaceOptions {
   /** Initial files from `tests/handlers`, without `.ts`. */
   readonly handlers?: readonly string[];
-  /** Such files that run in the node's own process, for tests that are not about the sandbox, which is dear to start. */
+  /** Such files that run in the node's process unless tests are long: a sandbox is dear to start. */
   readonly inline?: readonly string[];
   /** Fields of `cluster.json`, section by section. */
   readonly config?: Readonly<Record<string, unknown>>;
@@ -48,7 +49,7 @@ export class Workspace implements AsyncDisposable {
       const text = await Deno.readTextFile(`${HANDLERS}${name}.ts`);
       await workspace.writeHandler(
         name,
-        text.replace("export default {", '$& isolation: "inline",'),
+        LONG ? text : text.replace("export default {", '$& isolation: "inline",'),
       );
     }
     await workspace.configure(options.config ?? {});
