@@ -48,20 +48,21 @@ export async function measureRecovery(
     times(await outageTimes(pairs)),
     "≤ 5 s",
   );
-  await using limited = await ledgerCluster();
-  row(
-    "a node killed: as many of a key run as may",
-    times(await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs })),
-    "≤ 5 s",
-  );
-  for (const { per, error } of await rates(limited, 12 * pairs)) {
+  {
+    await using limited = await ledgerCluster();
     row(
-      `a rate of 50 a second, counted by the ${per}`,
-      `${(100 * error).toFixed(1)} % off`,
-      "≤ 2 %",
+      "a node killed: as many of a key run as may",
+      times(await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs })),
+      "≤ 5 s",
     );
+    for (const { per, error } of await rates(limited, 12 * pairs)) {
+      row(
+        `a rate of 50 a second, counted by the ${per}`,
+        `${(100 * error).toFixed(1)} % off`,
+        "≤ 2 %",
+      );
+    }
   }
-  await limited[Symbol.asyncDispose]();
   row("4,096 shards are placed on 50 nodes", `${placementMs().toFixed(0)} ms`, "≤ 100 ms");
   row(
     "a key revoked under load: refused by all of three nodes",
