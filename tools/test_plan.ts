@@ -19,7 +19,6 @@ const LONG_ONES: readonly string[] = [
   "tests/cluster_events_test.ts",
   "tests/sla_test.ts",
   "tests/store_redis_faults_test.ts",
-  "tests/cluster_cut_test.ts",
   "tests/store_redis_kinds_test.ts",
   "tests/node_signals_test.ts",
   "tests/cluster_moves_test.ts",
@@ -37,6 +36,8 @@ const LONG_ONES: readonly string[] = [
   "tests/webhooks_test.ts",
   "tests/quotas_test.ts",
   "tests/executor_hostile_test.ts",
+  // After those with a browser, for which it would wait.
+  "tests/cluster_cut_test.ts",
   "tests/unique_test.ts",
   "tests/sim_test.ts",
   "tests/traces_test.ts",

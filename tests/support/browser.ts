@@ -5,6 +5,7 @@
  */
 import { BROWSER, findProgram } from "../../tools/programs.ts";
 import { HANGS_AFTER_MS } from "./eventually.ts";
+import { lockNetwork } from "./network_lock.ts";
 import { LONG } from "./test_length.ts";
 import type { Browser, Page } from "../browser/deps.ts";
 
@@ -49,7 +50,9 @@ export const THRIFTY: readonly string[] = [
 export async function startBrowser(executablePath: string, flags = THRIFTY): Promise<Browser> {
   // Not before, so that skipped tests don't pay for it.
   const { chromium } = await import("../browser/deps.ts");
-  return await chromium.launch({ executablePath, args: ["--no-sandbox", ...flags] });
+  const lock = await lockNetwork("use");
+  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", ...flags] });
+  return browser.once("disconnected", () => lock.close());
 }
 
 /** A new page in a context of its own, with a list of its errors. */

@@ -6,6 +6,7 @@
  * hasTestNetwork} tells whether they are there.
  * @module
  */
+import { lockNetwork } from "./network_lock.ts";
 
 /** A machine of the network. */
 export interface TestMachine {
@@ -23,7 +24,7 @@ export class TestNetwork implements AsyncDisposable {
   readonly #name = `or${Deno.pid}`;
   readonly #subnet = `10.213.${1 + Deno.pid % SUBNETS}`;
 
-  private constructor() {}
+  private constructor(private readonly lock: Deno.FsFile) {}
 
   /** The address of this computer for the machines. */
   get gateway(): string {
@@ -32,10 +33,12 @@ export class TestNetwork implements AsyncDisposable {
 
   /** Creates one. Rejects when this computer can't. */
   static async create(): Promise<TestNetwork> {
-    const network = new TestNetwork();
+    using undo = new DisposableStack();
+    const network = new TestNetwork(undo.use(await lockNetwork("change")));
     await ip(`link add ${network.#name} type bridge`);
     await ip(`addr add ${network.gateway}/24 dev ${network.#name}`);
     await ip(`link set ${network.#name} up`);
+    undo.move();
     return network;
   }
 
@@ -69,6 +72,7 @@ export class TestNetwork implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    using _ = this.lock;
     for (const name of this.#machines) await ip(`netns del ${name}`);
     await ip(`link del ${this.#name}`);
   }
