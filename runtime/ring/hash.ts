@@ -5,13 +5,11 @@
  * differ in their last characters close together, which would put a node's points side by side.
  * @module
  */
+import { fnv1a } from "../ids.ts";
 
 /** The hash of `text`, 0 to 2³² − 1. Cost: O(length). */
 export function hash32(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) {
-    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  }
+  let hash = fnv1a(text);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return (hash ^ (hash >>> 16)) >>> 0;
