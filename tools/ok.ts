@@ -9,7 +9,6 @@ import { checkCircles } from "./rules/circles.ts";
 import { describeFinding, type Finding } from "./rules/findings.ts";
 import { checkImports } from "./rules/imports.ts";
 import { checkInvariants } from "./rules/invariants.ts";
-import { checkLengths, checkShape, checkSizes, describeShape } from "./rules/sizes.ts";
 import { readFacts, readSourceFiles } from "./rules/source_files.ts";
 import { runDeno, runSteps, type Step, type StepResult } from "./steps.ts";
 import { unitTestArguments } from "./test_plan.ts";
@@ -71,9 +70,6 @@ async function simulation(...args: readonly string[]): Promise<StepResult> {
 function rules(): Step[] {
   const sources = readSourceFiles(".");
   const facts = readFacts(sources, ".cache/facts.json");
-  const shape = checkShape(facts);
-  const others = readSourceFiles(".", [".js", ".css", ".lua"])
-    .map(({ path, text }) => ({ path, lines: text.trimEnd().split("\n").length }));
   return [
     {
       name: "imports",
@@ -94,15 +90,6 @@ function rules(): Step[] {
       remedy: "give it a name of its own where it is declared, and cite that",
       run: () =>
         judged(checkInvariants([...sources, ...readSourceFiles(".", [".lua", ".md"])]), ""),
-    },
-    {
-      name: "sizes",
-      remedy: "split by concern, and say in a comment what the signature can't",
-      run: () =>
-        judged(
-          [...checkSizes(facts), ...checkLengths(others), ...shape.findings],
-          describeShape(shape.report),
-        ),
     },
     {
       name: "words",

@@ -1,7 +1,7 @@
 /**
  * Facts: what one source file contains, as far as the rules of this repository ask.
  *
- * Intuition: the file is parsed once by the TypeScript compiler; the checkers (imports, sizes,
+ * Intuition: the file is parsed once by the TypeScript compiler; the checkers (imports,
  * words) judge the facts and never look at text themselves. So a rule can't be fooled by a brace
  * in a string or a keyword in a comment.
  *
@@ -31,32 +31,18 @@ export interface ImportFact extends Located {
   readonly typeOnly: boolean;
 }
 
-/** A function of any form. `lines` counts from its first token to its last brace. */
-export interface FunctionFact {
-  readonly name: string;
-  readonly line: number;
-  readonly lines: number;
-}
-
 /** A top-level exported declaration. */
 export interface ExportFact {
   readonly name: string;
   readonly line: number;
-  readonly documented: boolean;
   readonly isType: boolean;
 }
 
 /** Everything the rules ask of one file. */
 export interface FileFacts {
   readonly path: string;
-  readonly lines: number;
-  /** Lines that hold nothing but comment. */
-  readonly commentLines: number;
-  /** Lines that hold any code. */
-  readonly codeLines: number;
   /** Static and dynamic imports, those of types, re-exports, and what `import.meta.resolve` finds. */
   readonly imports: readonly ImportFact[];
-  readonly functions: readonly FunctionFact[];
   readonly exports: readonly ExportFact[];
   /** Uses of the type `any`. */
   readonly anys: readonly Located[];
@@ -71,7 +57,6 @@ export function factsOf(file: SourceFile): FileFacts {
   const lineOf = (at: number) => tree.getLineAndCharacterOfPosition(at).line + 1;
   const found = {
     imports: [] as ImportFact[],
-    functions: [] as FunctionFact[],
     anys: [] as Located[],
     impurities: [] as Located[],
   };
@@ -82,9 +67,6 @@ export function factsOf(file: SourceFile): FileFacts {
     if (node.kind === ts.SyntaxKind.AnyKeyword) found.anys.push({ line, text: "any" });
     const impurity = impurityOf(node);
     if (impurity !== undefined) found.impurities.push({ line, text: impurity });
-    if (isFunction(node)) {
-      found.functions.push({ name: nameOf(node), line, lines: lineOf(node.getEnd()) - line + 1 });
-    }
     ts.forEachChild(node, visit);
   };
   visit(tree);
@@ -92,7 +74,7 @@ export function factsOf(file: SourceFile): FileFacts {
     path: file.path,
     ...found,
     exports: exportsOf(tree, lineOf),
-    ...linesOf(file.text, tree),
+    comments: commentsOf(file.text, tree),
   };
 }
 
@@ -145,21 +127,6 @@ function areTypes(
     (clause.name === undefined && named.length > 0 && named.every((one) => one.isTypeOnly));
 }
 
-function isFunction(node: ts.Node): node is ts.FunctionLikeDeclaration {
-  return (ts.isFunctionDeclaration(node) || ts.isFunctionExpression(node) ||
-    ts.isArrowFunction(node) || ts.isMethodDeclaration(node) || ts.isAccessor(node) ||
-    ts.isConstructorDeclaration(node)) && node.body !== undefined;
-}
-
-function nameOf(node: ts.FunctionLikeDeclaration): string {
-  if (ts.isConstructorDeclaration(node)) return "constructor";
-  if (node.name !== undefined) return node.name.getText();
-  const parent = node.parent;
-  return ts.isVariableDeclaration(parent) || ts.isPropertyAssignment(parent)
-    ? parent.name.getText()
-    : "(anonymous)";
-}
-
 function exportsOf(tree: ts.SourceFile, lineOf: (at: number) => number): ExportFact[] {
   const facts: ExportFact[] = [];
   const seen = new Set<string>();
@@ -169,13 +136,12 @@ function exportsOf(tree: ts.SourceFile, lineOf: (at: number) => number): ExportF
       m.kind === ts.SyntaxKind.ExportKeyword
     );
     if (exported !== true) continue;
-    const documented = ts.getJSDocCommentsAndTags(statement).length > 0;
     const isType = ts.isInterfaceDeclaration(statement) || ts.isTypeAliasDeclaration(statement);
     for (const name of declaredNames(statement)) {
-      // Overloads are one export; the first declaration carries its documentation.
+      // Overloads are one export.
       if (seen.has(name)) continue;
       seen.add(name);
-      facts.push({ name, line: lineOf(statement.getStart(tree)), documented, isType });
+      facts.push({ name, line: lineOf(statement.getStart(tree)), isType });
     }
   }
   return facts;
@@ -190,15 +156,9 @@ function declaredNames(statement: ts.Statement): string[] {
 }
 
 /** Walks the tokens: what lies between them is space and comment, whatever strings may contain. */
-function linesOf(text: string, tree: ts.SourceFile) {
+function commentsOf(text: string, tree: ts.SourceFile): Located[] {
   const lineOf = (at: number) => tree.getLineAndCharacterOfPosition(at).line;
-  const code = new Set<number>();
-  const comment = new Set<number>();
-  const comments: Located[] = [];
   const ranges = new Map<number, ts.CommentRange>();
-  const mark = (lines: Set<number>, from: number, to: number) => {
-    for (let line = lineOf(from); line <= lineOf(to); line++) lines.add(line);
-  };
   const visit = (node: ts.Node): void => {
     // JSDoc hangs in the tree as nodes of its own, and is found as comment ranges like the rest.
     if (node.kind >= ts.SyntaxKind.FirstJSDocNode && node.kind <= ts.SyntaxKind.LastJSDocNode) {
@@ -212,14 +172,10 @@ function linesOf(text: string, tree: ts.SourceFile) {
     for (const range of ts.getTrailingCommentRanges(text, node.end) ?? []) {
       ranges.set(range.pos, range);
     }
-    if (node.getStart(tree) < node.end) mark(code, node.getStart(tree), node.end - 1);
   };
   visit(tree);
-  for (const range of ranges.values()) {
-    mark(comment, range.pos, range.end - 1);
-    comments.push({ line: lineOf(range.pos) + 1, text: text.slice(range.pos, range.end) });
-  }
-  const lines = text === "" ? 0 : text.trimEnd().split("\n").length;
-  const commentLines = [...comment].filter((line) => !code.has(line)).length;
-  return { lines, commentLines, codeLines: code.size, comments };
+  return [...ranges.values()].map(({ pos, end }) => ({
+    line: lineOf(pos) + 1,
+    text: text.slice(pos, end),
+  }));
 }

@@ -24,47 +24,30 @@ Deno.test("factsOf() finds every form of import, with what is taken and whether 
   }
 });
 
-Deno.test("factsOf() measures functions of every form, from their first line to their last brace", () => {
-  const { functions } = facts(
-    `function a() {\n  return "}";\n}\nconst b = () => {\n};\n` +
-      `class C {\n  constructor() {}\n  get d() {\n    return 1;\n  }\n}\n[1].map((x) => x);\n`,
-  );
-  assert.deepEqual(functions.map(({ name, line, lines }) => [name, line, lines]), [
-    ["a", 1, 3],
-    ["b", 4, 2],
-    ["constructor", 7, 1],
-    ["d", 8, 3],
-    ["(anonymous)", 12, 1],
-  ]);
-});
-
-Deno.test("factsOf() leaves out overloads and abstract signatures, which have no body", () => {
-  const { functions, exports } = facts(
+Deno.test("factsOf() counts overloads as one export", () => {
+  const { exports } = facts(
     `/** Doc. */\nexport function a(x: string): void;\nexport function a(x: number): void;\n` +
       `export function a(_x: unknown) {}\n`,
   );
-  assert.equal(functions.length, 1);
-  assert.deepEqual(exports.map(({ name, documented }) => [name, documented]), [["a", true]]);
+  assert.deepEqual(exports.map(({ name }) => name), ["a"]);
 });
 
-Deno.test("factsOf() tells which exports are documented", () => {
+Deno.test("factsOf() tells which exports are types", () => {
   const { exports } = facts(
     `/** Says so. */\nexport const a = 1;\nexport interface B {}\n// not a doc comment\n` +
       `export type C = string;\n/** Default. */\nexport default {};\nconst inner = 2;\n` +
       `export { inner };\n`,
   );
-  const told = exports.map((
-    { name, line, documented, isType },
-  ) => [name, line, documented, isType]);
-  assert.deepEqual(told, [["a", 2, true, false], ["B", 3, false, true], ["C", 5, false, true]]);
+  const told = exports.map(({ name, line, isType }) => [name, line, isType]);
+  assert.deepEqual(told, [["a", 2, false], ["B", 3, true], ["C", 5, true]]);
 });
 
-Deno.test("factsOf() counts comment, code and blank lines, whatever strings contain", () => {
-  const { lines, commentLines, codeLines } = facts(
+Deno.test("factsOf() finds comments, whatever strings contain", () => {
+  const { comments } = facts(
     `/**\n * Header.\n */\n\nconst a = "/* not a comment */"; // trailing\n` +
       "const b = `\n// text\n`;\n// alone\n",
   );
-  assert.deepEqual({ lines, commentLines, codeLines }, { lines: 9, commentLines: 4, codeLines: 4 });
+  assert.deepEqual(comments.map(({ line }) => line), [1, 5, 9]);
 });
 
 Deno.test("factsOf() sees comments inside empty blocks and at the end of the file", () => {
