@@ -213,7 +213,7 @@ export interface JobRequest {
   readonly name: string;
   /** Any JSON, at most 256 KiB. */
   readonly payload?: unknown;
-  /** The queue. */
+  /** The queue. If omitted: the queue of the API key, or `default`. */
   readonly queue?: string;
   /** 9 goes first. */
   readonly priority?: number;
@@ -338,7 +338,9 @@ export interface ScheduleTiming {
     readonly max?: number;
   };
   readonly dst?: {
+    /** If omitted: auto, or run-after with reading 1. */
     readonly gap?: "auto" | "run-after" | "skip";
+    /** If omitted: auto, or first with reading 1. */
     readonly overlap?: "auto" | "first" | "last" | "both";
   };
   readonly exclude?: {

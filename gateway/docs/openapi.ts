@@ -8,7 +8,7 @@
 import { z } from "../../deps.ts";
 import type { AccessRequirement } from "../auth/access_requirements.ts";
 import { JSON_TYPES } from "../http/body.ts";
-import type { Route } from "../http/route.ts";
+import type { Route, RouteResponse } from "../http/route.ts";
 import { problemResponseSchema } from "../schemas/responses.ts";
 
 /** A piece of the document. */
@@ -31,10 +31,7 @@ export function openApiDocument(
 ): OpenApiDocument {
   const schemas = new SchemaWriter();
   const problem = {
-    description: "Refused",
-    content: {
-      "application/problem+json": { schema: schemas.write(problemResponseSchema, "output") },
-    },
+    "application/problem+json": { schema: schemas.write(problemResponseSchema, "output") },
   };
   const paths: Record<string, Record<string, Json>> = {};
   for (const route of routes) {
@@ -85,14 +82,8 @@ function operationJson(
     : { schema: route.body.shown ?? route.body.schema, types: JSON_TYPES };
   const answers = Object.entries(route.responses).map(([status, answer]) => [status, {
     description: answer.description,
-    ...(answer.schema !== undefined && {
-      content: {
-        [answer.type ?? "application/json"]: { schema: schemas.write(answer.schema, "output") },
-      },
-    }),
-    ...(answer.schema === undefined && answer.type !== undefined && {
-      content: { [answer.type]: { schema: { type: "string" } } },
-    }),
+    // An error that declares no body of its own is a problem document.
+    content: contentOf(answer, schemas) ?? (Number(status) >= 400 ? problem : undefined),
   }]);
   const requestSchema = body === undefined ? {} : schemas.write(body.schema, "input");
   return {
@@ -103,21 +94,30 @@ function operationJson(
     parameters: parameters(route, schemas),
     ...(body !== undefined && {
       requestBody: {
-        required: true,
+        required: route.body?.optional !== true,
         content: Object.fromEntries(body.types.map((type) => [type, { schema: requestSchema }])),
       },
     }),
-    responses: { ...Object.fromEntries(answers), default: problem },
+    responses: {
+      ...Object.fromEntries(answers),
+      default: { description: "Refused", content: problem },
+    },
   };
 }
 
-/** Path parameters are required, all others optional. */
+/** The body that a response declares, by its media type. */
+function contentOf({ schema, type }: RouteResponse, schemas: SchemaWriter): Json | undefined {
+  if (schema === undefined) return type ? { [type]: { schema: { type: "string" } } } : undefined;
+  return { [type ?? "application/json"]: { schema: schemas.write(schema, "output") } };
+}
+
+/** The parameters in the path, the query and the headers. */
 function parameters(route: Route, schemas: SchemaWriter): Json[] {
   const listed = (object: z.ZodObject | undefined, place: "path" | "query"): Json[] =>
     Object.entries(object?.shape ?? {}).map(([name, schema]) => ({
       name,
       in: place,
-      required: place === "path",
+      required: place === "path" || !z.safeParse(schema, undefined).success,
       schema: schemas.write(schema as z.ZodType, "input"),
     }));
   const headers = Object.entries(route.headers ?? {}).map(([name, { description }]) => ({

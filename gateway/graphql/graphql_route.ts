@@ -25,6 +25,11 @@ const documentSchema = z.strictObject({
   extensions: z.record(z.string(), z.unknown(), "must be an object").nullish(),
 }).meta({ id: "GraphqlRequest" });
 
+const resultSchema = z.looseObject({
+  data: z.looseObject({}).nullish(),
+  errors: z.array(z.looseObject({ message: z.string() })).optional(),
+}).meta({ id: "GraphqlResult" });
+
 /** `POST /graphql`. */
 export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
   let engine: Promise<Engine> | undefined;
@@ -40,8 +45,12 @@ export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
     // A payload may be any variable, or a part of one.
     body: { schema: documentSchema, readNumbers: parseExact },
     responses: {
-      200: { description: "The data, and what went wrong beside it" },
-      400: { description: "No document, or one that asks for too much" },
+      200: { description: "The data, and what went wrong beside it", schema: resultSchema },
+      400: {
+        description: "No document, or one that asks for too much",
+        schema: resultSchema,
+        type: "application/graphql-response+json",
+      },
     },
     handle: async ({ body: { query, variables, operationName }, raw, context }) => {
       // Loaded with the first document: its libraries would make every node start later.

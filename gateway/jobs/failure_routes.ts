@@ -14,7 +14,7 @@ import { alertResponseSchema, silenceSchema } from "../alerts/alert_schemas.ts";
 import { Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
-import { jobId, simpleName, wholeText } from "../schemas/fields.ts";
+import { booleanText, jobId, simpleName, wholeText } from "../schemas/fields.ts";
 import { iso } from "../schemas/moment.ts";
 import { moment } from "../schemas/responses.ts";
 import { failureId } from "./job_filter.ts";
@@ -46,7 +46,7 @@ export const failuresResponseSchema = z.strictObject({
 
 const listQuery = z.strictObject({
   queue: simpleName.optional(),
-  dismissed: z.enum(["true", "false"], "must be true or false").optional()
+  dismissed: booleanText.optional()
     .meta({ description: "True: the groups of dismissed jobs, instead of the others." }),
   limit: wholeText(1, GROUPS_MAX).optional().meta({
     description: "Of more groups, the largest are listed.",
@@ -68,10 +68,10 @@ export function failureRoutes(settings: AlertSettingsService, clock: Clock): Rou
       summary: "List failed jobs grouped by error, the latest first",
       query: listQuery,
       responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
-      handle: async ({ query: { queue, dismissed, limit = GROUPS_DEFAULT } }, { jobs }) => {
+      handle: async ({ query: { queue, dismissed = false, limit = GROUPS_DEFAULT } }, { jobs }) => {
         const { groups, unlisted } = await jobs.failures({
           queue,
-          dismissed: dismissed === "true",
+          dismissed,
           limit,
         });
         return { failures: groups.map((group) => groupView(group, settings)), unlisted };

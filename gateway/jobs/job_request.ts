@@ -54,12 +54,18 @@ const retrySchema = z.strictObject({
   }
 }).meta({ id: "RetryRequest" });
 
+/** A job's priority, without a default. */
+export const priority = whole(0, 9).optional().meta({ description: "9 goes first." });
+
 /** All that a job may be asked for but its id and its time. */
 export const jobShape = {
   name: userDefinedName.meta({ description: "The handler's name.", examples: ["send-invoice"] }),
   payload: z.unknown().optional().meta({ description: "Any JSON, at most 256 KiB." }),
-  queue: userDefinedName.optional().meta({ description: "The queue.", default: QUEUE_DEFAULT }),
-  priority: whole(0, 9).optional().meta({ description: "9 goes first.", default: 0 }),
+  // No `default`: generated clients would send it, and so override the queue of their API key.
+  queue: userDefinedName.optional().meta({
+    description: `The queue. If omitted: the queue of the API key, or \`${QUEUE_DEFAULT}\`.`,
+  }),
+  priority: priority.meta({ default: 0 }),
   retry: retrySchema.optional(),
   timeout: duration({
     ...{ minMs: 1, maxMs: TIMEOUT_MS_MAX, about: "The longest that an attempt may take" },

@@ -4,19 +4,25 @@
  */
 import type { JobChanges, RetryPolicy } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
-import { checkExpires, duration, expires, instant } from "../schemas/fields.ts";
+import { checkExpires, duration, expires, instant, userDefinedName } from "../schemas/fields.ts";
 import { type FieldError, given } from "../schemas/validate.ts";
-import { EITHER_TIME_RULE, type JobRequest, jobShape, payloadText } from "./job_request.ts";
+import {
+  EITHER_TIME_RULE,
+  type JobRequest,
+  jobShape,
+  payloadText,
+  priority,
+} from "./job_request.ts";
 
-const { payload, queue, priority, retry, timeout, tags, concurrencyKey } = jobShape;
+const { payload, retry, timeout, tags, concurrencyKey } = jobShape;
 const OR_NONE = "Null: none.";
 
-/** The body of `PATCH /job/{id}`. */
+/** The body of `PATCH /job/{id}`. No field has a default: an omitted field stays as it is. */
 export const jobUpdateSchema = z.strictObject({
   runAt: instant.optional(),
   delay: duration().optional().meta({ description: "From now on." }),
   payload,
-  queue,
+  queue: userDefinedName.optional().meta({ description: "The queue." }),
   priority,
   retry: retry.meta({ description: "What of it is left out stays." }),
   timeout: timeout.nullable().meta({ description: OR_NONE }),

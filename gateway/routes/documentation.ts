@@ -2,6 +2,7 @@
  * Documentation: `/openapi.json` and `/docs`.
  * @module
  */
+import { z } from "../../deps.ts";
 import type { openApiDocument } from "../docs/openapi.ts";
 import { jsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
@@ -23,7 +24,7 @@ export function documentationRoutes(
     route({
       ...{ method: "GET", path: "/openapi.json", access: "open" },
       ...{ id: "openApi", tag: "operations", summary: "This document" },
-      responses: { 200: { description: "The page", type: "application/json" } },
+      responses: { 200: { description: "The document", schema: z.looseObject({}) } },
       handle: async () => (await (written ??= write())).document(),
     }),
     route({

@@ -17,6 +17,12 @@ import type { Readiness } from "../../runtime/system/actor_system.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 
 const nodeParams = z.strictObject({ id: z.string() });
+const healthSchema = z.strictObject({ status: z.string(), node: z.string() }).meta({
+  id: "Health",
+});
+const readinessSchema = z.strictObject({ ready: z.boolean(), reasons: z.array(z.string()) })
+  .meta({ id: "Readiness" });
+const drainSchema = z.strictObject({ id: z.string(), state: z.string() }).meta({ id: "Drain" });
 
 /** `/healthz`, `/readyz`, `/metrics`: all that a node without an API answers. */
 export function healthRoutes(node: NodeService): Route[] {
@@ -28,7 +34,7 @@ export function healthRoutes(node: NodeService): Route[] {
       id: "health",
       tag: "operations",
       summary: "Is the process alive?",
-      responses: { 200: { description: "It is" } },
+      responses: { 200: { description: "It is", schema: healthSchema } },
       handle: () => ({ status: "alive", node: node.node }),
     }),
     route({
@@ -39,7 +45,7 @@ export function healthRoutes(node: NodeService): Route[] {
       tag: "operations",
       summary: "Can the node do its work?",
       responses: {
-        200: { description: "It can" },
+        200: { description: "It can", schema: readinessSchema },
         503: { description: "It cannot; `reasons` says why" },
       },
       handle: () => readiness(node),
@@ -128,7 +134,7 @@ function clusterRoutes(node: NodeService): Route[] {
       tag: "operations",
       summary: "Let a node finish its work and leave",
       params: nodeParams,
-      responses: { 202: { description: "The drain has begun" } },
+      responses: { 202: { description: "The drain has begun", schema: drainSchema } },
       handle: async ({ params: { id } }) =>
         await node.drain(id) ? new Reply(202, { id, state: "draining" }) : missing("node", id),
     }),

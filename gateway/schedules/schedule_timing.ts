@@ -124,8 +124,11 @@ export const timingShape = {
       .meta({ description: "Fires that a catch-up makes up for.", default: misfire.max }),
   }).optional(),
   dst: z.strictObject({
-    gap: oneOf(["auto", "run-after", "skip"]),
-    overlap: oneOf(["auto", "first", "last", "both"]),
+    // No `default`: it depends on `reading`.
+    gap: oneOf(["auto", "run-after", "skip"])
+      .meta({ default: undefined, description: "If omitted: auto, or run-after with reading 1." }),
+    overlap: oneOf(["auto", "first", "last", "both"])
+      .meta({ default: undefined, description: "If omitted: auto, or first with reading 1." }),
   }).optional(),
   exclude: z.strictObject({
     dates: z.array(localDateOrTime)
@@ -159,8 +162,11 @@ export function checkTiming(timing: TimingRequest, context: z.core.$RefinementCt
     context.addIssue({ code: "custom", path, message });
   if (first === undefined) refuse([], "give one of cron, every and rrule");
   else if (second !== undefined) refuse([second], `${first} and ${second} exclude each other`);
-  if (timing.dialect !== undefined && timing.cron === undefined) refuse(["dialect"], "is for cron");
-  if (timing.dialect !== undefined && timing.reading === 1) refuse(["dialect"], "is for reading 2");
+  // Generated clients send the default dialect with every kind of rule.
+  if ((timing.dialect ?? "crontab") !== "crontab") {
+    if (timing.cron === undefined) refuse(["dialect"], "is for cron");
+    if (timing.reading === 1) refuse(["dialect"], "is for reading 2");
+  }
   const { startAtMs, endAtMs } = boundsOf(timing);
   if (startAtMs !== null && endAtMs !== null && endAtMs < startAtMs) {
     refuse(["endAt"], "must not be before startAt");

@@ -78,10 +78,21 @@ export function whole(min: number, max: number) {
 /** A whole number from `min` to `max`, written in a query string. */
 export function wholeText(min: number, max: number) {
   const rule = `must be a whole number from ${min} to ${max}`;
-  return z.string(rule).regex(/^[0-9]{1,12}$/, rule).transform(Number)
+  return z.string(rule).regex(/^[0-9]{1,16}$/, rule).transform(Number)
     .refine((value) => value >= min && value <= max, rule)
-    .meta({ description: `A whole number from ${min} to ${max}.` });
+    // OpenAPI describes the value of a parameter, not its text.
+    .meta({
+      description: `A whole number from ${min} to ${max}.`,
+      type: "integer",
+      minimum: min,
+      maximum: max,
+      pattern: undefined,
+    });
 }
+
+/** `true` or `false`, written in a query string. */
+export const booleanText = z.enum(["true", "false"], "must be true or false")
+  .transform((text) => text === "true").meta({ type: "boolean", enum: undefined });
 
 const EXPIRES_RULE =
   'must be a duration like "10m", from 1 ms on, or a time like 2027-01-01T00:00:00Z';

@@ -93,13 +93,14 @@ export const clusterResponseSchema = z.strictObject({
 }).meta({ id: "Cluster" });
 
 /** A refusal, RFC 9457. */
-export const problemResponseSchema = z.object({
+export const problemResponseSchema = z.looseObject({
   type: z.string(),
   title: z.string(),
   status: z.int(),
   detail: z.string(),
   instance: z.string(),
   errors: z.array(z.strictObject({ path: z.string(), message: z.string() })).optional(),
+  id: z.string().optional().meta({ description: "Of a conflict: the id that is already in use." }),
   signIn: z.string().optional().meta({
     description: "Of a 401 where people sign in: where a browser does.",
   }),

@@ -10,6 +10,7 @@ import { addressOf } from "../../http/mount.ts";
 import { Problem } from "../../http/problem.ts";
 import { responseOf } from "../../http/reply.ts";
 import { type Route, route } from "../../http/route.ts";
+import { booleanText } from "../../schemas/fields.ts";
 import { callerResponseSchema, callerView } from "./caller_view.ts";
 import { DASHBOARD_PAGE } from "./cookies.ts";
 import { CALLBACK_PATH, SIGN_IN_PATH } from "./paths.ts";
@@ -28,7 +29,7 @@ const signInQuery = z.object({
   to: z.string().regex(DASHBOARD_PAGE, "must be a page of the dashboard").default("/").meta({
     description: "The dashboard's page to come back to, as `/jobs`.",
   }),
-  afresh: z.enum(["true", "false"]).default("false").meta({
+  afresh: booleanText.optional().meta({
     description: "`true`: choose whom to sign in as, also if the provider knows you already.",
   }),
 });
@@ -58,9 +59,9 @@ function beginRoute({ signIn }: SignInRouteDeps): Route {
     ...{ id: "signIn", tag, summary: "Sign in to the dashboard, in a browser" },
     query: signInQuery,
     responses: { 302: { description: "To the identity provider" }, ...TURNED_AWAY },
-    handle: async ({ query: { to, afresh } }) => {
+    handle: async ({ query: { to, afresh = false } }) => {
       if (signIn === undefined) return NOBODY_SIGNS_IN;
-      return answer(await signIn.begin({ to, afresh: afresh === "true" }), "./");
+      return answer(await signIn.begin({ to, afresh }), "./");
     },
   });
 }
