@@ -1,7 +1,7 @@
 /**
  * Files: `POST /files/jobs|calendar`, for clients that can't read such files themselves, like the dashboard.
  *
- * Intuition: reading a table takes longer than a due job may wait, so it is done on another thread, which ends with
+ * Intuition: reading a table takes longer than a due job may wait, so it is done in another process, which ends with
  * the request. Nothing is stored: the client looks at the answer, and submits it.
  * @module
  */
@@ -13,17 +13,14 @@ import { calendarRequestSchema } from "../calendars/calendar_request.ts";
 import {
   calendarFileSchema,
   FILE_BYTES_MAX,
-  type FileOutcome,
   type FileRequest,
   jobFileResponseSchema,
   jobFileSchema,
-  LARGER_FILES,
 } from "./file_request.ts";
+import { readInProcess } from "./reader_driver.ts";
 
 /** Files that a node reads at once: each takes a processor. */
 const READERS_MAX = 2;
-/** How long one may take, ms: many times what the largest table needs. */
-const READ_MS_MAX = 60_000;
 
 const access = { scope: "write", over: "queues" } as const;
 const bytesMax = FILE_BYTES_MAX * 1.5;
@@ -36,7 +33,7 @@ export function fileRoutes(clock: Clock): Route[] {
       return new Problem("overloaded", "the node is reading other files: try again in a moment");
     }
     readers++;
-    const outcome = await readInWorker(request, clock).finally(() => readers--);
+    const outcome = await readInProcess(request, clock).finally(() => readers--);
     return "json" in outcome
       ? new JsonText(outcome.json)
       : invalid([{ path: "content", message: outcome.problem }]);
@@ -58,22 +55,4 @@ export function fileRoutes(clock: Clock): Route[] {
       handle: ({ body }) => read({ kind: "calendar", ...body }),
     }),
   ];
-}
-
-async function readInWorker(request: FileRequest, clock: Clock): Promise<FileOutcome> {
-  const { promise, resolve } = Promise.withResolvers<FileOutcome>();
-  const worker = new Worker(new URL("./file_worker.ts", import.meta.url), { type: "module" });
-  const tooLong = { problem: `takes too long to read: ${LARGER_FILES}` };
-  const timer = clock.after(READ_MS_MAX, () => resolve(tooLong));
-  worker.onmessage = ({ data }: MessageEvent<FileOutcome>) => resolve(data);
-  worker.onerror = (event) => {
-    // Or it would end the node.
-    event.preventDefault();
-    resolve({ problem: `can't be read: ${event.message}` });
-  };
-  worker.postMessage(request);
-  const outcome = await promise;
-  timer.cancel();
-  worker.terminate();
-  return outcome;
 }

@@ -32,7 +32,7 @@ type JobFileRead = z.output<typeof jobFileResponseSchema>;
 export async function readFile(request: FileRequest): Promise<FileOutcome> {
   try {
     const bytes = orFileError("is not base64", () => Uint8Array.fromBase64(request.content));
-    if (request.kind === "jobs") return { json: writeJson(await readJobs(textOf(bytes), request)) };
+    if (request.kind === "jobs") return { json: await readJobs(textOf(bytes), request) };
     const read = readCalendar(request.fileName, plainly(() => textOf(bytes)));
     return read.ok ? { json: JSON.stringify({ dates: read.dates }) } : { problem: read.problem };
   } catch (error) {
@@ -41,12 +41,16 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
   }
 }
 
-async function readJobs(text: string, options: TableOptions): Promise<JobFileRead> {
+/** A {@link JobFileRead} as JSON. Jobs are kept as text, which takes a fraction of the memory of their objects. */
+async function readJobs(text: string, options: TableOptions): Promise<string> {
+  const tooLarge = new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
   const tooMany = new FileError(`has more than ${FILE_LINES_MAX} lines or jobs: ${LARGER_FILES}`);
   // One more for a header.
   if (text.trimEnd().split(LINE_END, FILE_LINES_MAX + 2).length > FILE_LINES_MAX + 1) throw tooMany;
-  const read: JobFileRead = { columns: [], jobs: [], errors: [], warnings: [] };
-  const table = ({ columns, warnings }: Omit<JobTable, "rows">) => {
+  const read: Omit<JobFileRead, "jobs"> = { columns: [], errors: [], warnings: [] };
+  const jobs: string[] = [];
+  const table = ({ columns, warnings, titleChars }: Omit<JobTable, "rows">) => {
+    if (titleChars > JOBS_CHARS_MAX) throw tooLarge;
     read.columns = [...columns];
     read.warnings = [...warnings];
   };
@@ -57,20 +61,20 @@ async function readJobs(text: string, options: TableOptions): Promise<JobFileRea
   for await (
     const { line, job } of jobsOf(input, { ...options, table, yamlCharsMax: YAML_CHARS_MAX })
   ) {
-    if (read.jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
+    if (jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
     const json = writeJson(job);
     chars += json.length;
-    if (chars > JOBS_CHARS_MAX) throw new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
+    if (chars > JOBS_CHARS_MAX) throw tooLarge;
     const { problems, warnings } = typeof job === "string"
       ? { problems: [job], warnings: [] }
       : check(job);
     if (typeof job !== "string" && problems.length === 0) {
-      read.jobs.push({ line, job, digest: digestOf(json, seen) });
+      jobs.push(`{"line":${line},"job":${json},"digest":"${digestOf(json, seen)}"}`);
     } else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
     read.warnings.push(...warnings.map((warning) => `line ${line}: ${warning}`));
   }
-  return read;
+  return `{"jobs":[${jobs.join()}],${writeJson(read).slice(1)}`;
 }
 
 /** Equal jobs are counted in `seen`, and differ by that. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { TIMEOUT_MS_MAX } from "../jobs/job_request.ts";
 import { jobFileResponseSchema } from "./file_request.ts";
 import { readFile } from "./read_file.ts";
 
@@ -42,5 +43,40 @@ Deno.test("readFile() says why a file can't be read", async () => {
   for (const [content, problem, fields] of cases) {
     const outcome = await readFile({ kind: "jobs", content, fields });
     assert.match("problem" in outcome ? outcome.problem : "", problem);
+  }
+});
+
+Deno.test("readFile() refuses deep, wide and long titles before it makes any job", async () => {
+  const cases: [string, RegExp][] = [
+    [`name,payload${".a".repeat(500)}`, /title of column 2 is 501 levels deep/],
+    [`name,retry${".a".repeat(64)}`, /title of column 2 is 65 levels deep/],
+    [`name,${Array.from({ length: 20_000 }, (_, at) => `c${at}`)}`, /more than 16384 columns/],
+    [`name,${"a".repeat(100_000)}`, /makes over 32 MiB of jobs/],
+  ];
+  for (const [header, problem] of cases) {
+    const content = btoa(header + "\nnoop,1".repeat(400));
+    const outcome = await readFile({ kind: "jobs", content });
+    assert.match("problem" in outcome ? outcome.problem : "", problem);
+  }
+});
+
+Deno.test("readFile() refuses the jobs that POST /job refuses, and columns that overwrite others", async () => {
+  const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels);
+  const cases: [string, RegExp][] = [
+    [`name,payload\nnoop,${nested(63)}`, /^$/],
+    [`name,payload\nnoop,${nested(64)}`, /must nest at most 64 deep/],
+    [`name,payload${".a".repeat(63)}\nnoop,1`, /^$/],
+    [`name,payload${".a".repeat(63)}\nnoop,[]`, /must nest at most 64 deep/],
+    [`name,text\nnoop,${"x".repeat(300_000)}`, /^payload: must be at most/],
+    [`name,timeout\nnoop,${TIMEOUT_MS_MAX + 1}ms`, /^timeout: /],
+    ["name,id\nnoop,a@deadline", /^id: /],
+    ["name,payload.a.b,payload.a\nnoop,1,2", /both set payload\.a:/],
+    ["name,payload.a,payload.a.b\nnoop,1,2", /both set payload\.a:/],
+  ];
+  for (const [text, why] of cases) {
+    const outcome = await readFile({ kind: "jobs", content: btoa(text) });
+    assert.ok("json" in outcome);
+    const { errors } = jobFileResponseSchema.parse(JSON.parse(outcome.json));
+    assert.match(errors[0]?.why ?? "", why, text.slice(0, 60));
   }
 });

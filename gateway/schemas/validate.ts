@@ -38,7 +38,7 @@ export function refused(path: string, message: string): { ok: false; errors: Fie
 }
 
 /** Cuts user text for use in an error. */
-export function echo(text: string): string {
+function echo(text: string): string {
   return text.length > ECHO_CHARS_MAX ? `${text.slice(0, ECHO_CHARS_MAX)}…` : text;
 }
 

@@ -7,6 +7,7 @@
  * @module
  */
 import { nearestName } from "../../../services/jobs/missing_handler.ts";
+import { JSON_DEPTH_MAX } from "../../limits.ts";
 import { JOB_FIELDS } from "../requests/job_fields.ts";
 import type { ColumnType } from "./cells.ts";
 import { FileError } from "./file_error.ts";
@@ -16,6 +17,11 @@ export type FieldForm = ColumnType | "list" | "time";
 
 const FORMS: Readonly<Record<string, FieldForm>> = JOB_FIELDS;
 const PAYLOAD = "payload";
+const FIELDS_BY_SPELLING = new Map(Object.keys(JOB_FIELDS).map((name) => [spelled(name), name]));
+/** As many as a spreadsheet can have. */
+const COLUMNS_MAX = 16_384;
+/** A longer title is no misspelled field, and would be slow to compare. */
+const MISSPELLED_CHARS_MAX = 40;
 
 /** Where a column's cells go. */
 export interface Column {
@@ -40,6 +46,9 @@ export function columnsOf(
   named: boolean,
   fields: Readonly<Record<string, string>> = {},
 ): Columns {
+  if (titles.findLastIndex((title) => title !== "") >= COLUMNS_MAX) {
+    throw new FileError(`has more than ${COLUMNS_MAX} columns`);
+  }
   const chosen = new Map(Object.entries(fields));
   for (const [title, field] of chosen) {
     if (!titles.includes(title)) throw new FileError(`has no column ${title}`);
@@ -48,12 +57,20 @@ export function columnsOf(
   }
   const unwanted = titles.filter((title) => chosen.get(title) === "-");
   const columns = titles.flatMap((title, at) =>
-    title === "" || unwanted.includes(title)
+    title === "" || chosen.get(title) === "-"
       ? []
       : [{ title, at, ...fieldOf(chosen.get(title) ?? title, named) }]
   );
   const places = new Map<string, string>();
-  for (const { title, path } of columns) {
+  for (const { title, at, path } of columns) {
+    if (path.length > JSON_DEPTH_MAX) {
+      throw new FileError(
+        `the title of column ${
+          at + 1
+        } is ${path.length} levels deep, and a job may have ${JSON_DEPTH_MAX}: ` +
+          "each dot begins a level",
+      );
+    }
     const field = path.join(".");
     const twin = places.get(field);
     if (twin !== undefined) {
@@ -65,6 +82,7 @@ export function columnsOf(
   const isOther = ({ path }: Column) => path[0] === PAYLOAD && path.length > 1;
   const leftOut = columns.filter(isOther).map(({ title }) => title);
   for (const title of leftOut) {
+    if (title.length > MISSPELLED_CHARS_MAX) continue;
     const meant = nearestName(title, Object.keys(JOB_FIELDS));
     if (meant === undefined) continue;
     throw new FileError(`the column ${title} is no field of a job: did you mean ${meant}?`);
@@ -83,8 +101,7 @@ export function isName(title: string): boolean {
 function fieldOf(title: string, named: boolean): Pick<Column, "path" | "form"> {
   const [root = "", ...inner] = title.split(".").map((part) => part.trim());
   if (spelled(root) === PAYLOAD) return { path: [PAYLOAD, ...inner], form: undefined };
-  const find = (title: string) =>
-    Object.keys(JOB_FIELDS).find((name) => spelled(name) === spelled(title));
+  const find = (title: string) => FIELDS_BY_SPELLING.get(spelled(title));
   const field = named && isName(title) ? undefined : find(title);
   if (field !== undefined) {
     const [first = "", ...others] = field.split(".");

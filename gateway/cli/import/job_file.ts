@@ -30,7 +30,7 @@ export interface FileOptions extends TableOptions {
   /** Absent: YAML may be as long as any other text. */
   readonly yamlCharsMax?: number;
   /** Told how a table was taken before its first job. */
-  readonly table: (table: Pick<JobTable, "columns" | "warnings">) => void;
+  readonly table: (table: Omit<JobTable, "rows">) => void;
 }
 
 interface Line {
@@ -40,6 +40,11 @@ interface Line {
 }
 
 type Item = Pick<FileJob, "line" | "job">;
+
+/** The jobs of a text that is read as a whole. Those of a table are made one at a time, as they are taken. */
+interface Items extends Iterable<Item> {
+  readonly length: number;
+}
 
 /** What must be read as a whole is no longer than this, in characters: half of what a text may have. */
 const WHOLE_CHARS_MAX = 256 * 1024 * 1024;
@@ -94,7 +99,7 @@ async function* linesOf({ pieces }: TextInput): AsyncGenerator<Line> {
 /** What stands around a text that was copied from a chat or a manual. */
 const FENCE = /^(\s*)```\w*([^\S\n]*\n[^]*\n)```\s*$/;
 
-async function itemsOf(whole: string, options: FileOptions): Promise<readonly Item[]> {
+async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
   const text = whole.replace(FENCE, "$1$2");
   switch (text.trimStart().charAt(0)) {
     case "":
@@ -115,9 +120,7 @@ async function itemsOf(whole: string, options: FileOptions): Promise<readonly It
     const table = await readJobTable(text, options);
     if (table.rows.length === 0) throw new FileError("has no rows below its header");
     options.table(table);
-    return table.rows.map(({ line, job }) =>
-      typeof job === "string" ? { line, job } : itemOf(job, line)
-    );
+    return { length: table.rows.length, [Symbol.iterator]: () => tableItems(table) };
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     // Above an array, or the first job, there may be a comment.
@@ -125,6 +128,12 @@ async function itemsOf(whole: string, options: FileOptions): Promise<readonly It
     const lines = jobLines(text);
     if (lines === null) throw error;
     return lines;
+  }
+}
+
+function* tableItems({ rows }: JobTable): Generator<Item> {
+  for (const { line, job } of rows) {
+    yield typeof job === "string" ? { line, job } : itemOf(job, line);
   }
 }
 

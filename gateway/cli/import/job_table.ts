@@ -6,7 +6,7 @@
  * Not here: which rows there are (csv_rows.ts), which field a column is (columns.ts), what its cells mean (cells.ts).
  * @module
  */
-import { parseAsWritten } from "../../../runtime/json/numbers.ts";
+import { isWrittenNumber, parseAsWritten } from "../../../runtime/json/numbers.ts";
 import { type Cell, type DecimalMark, decimalMarkOf, isTrue, numberOf, typeOf } from "./cells.ts";
 import { type Column, columnsOf, type FieldForm } from "./columns.ts";
 import { FileError, orFileError } from "./file_error.ts";
@@ -29,6 +29,7 @@ export interface TableOptions {
 /** A row's job, or what is wrong with it. */
 export interface TableRow {
   readonly line: number;
+  /** Made each time that it is read: the jobs of all rows together may be far larger than the table. */
   readonly job: Readonly<Record<string, unknown>> | string;
 }
 
@@ -42,11 +43,14 @@ export interface JobTable {
     readonly first?: unknown;
   }[];
   readonly rows: readonly TableRow[];
+  /** The characters that the titles take in all jobs together: each filled cell repeats its title. */
+  readonly titleChars: number;
   /** What may be meant otherwise than it was taken. */
   readonly warnings: readonly string[];
 }
 
-type Typed = Column & { readonly form: FieldForm };
+/** A column with its filled cells. */
+type Typed = Column & { readonly form: FieldForm; readonly cells: readonly Cell[] };
 
 const SUM = /^(grand |sub)?-?(total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale)$/i;
 
@@ -61,8 +65,7 @@ export async function readJobTable(text: string, options: TableOptions): Promise
   refuseUntitled(table);
   const typed = typedColumns(taken, table.rows, options.texts ?? []);
   const allOf = (form: FieldForm) =>
-    typed.filter((column) => column.form === form)
-      .flatMap((column) => cellsOf(column, table.rows));
+    typed.filter((column) => column.form === form).flatMap(({ cells }) => cells);
   const numbers = options.decimal === undefined ? allOf("number") : [];
   const { mark = options.decimal, guessed } = decimalMarkOf(numbers, table.separator);
   const { timezone } = options;
@@ -72,18 +75,26 @@ export async function readJobTable(text: string, options: TableOptions): Promise
     columns: [
       ...typed.map((column) => ({
         ...{ column: column.title, field: column.path.join("."), type: column.form },
-        ...firstValue(column, table.rows, terms),
+        ...firstValue(column, terms),
       })),
       ...leftOut.map((column) => ({ column, field: "-", type: "left out" })),
     ],
     rows: table.rows.flatMap((row) => {
-      if (row !== sum?.row) return [{ line: row.line, job: jobOf(row, typed, terms) }];
+      if (row !== sum?.row) {
+        return [{
+          line: row.line,
+          get job() {
+            return jobOf(row, typed, terms);
+          },
+        }];
+      }
       return sum.hasGap ? [] : [{
         line: row.line,
         job:
           `begins with ${sum.word}, as a row of sums does: delete it, or move it up if it is a job`,
       }];
     }),
+    titleChars: typed.reduce((sum, { path, cells }) => sum + path.join().length * cells.length, 0),
     warnings: [
       ...(guessed === undefined ? [] : [
         `line ${guessed.line}: ${guessed.text} is taken for a fraction: --decimal comma makes it a thousand`,
@@ -124,9 +135,11 @@ function typedColumns(
 ): readonly Typed[] {
   const unknown = texts.find((title) => !columns.some((column) => column.title === title));
   if (unknown !== undefined) throw new FileError(`has no column ${unknown}, which --text names`);
-  return columns.map((column) => {
+  const filled = filledCells(rows);
+  return columns.map((plain) => {
+    const cells = filled[plain.at] ?? [];
+    const column = { ...plain, cells };
     if (texts.includes(column.title)) return { ...column, form: "text" };
-    const cells = cellsOf(column, rows);
     const isPayload = column.path.length === 1 && column.path[0] === "payload";
     // One broken object among others is one, and no text.
     if (isPayload && cells.some(({ text }) => text.startsWith("{"))) {
@@ -136,13 +149,19 @@ function typedColumns(
   });
 }
 
-function cellsOf({ at }: Column, rows: readonly Row[]): readonly Cell[] {
-  return rows.map(({ line, cells }) => ({ line, text: cells[at] ?? "" }))
-    .filter(({ text }) => text !== "");
+/** The filled cells of each column, by its place. */
+function filledCells(rows: readonly Row[]): readonly (readonly Cell[] | undefined)[] {
+  const columns: Cell[][] = [];
+  for (const { line, cells } of rows) {
+    for (const [at, text] of cells.entries()) {
+      if (text !== "") (columns[at] ??= []).push({ line, text });
+    }
+  }
+  return columns;
 }
 
-function firstValue(column: Typed, rows: readonly Row[], terms: JobTerms) {
-  const text = rows.find(({ cells }) => cells[column.at])?.cells[column.at];
+function firstValue(column: Typed, terms: JobTerms) {
+  const text = column.cells[0]?.text;
   try {
     return text === undefined ? {} : { first: valueOf(text, column, terms) };
   } catch {
@@ -159,8 +178,9 @@ function jobOf({ cells }: Row, columns: readonly Typed[], terms: JobTerms): Tabl
   if (terms.name !== undefined) job["name"] = terms.name;
   try {
     for (const column of columns) {
-      const text = cells[column.at] ?? "";
-      if (text !== "") put(job, column.path, valueOf(text, column, terms)); // (cli.T2)
+      const text = cells[column.at];
+      if (text === undefined) break;
+      if (text !== "") put(job, column, valueOf(text, column, terms)); // (cli.T2)
     }
   } catch (error) {
     if (error instanceof FileError) return error.message;
@@ -174,12 +194,24 @@ function emptyObject(): Record<string, unknown> {
   return Object.create(null);
 }
 
-function put(job: Record<string, unknown>, path: readonly string[], value: unknown): void {
-  const [name = "", ...inner] = path;
-  if (inner.length === 0) job[name] = value;
-  else {
-    const part = job[name] ??= emptyObject();
-    put(part as Record<string, unknown>, inner, value);
+function put(job: Record<string, unknown>, { title, path }: Column, value: unknown): void {
+  let part = job;
+  for (const [at, name] of path.entries()) {
+    const isLast = at === path.length - 1;
+    const other = Object.hasOwn(part, name) ? part[name] : undefined;
+    if (other !== undefined && (isLast || typeof other !== "object" || isWrittenNumber(other))) {
+      const field = path.slice(0, at + 1).join(".");
+      throw new FileError(`${title} and another column both set ${field}: fill only one of them`);
+    }
+    const inner = other ?? (isLast ? value : emptyObject());
+    // An object from a cell of JSON has a prototype, which `__proto__` must not reach.
+    Object.defineProperty(part, name, {
+      value: inner,
+      enumerable: true,
+      configurable: true,
+      writable: true,
+    });
+    part = inner as Record<string, unknown>;
   }
 }
 

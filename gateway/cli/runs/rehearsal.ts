@@ -5,6 +5,7 @@
  * @module
  */
 import { writeJson } from "../../client/json_text.ts";
+import type { Problem } from "../../http/problem.ts";
 
 /** What is wrong with a job, and what may be meant otherwise. */
 export interface Rehearsed {
@@ -14,18 +15,29 @@ export interface Rehearsed {
 
 /** Loads the API's rules, which no other command needs. */
 export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
-  const [{ jobRequestSchema }, { check }, { jobWarnings }] = await Promise.all([
-    import("../../jobs/job_request.ts"),
-    import("../../schemas/validate.ts"),
+  const [body, problem, parser, spec, limits, { jobWarnings }] = await Promise.all([
+    import("../../http/body.ts"),
+    import("../../http/problem.ts"),
+    import("../../jobs/submit/submission_parser.ts"),
+    import("../../../actors/job/spec.ts"),
+    import("../../limits.ts"),
     import("../../schemas/request_warnings.ts"),
   ]);
+  const submissions = new parser.SubmissionParser({ wallMs: Date.now }, {
+    retention: spec.RETENTION_DEFAULT,
+    retryOf: () => undefined,
+  });
   return (job) => {
-    const sent: unknown = JSON.parse(writeJson(job));
-    const checked = check(jobRequestSchema, sent);
-    const errors = checked.ok ? [] : checked.errors;
+    const sent = body.parseJson(writeJson(job), limits.JSON_DEPTH_MAX);
+    if (sent instanceof problem.Problem) return { problems: problemsOf(sent), warnings: [] };
+    const submission = submissions.parse(sent.value, { idempotencyKey: null, traceId: null });
     return {
-      problems: errors.map(({ path, message }) => `${path || "job"}: ${message}`),
-      warnings: jobWarnings(sent),
+      problems: submission instanceof problem.Problem ? problemsOf(submission) : [],
+      warnings: jobWarnings(sent.value),
     };
   };
+}
+
+function problemsOf({ more: { errors = [] } }: Problem): string[] {
+  return errors.map(({ path, message }) => `${path || "job"}: ${message}`);
 }

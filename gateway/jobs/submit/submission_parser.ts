@@ -40,7 +40,10 @@ export interface SubmissionContext {
 
 /** Turns requests into submissions. */
 export class SubmissionParser {
-  constructor(private readonly clock: Clock, private readonly defaults: JobDefaults) {}
+  constructor(
+    private readonly clock: Pick<Clock, "wallMs">,
+    private readonly defaults: JobDefaults,
+  ) {}
 
   /** One of many; `value` is parsed JSON of bounded depth. */
   parse(value: unknown, context: SubmissionContext): Submission | Problem {

@@ -1,0 +1,76 @@
+/**
+ * ReaderDriver: reads one file in a process of its own, with limits on its time and its memory.
+ *
+ * A thread would not do: Deno can't stop a busy one, and one that runs out of memory ends the whole node.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import type { Clock } from "../../runtime/clock.ts";
+import { type FileOutcome, type FileRequest, LARGER_FILES } from "./file_request.ts";
+
+/** How long a reader may take, ms: many times what the largest table needs. */
+const READ_MS_MAX = 60_000;
+/** A reader's heap. Two readers and their node fit in 1 GiB. */
+const HEAP_MIB_MAX = 256;
+/** V8 ends a process that is out of heap by a trap or by aborting; the kernel kills it. */
+const MEMORY_SIGNALS = ["SIGTRAP", "SIGABRT", "SIGILL", "SIGSEGV", "SIGKILL"];
+
+const MAIN_URL = new URL("./reader_main.ts", import.meta.url).href;
+/** The npm package is JavaScript, and finds its packages in node_modules. The source finds them by its deno.json. */
+const PACKAGES = MAIN_URL.endsWith(".js")
+  ? ["--no-config", "--node-modules-dir=manual"]
+  : [`--config=${fileURLToPath(new URL("../../deno.json", import.meta.url))}`];
+
+/** Resolves when the reader's process has ended. Rejects if it can't be run. */
+export async function readInProcess(
+  request: FileRequest,
+  clock: Clock,
+  heapMiB = HEAP_MIB_MAX,
+): Promise<FileOutcome> {
+  const child = spawn(heapMiB);
+  let isLate = false;
+  const timer = clock.after(READ_MS_MAX, () => {
+    isLate = true;
+    try {
+      child.kill("SIGKILL");
+    } catch {
+      // It has just ended.
+    }
+  });
+  // A process that ends before it has read the request reports that by its status.
+  const sent = new Blob([JSON.stringify(request)]).stream().pipeTo(child.stdin).catch(() => {});
+  const [{ success, signal, stdout, stderr }] = await Promise.all([child.output(), sent])
+    .finally(() => timer.cancel());
+  const decoder = new TextDecoder();
+  if (success) return JSON.parse(decoder.decode(stdout));
+  if (isLate) return { problem: `takes too long to read: ${LARGER_FILES}` };
+  if (MEMORY_SIGNALS.includes(signal ?? "")) {
+    return { problem: `takes too much memory to read: ${LARGER_FILES}` };
+  }
+  throw new Error(`the process that reads files failed: ${signal ?? decoder.decode(stderr)}`);
+}
+
+/** It can't write files, run programs or use the network, and gets none of the node's own variables. */
+function spawn(heapMiB: number): Deno.ChildProcess {
+  const inherited = Object.entries(Deno.env.toObject())
+    .filter(([name]) => !name.startsWith("ORRERY_") && !name.startsWith("OTEL_"));
+  return new Deno.Command(Deno.execPath(), {
+    args: [
+      "run",
+      "--quiet",
+      "--no-prompt",
+      "--allow-read",
+      "--allow-env",
+      "--allow-sys",
+      // A process without --expose-gc would replace the node's entries in Deno's cache of compiled code.
+      `--v8-flags=--expose-gc,--max-old-space-size=${heapMiB}`,
+      ...PACKAGES,
+      MAIN_URL,
+    ],
+    env: Object.fromEntries(inherited),
+    clearEnv: true,
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+}
