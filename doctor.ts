@@ -15,7 +15,8 @@ Run it as the node's user, in its folder, with its flags and variables. Exit cod
 
   --json               print the findings as JSON
   --strict             exit with 1 for warnings, too
-  --rollback           also find what the previous version can't read in the store`;
+  --rollback           also find what the previous version can't read in the store
+  --rollback=VERSION   the same for an earlier version`;
 const OWN_FLAGS = ["--json", "--strict", "--rollback"];
 
 async function main(): Promise<number> {
@@ -23,8 +24,10 @@ async function main(): Promise<number> {
     console.log(HELP + helpText().slice(helpText().indexOf("\n") + 1));
     return 0;
   }
-  const [json, strict, rollback = false] = OWN_FLAGS.map((flag) => Deno.args.includes(flag));
-  const args = Deno.args.filter((arg) => !OWN_FLAGS.includes(arg));
+  const [json, strict, toPrevious = false] = OWN_FLAGS.map((flag) => Deno.args.includes(flag));
+  const toVersion = Deno.args.find((arg) => arg.startsWith("--rollback="));
+  const rollback = toVersion?.slice("--rollback=".length) ?? toPrevious;
+  const args = Deno.args.filter((arg) => !OWN_FLAGS.includes(arg) && arg !== toVersion);
   const sources = { args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
   const findings: Finding[] = [];
   for await (const finding of examine(sources, { rollback })) {

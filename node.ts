@@ -14,6 +14,7 @@ import type { RetryPolicy } from "./actors/job/spec.ts";
 import type { Dispatcher } from "./actors/dispatch/dispatcher_driver.ts";
 import type { Slots } from "./actors/dispatch/slots.ts";
 import { Recurrences } from "./actors/schedule/recurrence/recurrences.ts";
+import { OPEN_GATE } from "./actors/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
 import type { Config } from "./config/schema.ts";
 import { jobChangeOf } from "./services/events/buffered_feed.ts";
@@ -39,7 +40,7 @@ import type { NodeWebhooks } from "./node/webhooks.ts";
 import type { Clock } from "./runtime/clock.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
-import type { InstanceId, NodeName } from "./runtime/ids.ts";
+import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import type { NodeSystem } from "./runtime/system/node_system.ts";
@@ -107,7 +108,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => metrics?.close());
   const store = await orUndo(untilReachable(options, () => openConfiguredStore(options, metrics)));
   undo.push(() => store.close());
-  const boot = randomName() as InstanceId;
+  const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
   const others = await orUndo(clusterOf({
     ...{ config, boot, log, url: served.url },
@@ -210,6 +211,7 @@ function assemble(
 ): Parts {
   const clock = new EndingClock(systemClock);
   const feed = feedOf({ clock, boot, others });
+  const versions = others?.versions ?? OPEN_GATE;
   const slots = makeSlots(config);
   const queues = queueCacheOf(config);
   const recurrences = new Recurrences(calendars.cache.isExcluded);
@@ -234,7 +236,16 @@ function assemble(
     mayWork: () => system.mayWork,
   });
   const retries = new Map();
-  const submissions = submissionsOf({ config, retries, quotas, system, clock, feed, queues });
+  const submissions = submissionsOf({
+    config,
+    retries,
+    quotas,
+    system,
+    clock,
+    feed,
+    queues,
+    versions,
+  });
   const executor = executorOf({
     ...{ config, boot, clock, log, dispatcher, metrics, traces, submissions },
     ...{ own: told.watch.handlers, system, slots, retries },

@@ -9,6 +9,7 @@ import type { AttemptDispatch, RemoteExecutors } from "../actors/dispatch/remote
 import type { AttemptKey } from "../actors/executor/port.ts";
 import { laneOf } from "../actors/job/codec.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
+import { VersionGate } from "../actors/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
 import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
@@ -71,6 +72,8 @@ export class NodeCluster {
   readonly peers: Peers;
   /** The same for those of them that answer the API. */
   readonly gateways: Peers;
+  /** Which features all nodes can read. */
+  readonly versions: VersionGate = new VersionGate(() => this.cluster.versions());
   readonly #transport: Transport;
   readonly #peers: PeerSelector;
   readonly #options: NodeClusterOptions;

@@ -20,6 +20,8 @@ import { createJobService, type JobServiceDeps } from "../services/jobs/job_serv
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
+import { decorate } from "../services/decorate.ts";
+import { requireFeature, withVersionGate } from "../services/versions/gated_services.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { IdRuns } from "../runtime/store/redis/id_runs.ts";
 import { IdMaker } from "../runtime/ids.ts";
@@ -52,6 +54,23 @@ export interface ServicesOptions {
 }
 
 export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "node"> {
+  const services = ungatedServices(options);
+  if (options.others === undefined) return services;
+  const gate = { versions: options.others.versions, clock: options.clock };
+  const { keys } = services;
+  return {
+    ...services,
+    ...withVersionGate(services, gate),
+    keys: decorate(keys, {
+      create: async (name, grant, by) => {
+        await requireFeature(gate, "api-keys");
+        return await keys.create(name, grant, by);
+      },
+    }),
+  };
+}
+
+function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"> {
   const { system, clock, feed, queues, recurrences, calendars, executor, watch, others } = options;
   const { refusalOf, metrics, quotas } = options;
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));

@@ -23,6 +23,16 @@ export type NodeName = Branded<string, "NodeName">;
 /** One run of one process: a node that restarts is a new instance. */
 export type InstanceId = Branded<string, "BootId">;
 
+/** The id of a new instance. It ends with the program's version, so others can read that from its session. */
+export function instanceId(randomHex: string, version: string): InstanceId {
+  return `${randomHex}v${version}` as InstanceId;
+}
+
+/** The version in the id of an instance; null for those of 0.2.0 and before. */
+export function versionOfInstance(id: InstanceId): string | null {
+  return /v(\d+\.\d+\.\d+.*)$/.exec(id)?.[1] ?? null;
+}
+
 /**
  * Longest id that users may choose, in characters: long enough for `schedule@time` and hashes, short enough for an
  * index.

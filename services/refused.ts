@@ -14,6 +14,8 @@ export type RefusalReason =
   | "too-many-waiting"
   /** The namespace has no storage left. */
   | "storage-full"
+  /** A node of the cluster is too old for a feature that the request uses. */
+  | "older-nodes"
   /** It takes no messages now: nothing happened. */
   | "busy";
 

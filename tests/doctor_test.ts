@@ -158,7 +158,11 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
     drafts.map((one) => ({ kind: "insert", draft: { ...one, shard: shardOf(one.id, 256) } })),
   );
   engine.close();
-  const text = await complaints({ store: { url: `sqlite:${path}` } }, { rollback: true });
+  const file = { store: { url: `sqlite:${path}` } };
+  assert.doesNotMatch(await complaints(file, { rollback: true }), /rollback/);
+  assert.match(await complaints(file, { rollback: "0.0.9" }), /must be 0.2.0 or 0.1.0/);
+  const text = await complaints(file, { rollback: "0.1.0" });
+  assert.match(text, /0.1.0 does not know the expiry of jobs/);
   assert.deepEqual(
     text.match(/\(\d+\): .*/g),
     ["(1): expiring", "(1): odd-mondays@schedule"],

@@ -15,6 +15,7 @@ export type Unexpected = (error: unknown, where: string) => void;
 const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted">, ProblemKind>> = {
   "too-many-waiting": "too-many-waiting",
   "storage-full": "storage-full",
+  "older-nodes": "conflict",
   "busy": "overloaded",
 };
 

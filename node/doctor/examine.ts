@@ -9,11 +9,12 @@ import { about, error, type Finding, NO_STORE, ok, warning } from "./finding.ts"
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
 import { checkRedis } from "./redis.ts";
-import { checkRollback } from "./rollback.ts";
+import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
 /** What to check besides, and the machine; absent: this one. */
 export interface ExamineOptions {
-  readonly rollback?: boolean;
+  /** The version to go back to; true: the previous one. */
+  readonly rollback?: boolean | string;
   readonly limits?: () => Promise<MachineLimits>;
   readonly wallMs?: () => number;
 }
@@ -41,8 +42,12 @@ export async function* examine(
   if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, env["ORRERY_KEY"]?.trim()));
   yield* about("machine", checkLimits(config, limits));
   yield* about("machine", checkEnvironment(config, env));
-  if (!rollback) return;
+  if (rollback === false) return;
+  const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);
+  if (version === undefined) {
+    return yield error("rollback", `the version must be ${EARLIER_VERSIONS.join(" or ")}`);
+  }
   // Opening a store that doesn't exist would create it.
   if (store.includes(NO_STORE)) yield error("rollback", "there is no store: is store.url right?");
-  else yield* about("rollback", checkRollback(config));
+  else yield* about("rollback", checkRollback(config, version));
 }

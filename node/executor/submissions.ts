@@ -8,8 +8,10 @@ import type { InlineRun } from "../../actors/executor/inline.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import type { Quotas } from "../../actors/quota/quotas_driver.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
-import type { ReadSubmission } from "../../actors/continuation/submit_call.ts";
+import { type ReadSubmission, SubmissionRefused } from "../../actors/continuation/submit_call.ts";
 import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/continuation/relay.ts";
+import { FEATURES } from "../../actors/versions/features.ts";
+import { OPEN_GATE, type VersionGate } from "../../actors/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import { readSubmission } from "../../gateway/jobs/submit/handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
@@ -23,20 +25,32 @@ export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 export interface SubmissionsOptions extends RelayDeps {
   readonly config: Pick<Config, "retention">;
   readonly quotas: Quotas;
+  /** Absent: the node is alone. */
+  readonly versions?: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
 }
 
 /** The parser of submissions, and the handler of relays. */
-export function submissionsOf({ config, retries, quotas, ...deps }: SubmissionsOptions): {
+export function submissionsOf(
+  { config, retries, quotas, versions = OPEN_GATE, ...deps }: SubmissionsOptions,
+): {
   readonly read: ReadSubmission;
   readonly handlers: ReadonlyMap<string, InlineRun>;
   /** Called when an attempt begins, because quotas may apply to its submissions. */
   readonly began: (order: AttemptOrder) => void;
 } {
   const { retention } = config;
+  const read = readSubmission({ retention, retryOf: (name) => retries.get(name) }, quotas);
   return {
-    read: readSubmission({ retention, retryOf: (name) => retries.get(name) }, quotas),
+    read: (call, origin) => {
+      const submission = read(call, origin);
+      const refusal = versions.refusalOfAny((feature) =>
+        feature === FEATURES.submit || feature.job?.(submission.job) === true
+      );
+      if (refusal !== null) throw new SubmissionRefused(refusal.message, true);
+      return submission;
+    },
     handlers: new Map([[RELAY_HANDLER, relayHandler(deps)]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.

@@ -12,7 +12,7 @@
  */
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
-import type { InstanceId, NodeName, ShardId } from "../ids.ts";
+import { type InstanceId, type NodeName, type ShardId, versionOfInstance } from "../ids.ts";
 import type { Load } from "../membership/messages.ts";
 import { Membership } from "../membership/membership_driver.ts";
 import type { SwimIdentity } from "../membership/local_member.ts";
@@ -68,6 +68,7 @@ export class Cluster implements RemoteNodes {
   readonly #addresses = new Map<InstanceId, string>();
   #delivery: RemoteDelivery | undefined;
   #system: NodeSystem | undefined;
+  #versions: readonly { node: NodeName; version: string | null }[] | undefined;
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -136,6 +137,14 @@ export class Cluster implements RemoteNodes {
     return this.#membership.members();
   }
 
+  /**
+   * The other nodes that have a live session or take part in gossip. The version of a node before 0.3.0 is null
+   * until gossip has brought it. Undefined until the sessions have been read.
+   */
+  versions(): readonly { node: NodeName; version: string | null }[] | undefined {
+    return this.#versions;
+  }
+
   /** What membership has counted since its start. */
   get counts(): Membership["counts"] {
     return this.#membership.counts;
@@ -187,6 +196,7 @@ export class Cluster implements RemoteNodes {
 
   observed(fences: readonly Fence[], seen: SessionsReading): void {
     const ended = this.#owners.observe(fences, seen);
+    this.#noteVersions();
     this.#membership.setOwnLoad(this.#options.load());
     this.#allocator.look();
     if (ended.length > 0) this.#system?.adoptAll(); // (cluster.CL1)
@@ -204,6 +214,21 @@ export class Cluster implements RemoteNodes {
     return this.#owners.isLive(boot);
   }
 
+  #noteVersions(): void {
+    const versions = new Map<InstanceId, { node: NodeName; version: string | null }>();
+    for (const [boot, node] of this.#owners.live()) {
+      versions.set(boot, { node, version: versionOfInstance(boot) });
+    }
+    for (const { boot, name, state, meta } of this.members()) {
+      if (state === "left") versions.delete(boot);
+      else if (state !== "dead" || versions.has(boot)) {
+        versions.set(boot, { node: name, version: meta.version });
+      }
+    }
+    versions.delete(this.#options.identity.boot);
+    this.#versions = [...versions.values()];
+  }
+
   #memberChanged(
     member: MemberView,
     { from, to }: { from: MemberView["state"] | null; to: MemberView["state"] | null },
@@ -211,6 +236,7 @@ export class Cluster implements RemoteNodes {
     const { name, boot, meta } = member;
     if (to === null) this.#addresses.delete(boot);
     else this.#addresses.set(boot, meta.peer);
+    if (this.#versions !== undefined) this.#noteVersions();
     if (from !== to) {
       this.#options.log(to === "dead" || to === "suspect" ? "warn" : "info", "member", {
         event: "member.changed",

@@ -68,6 +68,11 @@ export class OwnershipView {
     return this.#live.has(boot);
   }
 
+  /** The names of the instances with live sessions. */
+  live(): ReadonlyMap<InstanceId, NodeName> {
+    return this.#live;
+  }
+
   /** The fences as last seen, in no order. */
   fences(): Fence[] {
     return [...this.#fences.values()];

@@ -85,7 +85,7 @@ export async function upgrade(
   const report = await assertDelivered(rig, load);
   const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
   const sources = { args, env: {}, readFile: () => undefined };
-  const findings = await Array.fromAsync(examine(sources, { rollback: true }));
+  const findings = await Array.fromAsync(examine(sources, { rollback: PREVIOUS_VERSION }));
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);

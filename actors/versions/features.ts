@@ -1,0 +1,148 @@
+/**
+ * Features: everything that nodes of an earlier version refuse or misread, with the version that introduced it.
+ *
+ * The version gate refuses these features while older nodes are in the cluster, and `orrery doctor --rollback` finds
+ * them in a store. A row with `job`, `schedule`, `flow` or `queue` is checked on every request without further code.
+ * Code that writes a feature by itself asks the gate first, and gives its row a `stored` test for the doctor.
+ * @module
+ */
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { decodeSettings, SETTINGS_KIND } from "../alert/settings/behaviour.ts";
+import { API_KEY_KIND, decodeApiKey } from "../api_key/behaviour.ts";
+import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
+import { JOB_KIND } from "../job/codec.ts";
+import type { JobSpec } from "../job/spec.ts";
+import type { QueueState } from "../queue/state.ts";
+import { SCHEDULE_KIND } from "../schedule/codec.ts";
+import { recurrenceOf, type RecurrenceSpec } from "../schedule/recurrence/recurrence.ts";
+import { jobsOf } from "../schedule/run/run.ts";
+import type { ScheduleSpec } from "../schedule/spec.ts";
+
+/** One row of the table. Each test tells whether its argument uses the feature. */
+export interface Feature {
+  /** The first version that reads it. */
+  readonly since: string;
+  /** What users call it; messages begin with it. */
+  readonly title: string;
+  /** Also applied to changes of a job, and to the jobs of schedules and flows. */
+  readonly job?: (job: Partial<JobSpec>) => boolean;
+  readonly schedule?: (spec: ScheduleSpec, nowMs: number) => boolean;
+  /** Also applied to the flow of a schedule. For stored flows, the doctor needs a `stored` test. */
+  readonly flow?: (plan: FlowPlan) => boolean;
+  readonly queue?: (settings: QueueState) => boolean;
+  /** By kind of actor, for what the other tests don't see. Only the doctor uses these. */
+  readonly stored?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
+}
+
+const TABLE = {
+  "expiry": {
+    since: "0.2.0",
+    title: "the expiry of jobs",
+    job: ({ expiry }) => expiry !== undefined,
+  },
+  "submit": {
+    since: "0.2.0",
+    title: "ctx.submit",
+    job: ({ submittedBy }) => submittedBy !== undefined,
+    stored: { [JOB_KIND]: ({ head }) => "u" in JSON.parse(head) },
+  },
+  "key-limits": {
+    since: "0.2.0",
+    title: "a key with limits on handlers or waiting jobs",
+    job: ({ limits }) => limits !== undefined,
+  },
+  "job-states": {
+    since: "0.2.0",
+    title: "purging a job, running it again from the start, or holding it for its key",
+    stored: { [JOB_KIND]: hasStateOf020 },
+  },
+  "daily-window": {
+    since: "0.2.0",
+    title: "the daily window of a schedule",
+    schedule: ({ daily }) => daily !== undefined,
+  },
+  "scheduled-flow": {
+    since: "0.2.0",
+    title: "a schedule that starts a flow",
+    schedule: ({ flow }) => flow !== undefined,
+  },
+  "exclusions": {
+    since: "0.2.0",
+    title: "exclude.move, or an excluded date with a time of day",
+    schedule: ({ exclude }) =>
+      exclude.move !== undefined || exclude.dates.some((date) => date.includes("T")),
+  },
+  "succeed-by": {
+    since: "0.2.0",
+    title: "succeedBy",
+    schedule: ({ succeedByMinute }) => succeedByMinute !== undefined,
+  },
+  "pause-after-failures": {
+    since: "0.2.0",
+    title: "pauseAfterFailures",
+    schedule: ({ pauseAfterFailures }) => pauseAfterFailures !== undefined,
+  },
+  "reading": {
+    since: "0.2.0",
+    title: 'a rule that has other fire times than with "reading": 1',
+    schedule: firesDifferentlyIn010,
+    // A node of 0.1.0 that replaced the schedule has stored `auto` as it came.
+    stored: { [SCHEDULE_KIND]: ({ body }) => Object.values(JSON.parse(body).dst).includes("auto") },
+  },
+  "limits-of-single-keys": {
+    since: "0.2.0",
+    title: "a limit for a single concurrency key",
+    queue: ({ keys }) => keys !== undefined,
+  },
+  "alert-rules": {
+    since: "0.2.0",
+    title: "an alert rule that is set through the API",
+    stored: { [SETTINGS_KIND]: (snapshot) => decodeSettings(snapshot).rules.length > 0 },
+  },
+  "api-keys": {
+    since: "0.2.0",
+    title: "an API key that is made through the API",
+    stored: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
+  },
+} as const satisfies Record<string, Feature>;
+
+export type FeatureName = keyof typeof TABLE;
+
+export const FEATURES: Readonly<Record<FeatureName, Feature>> = TABLE;
+
+/** Tells whether a flow or one of its jobs uses `feature`. */
+export function flowUses(feature: Feature, plan: FlowPlan): boolean {
+  return feature.flow?.(plan) === true || jobsOfPlan(plan).some(({ job }) => feature.job?.(job));
+}
+
+/** Tells whether a schedule, its flow or one of its jobs uses `feature`. */
+export function scheduleUses(feature: Feature, spec: ScheduleSpec, nowMs: number): boolean {
+  return feature.schedule?.(spec, nowMs) === true ||
+    spec.flow !== undefined && feature.flow?.(spec.flow) === true ||
+    jobsOf(spec).some((job) => feature.job?.(job));
+}
+
+/** See `actors/job/stored/head.ts` for the letters. */
+function hasStateOf020(snapshot: Snapshot): boolean {
+  const head: { h?: number; e?: unknown[]; a?: unknown[][][] } = JSON.parse(snapshot.head);
+  const errors = [head.e, ...(head.a ?? []).map((attempt) => attempt[5])];
+  return [..."gzid"].some((letter) => letter in head) || head.h === 2 ||
+    errors.some((parts = []) => parts.length > 3);
+}
+
+const FIRES_COMPARED = 20;
+
+function firesDifferentlyIn010(spec: ScheduleSpec, nowMs: number): boolean {
+  const fires = (of: RecurrenceSpec): string => {
+    const times = recurrenceOf(of, { anchorMs: nowMs, excluded: () => false });
+    let atMs = nowMs;
+    return Array.from({ length: FIRES_COMPARED }, () => atMs = times.after(atMs)?.atMs ?? atMs)
+      .join();
+  };
+  const { reading: _, ...asBefore } = spec;
+  try {
+    return fires(spec) !== fires(asBefore);
+  } catch {
+    return true;
+  }
+}

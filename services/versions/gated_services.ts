@@ -1,0 +1,90 @@
+/**
+ * Gated services: requests that use a feature are refused while a node of the cluster is too old for it.
+ * @module
+ */
+import {
+  type Feature,
+  type FeatureName,
+  FEATURES,
+  flowUses,
+  scheduleUses,
+} from "../../actors/versions/features.ts";
+import type { VersionGate } from "../../actors/versions/version_gate.ts";
+import { updatedQueue } from "../../actors/queue/state.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { CallerServices } from "../access/caller.ts";
+import { decorate } from "../decorate.ts";
+import { Refused } from "../refused.ts";
+
+/** How long a request waits for the versions of nodes that have just started, and how often it looks, ms. */
+const SETTLE_MS = 3_000;
+const LOOK_EVERY_MS = 50;
+
+export interface GateDeps {
+  readonly versions: VersionGate;
+  readonly clock: Pick<Clock, "after" | "wallMs">;
+}
+
+/** Rejects with `Refused` unless every node can read the feature. */
+export function requireFeature(deps: GateDeps, name: FeatureName): Promise<void> {
+  return requireUsed(deps, (feature) => feature === FEATURES[name]);
+}
+
+async function requireUsed(
+  { versions, clock }: GateDeps,
+  isUsed: (feature: Feature) => boolean,
+): Promise<void> {
+  for (let waitedMs = 0;; waitedMs += LOOK_EVERY_MS) {
+    const refusal = versions.refusalOfAny(isUsed);
+    if (refusal === null) return;
+    if (refusal.kind === "older") throw new Refused("older-nodes", refusal.message);
+    if (waitedMs >= SETTLE_MS) throw new Refused("busy", refusal.message);
+    await new Promise<void>((resume) => clock.after(LOOK_EVERY_MS, resume));
+  }
+}
+
+/** The services, with every job, schedule, flow and queue setting checked against the table of features. */
+export function withVersionGate(
+  { jobs, schedules, flows }: CallerServices,
+  deps: GateDeps,
+): CallerServices {
+  const checkSchedule = (spec: ScheduleSpec) =>
+    requireUsed(deps, (feature) => scheduleUses(feature, spec, deps.clock.wallMs()));
+  return {
+    jobs: decorate(jobs, {
+      submit: async (spec, naming) => {
+        await requireUsed(deps, ({ job }) => job?.(spec) === true);
+        return await jobs.submit(spec, naming);
+      },
+      update: async (id, changes, asked) => {
+        const { expiry, retry: _, ...rest } = changes;
+        await requireUsed(
+          deps,
+          ({ job }) => job?.({ ...rest, ...(expiry && { expiry }) }) === true,
+        );
+        return await jobs.update(id, changes, asked);
+      },
+      setQueue: async (settings) => {
+        await requireUsed(deps, ({ queue }) => queue?.(updatedQueue(settings)) === true);
+        return await jobs.setQueue(settings);
+      },
+    }),
+    schedules: decorate(schedules, {
+      create: async (spec, id) => {
+        await checkSchedule(spec);
+        return await schedules.create(spec, id);
+      },
+      replace: async (id, spec) => {
+        await checkSchedule(spec);
+        return await schedules.replace(id, spec);
+      },
+    }),
+    flows: decorate(flows, {
+      create: async (plan, naming) => {
+        await requireUsed(deps, (feature) => flowUses(feature, plan));
+        return await flows.create(plan, naming);
+      },
+    }),
+  };
+}
