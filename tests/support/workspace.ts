@@ -97,7 +97,7 @@ export class Workspace implements AsyncDisposable {
       cwd: this.dir,
       args: [
         ...(http ? ["--http", "127.0.0.1:0"] : []),
-        ...["--handlers", "handlers"],
+        ...(args.includes("--handlers") ? [] : ["--handlers", "handlers"]),
         ...["--store", store ?? `sqlite:${this.path("orrery.db")}`],
         ...args,
       ],
