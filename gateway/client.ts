@@ -15,21 +15,21 @@
  * Not here: what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { type Query, segment, withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
-import { type BulkItemOutcome, type ItemProblem, submitItems } from "./client/bulk.ts";
+import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { RefusedError } from "./client/failures.ts";
 import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox/calls.ts";
 import { follow } from "./client/event_source.ts";
 import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_handle.ts";
 import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
-import { newKey } from "./client/random_key.ts";
+import { newJobId, newKey } from "./client/random_key.ts";
 import { Requester, type RequesterOptions } from "./client/requester.ts";
 import {
   type Document,
   Flows,
   Keys,
   NodeHandlers,
-  type Query,
   Queues,
   Schedules,
 } from "./client/resources.ts";
@@ -53,6 +53,7 @@ export {
   UnreachableError,
   UnsendableError,
 } from "./client/failures.ts";
+export type { Query } from "./client/address.ts";
 export type { Backup } from "./client/backup.ts";
 export type { ItemProblem } from "./client/bulk.ts";
 export type { ProblemDocument } from "./client/failures.ts";
@@ -71,7 +72,6 @@ export type {
   Flows,
   Keys,
   NodeHandlers,
-  Query,
   Queues,
   Schedules,
 } from "./client/resources.ts";
@@ -105,10 +105,14 @@ export type BulkJob<Handlers> = {
     & Omit<SubmitOptions, "idempotencyKey" | "signal">;
 }[keyof Handlers & string];
 
-/** What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have it. */
+/**
+ * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
+ * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key.
+ */
 export type BulkOutcome =
   | { readonly kind: "accepted"; readonly job: JobHandle }
-  | { readonly kind: "exists" | "refused"; readonly problem: ItemProblem };
+  | { readonly kind: "exists" | "refused"; readonly problem: ItemProblem }
+  | { readonly kind: "unknown"; readonly id: string | null; readonly problem: ItemProblem };
 
 /** One event of all jobs: a change, or that events are missing and what matters is to be read again. */
 export type NodeEvent =
@@ -170,7 +174,8 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     const request = {
       ...{ method: "POST", path: "/job", json: { name, payload, ...how } } as const,
       headers: { prefer: "return=minimal", ...(key !== undefined && { "idempotency-key": key }) },
-      ...{ repeatable: true, signal },
+      repeatable: isSafeToRepeat(how),
+      signal,
     };
     try {
       const { body, headers } = await this.#requester.send<Pick<Job, "id" | "warnings">>(request);
@@ -185,7 +190,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   }
 
   /**
-   * Submits many jobs with few requests, and tells each one's fate, in their order; a job that is refused spoils no
+   * Submits many jobs in their order, with few requests, and tells each one's fate; a job that is refused spoils no
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
    * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
@@ -195,17 +200,21 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   ): Promise<BulkOutcome[]> {
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const bigints = jobs.map((job, at) => holdsBigInt(job, `jobs[${at}]`));
-    const items = jobs.map((job) => ({ ...job, id: job.id ?? newKey() }));
-    const together = items.filter((item) => !sharesKey(item));
-    const fates = await submitItems(this.#requester, together, signal);
     const outcomes: BulkOutcome[] = [];
-    for (const [at, item] of items.entries()) {
-      if (sharesKey(item)) {
-        outcomes.push(await this.#submitAlone(jobs[at]!, signal));
+    for (let from = 0; from < jobs.length; from = outcomes.length) {
+      if (sharesKey(jobs[from]!)) {
+        outcomes.push(await this.#submitAlone(jobs[from]!, signal));
         continue;
       }
-      const [own, bigint] = [jobs[at]!.id !== undefined, bigints[at]!];
-      outcomes.push(await this.#outcome(item, { fate: fates.shift()!, own, bigint, signal }));
+      // Only up to the next job with a shared key, so that later jobs don't overtake it.
+      const items = [];
+      for (let at = from; at < jobs.length && !sharesKey(jobs[at]!); at++) {
+        items.push({ ...jobs[at]!, id: jobs[at]!.id ?? newJobId() });
+      }
+      for (const [at, fate] of (await submitItems(this.#requester, items, signal)).entries()) {
+        const [own, bigint] = [jobs[from + at]!.id != null, bigints[from + at]!];
+        outcomes.push(await this.#outcome(items[at]!, { fate, own, bigint, signal }));
+      }
     }
     return outcomes;
   }
@@ -219,7 +228,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
 
   /** A page of jobs; the filter's fields are those of `GET /jobs`. */
   async jobs(filter: Query = {}): Promise<Page<"jobs", Job>> {
-    const path = `/jobs?${new URLSearchParams(filter)}`;
+    const path = withQuery("/jobs", filter);
     return await this.#requester.call("GET", path);
   }
 
@@ -229,15 +238,13 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   }
 
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
-  async counts({ queue }: { readonly queue?: string } = {}): Promise<JobCounts> {
-    const path = `/jobs/counts${queue === undefined ? "" : `?${new URLSearchParams({ queue })}`}`;
-    return await this.#requester.call("GET", path);
+  async counts({ queue }: { readonly queue?: string | undefined } = {}): Promise<JobCounts> {
+    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue }));
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */
   async history(query: HistoryQuery = {}): Promise<JobHistory> {
-    const given = Object.entries(query).filter(([, value]) => value !== undefined);
-    const path = `/history?${new URLSearchParams(given)}`;
+    const path = withQuery("/history", { ...query });
     return await this.#requester.call("GET", path);
   }
 
@@ -248,9 +255,9 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   async *events(
     { after, signal, filter = {} }:
       & CallOptions
-      & { readonly after?: string; readonly filter?: Query } = {},
+      & { readonly after?: string | undefined; readonly filter?: Query } = {},
   ): AsyncGenerator<NodeEvent, void> {
-    const path = `/events?${new URLSearchParams(filter)}`;
+    const path = withQuery("/events", filter);
     const options = { path, lastEventId: after, signal };
     for await (const { event, id, data } of follow(this.#requester, options)) {
       if (event === "job") yield { kind: "job", id: id ?? "", job: data as unknown as JobEvent };
@@ -278,6 +285,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     },
   ): Promise<BulkOutcome> {
     if (fate.kind === "refused") return fate;
+    if (fate.kind === "unknown") return { ...fate, id };
     if (fate.kind === "exists") {
       const ours = !own || fate.doubtful && await this.#isSame(id, { name, payload, signal });
       if (!ours) return { kind: "exists", problem: fate.problem };
@@ -295,8 +303,9 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
       const options = { ...(how as SubmitOptions), ...(signal !== undefined && { signal }) };
       return { kind: "accepted", job: await this.submit(name, payload, options) };
     } catch (error) {
-      if (error instanceof RefusedError) return { kind: "refused", problem: error.problem };
-      throw error;
+      if (!(error instanceof RefusedError)) throw error;
+      const { problem } = error;
+      return isInDoubt(error) ? { kind: "unknown", id: null, problem } : { kind: "refused", problem };
     }
   }
 
@@ -316,7 +325,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
 
   /** Tells whether the job is the one that was submitted, by its name and payload. */
   async #isSame(id: string, { name, payload, signal }: Submitted): Promise<boolean> {
-    const path = `/job/${encodeURIComponent(id)}`;
+    const path = `/job/${segment(id)}`;
     const { body } = await this.#requester.send<Job>({ path, signal, bigint: true });
     const asked = readJson(writeJson(payload), true);
     return body.name === name && writeJson(body.payload) === writeJson(asked);
@@ -333,4 +342,10 @@ interface Submitted {
 /** Tells whether the job shares a key with others, which excludes any other name of it. */
 function sharesKey({ unique, debounce, throttle }: SubmitOptions): boolean {
   return (unique ?? debounce ?? throttle) !== undefined;
+}
+
+/** A repetition counts as a new submission for `debounce`, `throttle`, `replace` and `queue-one`, and may run too. */
+function isSafeToRepeat({ unique, debounce, throttle }: SubmitOptions): boolean {
+  const onConflict = unique?.onConflict ?? "reject";
+  return (debounce ?? throttle) === undefined && (onConflict === "reject" || onConflict === "keep");
 }

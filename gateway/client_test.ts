@@ -134,6 +134,87 @@ Deno.test("retry() is sent again only when nothing was accepted", async () => {
   await assert.rejects(lost.client.job("j1").retry(), UnreachableError);
 });
 
+Deno.test("calls that are not safe to repeat are sent once when their outcome is unknown", async () => {
+  const key = "k";
+  const calls: ((client: ReturnType<typeof scripted>["client"]) => Promise<unknown>)[] = [
+    (client) => client.job("j1").update({ delay: "1h" }),
+    (client) => client.job("j1").runNow(),
+    (client) => client.job("j1").purge(),
+    (client) => client.submit("mail", 1, { debounce: { key, wait: "1s" } }),
+    (client) => client.submit("mail", 1, { throttle: { key, every: "1s" } }),
+    (client) => client.submit("mail", 1, { unique: { key, onConflict: "replace" } }),
+    (client) => client.submit("mail", 1, { unique: { key, onConflict: "queue-one" } }),
+    (client) => client.schedules.trigger("s"),
+    (client) => client.flows.retry("f"),
+    (client) => client.matching({ queue: "q" }).apply("retry"),
+    (client) => client.keys.create("k", {}),
+    (client) => client.alerts.test("ops"),
+  ];
+  for (const call of calls) {
+    for (const line of [refusal(504), refusal(502), NO_ANSWER]) {
+      const { client, seen } = scripted(refusal(503), line, JOB);
+      await assert.rejects(call(client), String(call));
+      assert.equal(seen.length, 2, String(call));
+    }
+  }
+});
+
+Deno.test("a submission that may have been accepted ends as unknown, with its key", async () => {
+  const busy = () => Array.from({ length: 5 }, () => refusal(503));
+  for (const first of [refusal(504), NO_ANSWER]) {
+    const { client, seen } = scripted(first, ...busy());
+    const error = await client.submit("mail", null).catch((error) => error);
+    assert.ok(error instanceof RefusedError);
+    assert.deepEqual([error.status, error.kind], [504, "unknown-outcome"]);
+    assert.equal(error.idempotencyKey, seen[0]?.key);
+  }
+  const revoked = scripted(NO_ANSWER, refusal(401)).client.submit("mail", null);
+  await assert.rejects(revoked, { status: 401, message: /may have been accepted/ });
+  await assert.rejects(scripted(NO_ANSWER, ...busy()).client.jobs(), { status: 503 });
+  const refused = scripted(refusal(503), ...busy()).client.submit("mail", null);
+  await assert.rejects(refused, { status: 503, doubtful: false });
+});
+
+Deno.test("missing values are left out of queries and headers, and refused in paths", async () => {
+  for (const missing of [undefined, null] as never[]) {
+    const sent: string[] = [];
+    const client = createClient({
+      url: "http://node:1",
+      key: missing,
+      fetch: (input, init) => {
+        sent.push(JSON.stringify([input, init?.headers]));
+        return Promise.resolve(refusal(404));
+      },
+    });
+    const filter = { cursor: missing, queue: missing };
+    const queries = [
+      client.jobs(filter),
+      client.counts(filter),
+      client.history(filter),
+      client.events({ filter, after: missing }).next(),
+      client.matching(filter).count(),
+      client.schedules.list(filter),
+      client.schedules.next("s", missing),
+      client.flows.list(filter),
+      client.failures.list(filter),
+      client.job("j").logs({ after: missing, limit: missing }),
+    ];
+    await Promise.all(queries.map((call) => assert.rejects(call, RefusedError)));
+    const paths = [missing, "", ".."].flatMap((id) => [
+      client.job(id).cancel(),
+      client.schedules.put(id, {}),
+      client.flows.cancel(id),
+      client.queues.put(id, {}),
+      client.keys.revoke(id),
+      client.failures.get(id),
+      client.alerts.rules.delete(id),
+    ]);
+    await Promise.all(paths.map((call) => assert.rejects(call, UnsendableError)));
+    assert.equal(sent.length, queries.length);
+    assert.doesNotMatch(sent.join(), /undefined|null|cursor|queue/);
+  }
+});
+
 Deno.test("cancel() takes a job for cancelled when the answer that said so was lost", async () => {
   const lost = scripted(NO_ANSWER, refusal(409), { ...JOB, state: "cancelled" });
   assert.equal((await lost.client.job("j1").cancel()).state, "cancelled");

@@ -6,14 +6,15 @@
  * know tells that the job is there.
  *
  * Invariants: client.B1. Every job has exactly one fate, in the order of the jobs. client.B2. A request carries at most
- * {@link CHUNK_JOBS_MAX} jobs and, unless one job alone is larger, {@link CHUNK_CHARS_MAX} characters.
+ * {@link CHUNK_JOBS_MAX} jobs and, unless one job alone is larger, {@link CHUNK_CHARS_MAX} characters. client.B3. A job that
+ * may have been accepted is never reported as refused.
  *
  * Not here: jobs that share a key, which have no id of their own choice (client.ts submits them one by one).
  * @module
  */
-import type { ProblemDocument } from "./failures.ts";
+import { type ProblemDocument, RefusedError, unknownOutcome } from "./failures.ts";
 import { writeJson } from "./json_text.ts";
-import type { Requester } from "./requester.ts";
+import type { ApiAnswer, Requester } from "./requester.ts";
 
 /** Jobs of one request: a few full commits of the node. */
 export const CHUNK_JOBS_MAX = 1_000;
@@ -33,14 +34,18 @@ export type ItemProblem =
 export type BulkItemOutcome =
   | { readonly kind: "accepted"; readonly warnings?: readonly string[] }
   | { readonly kind: "exists"; readonly problem: ItemProblem; readonly doubtful: boolean }
-  | { readonly kind: "refused"; readonly problem: ItemProblem };
+  | { readonly kind: "refused"; readonly problem: ItemProblem }
+  | { readonly kind: "unknown"; readonly problem: ItemProblem };
 
 interface BulkAnswer {
   readonly jobs: readonly { readonly index: number; readonly warnings?: readonly string[] }[];
   readonly errors: readonly (ItemProblem & { readonly index: number })[];
 }
 
-/** Submits `items`; rejects as `Requester.send` does when a whole request fails. (client.B1) */
+/**
+ * Submits `items` (client.B1). Rejects as `Requester.send` does when a whole request fails, unless the node's refusal
+ * leaves jobs in doubt: these are `unknown` (client.B3).
+ */
 export async function submitItems(
   requester: Requester,
   items: readonly BulkItem[],
@@ -77,9 +82,18 @@ async function submitChunk(
   const inDoubt = new Set<BulkItem>();
   let open = chunk;
   for (let attempt = 1; open.length > 0; attempt++) {
-    const { body, doubtful } = await requester.send<BulkAnswer>({
-      ...{ method: "POST", path: "/jobs", json: open, repeatable: true, signal },
-    });
+    let answer: ApiAnswer<BulkAnswer>;
+    try {
+      const request = { method: "POST", path: "/jobs", json: open } as const;
+      answer = await requester.send({ ...request, repeatable: true, signal });
+    } catch (error) {
+      if (!(error instanceof RefusedError)) throw error;
+      if (isInDoubt(error)) open.forEach((item) => inDoubt.add(item));
+      if (!open.some((item) => inDoubt.has(item))) throw error;
+      for (const item of open) fates.set(item, itemOutcomeOf(error.problem, inDoubt.has(item)));
+      break;
+    }
+    const { body, doubtful } = answer;
     if (doubtful) open.forEach((item) => inDoubt.add(item));
     for (const { index, warnings } of body.jobs) {
       fates.set(open[index]!, { kind: "accepted", ...(warnings && { warnings }) });
@@ -95,7 +109,7 @@ async function submitChunk(
     open = again;
     if (open.length > 0) await requester.wait(requester.backoffMs(attempt), signal);
   }
-  return chunk.map((item) => fates.get(item) ?? { kind: "refused", problem: UNTOLD });
+  return chunk.map((item) => fates.get(item) ?? itemOutcomeOf(UNTOLD, inDoubt.has(item)));
 }
 
 /** The API lists at most so many refused jobs; of the others it tells only how many they are. */
@@ -105,9 +119,19 @@ const UNTOLD: ItemProblem = {
   detail: "this job is one of more refused jobs than the answer lists",
 };
 
+/** Tells whether the request may have been accepted despite this error. */
+export function isInDoubt({ status, doubtful }: RefusedError): boolean {
+  return doubtful || status === 502 || status === 504;
+}
+
 function itemOutcomeOf(problem: ItemProblem, doubtful: boolean): BulkItemOutcome {
-  return problem.status === 409 && problem.takenBy === undefined
-    ? { kind: "exists", problem, doubtful }
+  const { status, takenBy } = problem;
+  if (status === 409 && takenBy === undefined) return { kind: "exists", problem, doubtful };
+  if (status === 504) return { kind: "unknown", problem };
+  // Every attempt with an invalid job is refused alike; other refusals say nothing about earlier attempts.
+  const isInvalid = problem !== UNTOLD && [400, 409, 413, 422].includes(status);
+  return doubtful && !isInvalid
+    ? { kind: "unknown", problem: unknownOutcome(status) }
     : { kind: "refused", problem };
 }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Fault } from "../../runtime/fault.ts";
 import { createClient, UnreachableError } from "../client.ts";
 import { setup } from "../testing/setup.ts";
 import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX, chunks } from "./bulk.ts";
@@ -88,4 +89,68 @@ Deno.test("chunks() bound jobs and characters of a request, and lose none", () =
   assert.deepEqual([...chunks(small)].map(({ length }) => length), [CHUNK_JOBS_MAX, 1]);
   const big = { id: "a", payload: "x".repeat(CHUNK_CHARS_MAX / 2) };
   assert.deepEqual([...chunks([big, big, big])].map(({ length }) => length), [1, 1, 1]);
+});
+
+Deno.test("submitMany() gives ids that sort in the order of the jobs, across requests and calls", async () => {
+  const ids: string[] = [];
+  const { client } = connected(async (_, request) => {
+    const sent = await request.json() as { id: string }[];
+    ids.push(...sent.map(({ id }) => id));
+    return Response.json({ jobs: sent.map((_, index) => ({ index })), errors: [] });
+  });
+  for (const length of [CHUNK_JOBS_MAX + 30, 30]) {
+    await client.submitMany(Array.from({ length }, () => ({ name: "mail", payload: null })));
+  }
+  assert.equal(new Set(ids).size, CHUNK_JOBS_MAX + 60);
+  assert.deepEqual(ids, ids.toSorted());
+});
+
+Deno.test("submitMany() submits a job with a shared key in its place among the others", async () => {
+  const sent: unknown[] = [];
+  const { client } = connected(async (ask, request) => {
+    sent.push([await request.clone().json()].flat().map(({ payload }) => payload));
+    return await ask(request);
+  });
+  await client.submitMany([0, 1, 2, 3].map((payload) => {
+    return { name: "mail", payload, ...(payload === 1 && { unique: { key: "k" } }) };
+  }));
+  assert.deepEqual(sent, [[0], [1], [2, 3]]);
+});
+
+Deno.test("submitMany() reports a job that may have been accepted as unknown, with its id", async () => {
+  // An answer for the only job, or for the whole request; the last one is repeated.
+  const item = (status: number) => () =>
+    Response.json({ jobs: [], errors: [{ index: 0, status, title: "No", detail: "no" }] });
+  const whole = (status: number) => () => new Response("no", { status });
+  const lost = () => Promise.reject(new TypeError("connection reset"));
+  const cases = [
+    ["unknown", item(504), item(503)],
+    ["unknown", item(504), whole(503)],
+    ["unknown", item(503), item(504)],
+    ["unknown", whole(504), whole(503)],
+    ["unknown", whole(502)],
+    ["unknown", lost, item(429)],
+    ["unknown", lost, whole(401)],
+    ["refused", lost, item(400)],
+    ["refused", item(503)],
+  ] as const;
+  for (const [at, [kind, first, then = first]] of cases.entries()) {
+    const ids: string[] = [];
+    const { client } = connected(async (_, request) => {
+      ids.push((await request.json())[0].id);
+      return await (ids.length === 1 ? first : then)();
+    });
+    const [outcome] = await client.submitMany([{ name: "mail", payload: null }]);
+    assert.equal(outcome?.kind, kind, `case ${at}`);
+    if (outcome.kind !== "unknown") continue;
+    assert.deepEqual([outcome.id, outcome.problem.status], [ids[0], 504], `case ${at}`);
+  }
+});
+
+Deno.test("a bulk request is answered with 504, not 503, if one of its jobs may have been accepted", async () => {
+  const { ask, jobs } = setup();
+  const codes = ["unavailable", "timeout"] as const;
+  let calls = 0;
+  jobs.submit = () => Promise.reject(new Fault("job.submit", codes[calls++]!, { message: "away" }));
+  assert.equal((await ask("POST /jobs", { body: [{ name: "a" }, { name: "b" }] })).status, 504);
 });

@@ -67,7 +67,7 @@ export async function* openEvents(
       path,
       headers: {
         accept: "text/event-stream",
-        ...(lastEventId !== undefined && { "last-event-id": lastEventId }),
+        ...(lastEventId != null && { "last-event-id": lastEventId }),
       },
       signal: AbortSignal.any(bounds),
     }, { bounded: false });

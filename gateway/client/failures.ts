@@ -14,16 +14,21 @@ export interface ProblemDocument {
   readonly [member: string]: unknown;
 }
 
-/** The API refused. */
+const EARLIER_ATTEMPT = "an earlier attempt of this call may have been accepted";
+
+/** The API refused; or, with status 504 and kind `unknown-outcome`, it is unknown whether the call took effect. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
+  /** The request's Idempotency-Key, if it had one: submit again with it, and no second job is made. */
+  idempotencyKey: string | undefined;
 
   constructor(
     readonly problem: ProblemDocument,
     /** An earlier attempt of the same call got no answer: what is refused now may have been done then. */
     readonly doubtful = false,
   ) {
-    super(`${problem.status} ${problem.title}: ${problem.detail}`);
+    const doubt = doubtful && problem.status !== 504 ? ` (${EARLIER_ATTEMPT})` : "";
+    super(`${problem.status} ${problem.title}: ${problem.detail}${doubt}`);
   }
 
   get status(): number {
@@ -36,10 +41,22 @@ export class RefusedError extends Error {
   }
 }
 
+/** The problem of a request that may have been accepted, although its last attempt was refused with `status`. */
+export function unknownOutcome(status: number): ProblemDocument {
+  return {
+    type: "urn:orrery:problem:unknown-outcome",
+    title: "The outcome is unknown",
+    status: 504,
+    detail: `${EARLIER_ATTEMPT}, and the last one was answered with ${status}`,
+  };
+}
+
 /** No answer came, however often it was tried. Whether the request arrived is unknown. */
 export class UnreachableError extends Error {
   override readonly name = "UnreachableError";
   readonly url: string;
+  /** The request's Idempotency-Key, if it had one: submit again with it, and no second job is made. */
+  idempotencyKey: string | undefined;
 
   constructor(url: string, cause: unknown) {
     const why = String(cause instanceof Error ? cause.message : cause);

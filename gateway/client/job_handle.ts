@@ -5,6 +5,7 @@
  * a stream that is refused, silent or cut costs time, and polling takes its place.
  * @module
  */
+import { segment, withQuery } from "./address.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -39,13 +40,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /** What may surprise whoever submitted it so, as `timeout: 30`, which is 30 ms; undefined: nothing. */
   readonly warnings: readonly string[] | undefined;
   readonly #requester: Requester;
-  readonly #path: string;
   /** Undefined: it is another's job, as far as this handle knows. */
   readonly #submission: Submission | undefined;
 
   constructor(requester: Requester, readonly id: string, submission?: Submission) {
     this.#requester = requester;
-    this.#path = `/job/${encodeURIComponent(id)}`;
     this.#submission = submission;
     this.deduplicated = submission?.deduplicated ?? null;
     this.warnings = submission?.warnings;
@@ -93,12 +92,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /** A page of what its attempts have logged, oldest first, behind line `after`; go on with its `next`. */
   async logs(
     { after = 0, limit, signal }: CallOptions & {
-      readonly after?: number;
-      readonly limit?: number;
+      readonly after?: number | undefined;
+      readonly limit?: number | undefined;
     } = {},
   ): Promise<LogPage> {
-    const query = `after=${after}${limit === undefined ? "" : `&limit=${limit}`}`;
-    const path = `${this.#path}/logs?${query}`;
+    const path = withQuery(`${this.#path}/logs`, { after, limit });
     return (await this.#requester.send<LogPage>({ path, signal })).body;
   }
 
@@ -155,6 +153,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {
     const bigint = this.#submission?.bigint === true ? true : undefined;
     return (await this.#requester.send<Job<Payload, Result>>({ ...request, bigint })).body;
+  }
+
+  get #path(): string {
+    return `/job/${segment(this.id)}`;
   }
 
   get #events(): string {

@@ -7,12 +7,12 @@
  *
  * Invariants: client.R1. A request that is not repeatable is sent again only when nothing was accepted. client.R2. All
  * repetitions of one call carry the same body and the same Idempotency-Key. client.R3. A `Retry-After` is a lower bound
- * of the wait.
+ * of the wait. client.R4. A change that may have been accepted never ends with a 429 or 503, which say that it wasn't.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
  */
-import { problemOf, RefusedError, UnreachableError, UnsendableError } from "./failures.ts";
+import { problemOf, RefusedError, unknownOutcome, UnreachableError, UnsendableError } from "./failures.ts";
 import { readJson, writeJson } from "./json_text.ts";
 
 /** Attempts of one call, the first included. */
@@ -34,7 +34,7 @@ export interface RequesterOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. */
   readonly url: string;
   /** The API key, sent as `Authorization: Bearer`. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** Default: the platform's. */
   readonly fetch?: typeof fetch;
   /** Attempts of one call, from 1 (no repetition) on. */
@@ -122,8 +122,15 @@ export class Requester {
       const outcome: Outcome<Body> = await this.#once<Body>(request, doubtful);
       if (outcome.kind === "answer") return outcome.answer;
       const last = attempt >= this.#attempts || outcome.afterMs > RETRY_AFTER_MAX_MS;
-      if (last || !(outcome.untouched || isRepeatable(request))) throw outcome.error; // (client.R1)
-      doubtful ||= !outcome.untouched;
+      if (last || !(outcome.untouched || isRepeatable(request))) { // (client.R1)
+        const error = doubtful && outcome.untouched && outcome.error instanceof RefusedError
+          ? new RefusedError(unknownOutcome(outcome.error.status), true) // (client.R4)
+          : outcome.error;
+        error.idempotencyKey = request.headers?.["idempotency-key"];
+        throw error;
+      }
+      // A read changes nothing, so nothing about it is in doubt.
+      doubtful ||= !outcome.untouched && (request.method ?? "GET") !== "GET";
       await this.wait(Math.max(outcome.afterMs, this.backoffMs(attempt)), request.signal); // (client.R3)
     }
   }
@@ -139,7 +146,7 @@ export class Requester {
     const { url, key } = this.#options;
     const headers = {
       ...(text !== undefined && { "content-type": "application/json" }),
-      ...(key !== undefined && { authorization: `Bearer ${key}` }),
+      ...(key != null && { authorization: `Bearer ${key}` }),
       ...request.headers,
     };
     checkHeaders(headers);
@@ -201,7 +208,7 @@ type Outcome<Body> =
   | { readonly kind: "answer"; readonly answer: ApiAnswer<Body> }
   | {
     readonly kind: "failure";
-    readonly error: Error;
+    readonly error: RefusedError | UnreachableError;
     /** Nothing was accepted. */
     readonly untouched: boolean;
     readonly afterMs: number;
@@ -227,7 +234,8 @@ function checkHeaders(headers: Readonly<Record<string, string>>): void {
 }
 
 function isRepeatable({ method = "GET", headers, repeatable }: WrittenRequest): boolean {
-  return repeatable ?? (method !== "POST" || headers?.["idempotency-key"] !== undefined);
+  const isIdempotent = method === "GET" || method === "PUT" || method === "DELETE";
+  return repeatable ?? (isIdempotent || headers?.["idempotency-key"] !== undefined);
 }
 
 /** Seconds or a date (RFC 9110 §10.2.3), as ms from now; 0 when it says neither. */

@@ -2,15 +2,13 @@
  * Resources: schedules, flows and queues, as calls by their ids.
  * @module
  */
+import { type Query, segment, withQuery } from "./address.ts";
 import type { Requester } from "./requester.ts";
 import { newKey } from "./random_key.ts";
 import type { Page } from "./shapes.ts";
 
 /** A thing that the client does not type further; docs/api.md says its fields. */
 export type Document = Readonly<Record<string, unknown>>;
-
-/** The fields of a list's query. */
-export type Query = Readonly<Record<string, string>>;
 
 /** Schedules. Each call rejects as `Requester.send` does. */
 export class Schedules {
@@ -32,7 +30,7 @@ export class Schedules {
 
   /** A page of them. */
   async list(query: Query = {}): Promise<Page<"schedules", Document>> {
-    return await this.#requester.call("GET", `/schedules?${new URLSearchParams(query)}`);
+    return await this.#requester.call("GET", withQuery("/schedules", query));
   }
 
   /** Deletes it; its jobs stay. */
@@ -58,7 +56,7 @@ export class Schedules {
 
   /** When it fires next. */
   async next(id: string, count = 10): Promise<Document> {
-    return await this.#requester.call("GET", `${schedule(id)}/next?count=${count}`);
+    return await this.#requester.call("GET", withQuery(`${schedule(id)}/next`, { count }));
   }
 
   /** When one that says `timing` would fire; nothing is made. */
@@ -91,7 +89,7 @@ export class Flows {
 
   /** A page of them. */
   async list(query: Query = {}): Promise<Page<"flows", Document>> {
-    return await this.#requester.call("GET", `/flows?${new URLSearchParams(query)}`);
+    return await this.#requester.call("GET", withQuery("/flows", query));
   }
 
   /** Cancels all of it. */
@@ -120,12 +118,12 @@ export class Queues {
 
   /** Its settings, and what of them is in use. */
   async get(name: string): Promise<Document> {
-    return await this.#requester.call("GET", `/queue/${encodeURIComponent(name)}`);
+    return await this.#requester.call("GET", `/queue/${segment(name)}`);
   }
 
   /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
   async put(name: string, settings: Document): Promise<Document> {
-    return await this.#requester.call("PUT", `/queue/${encodeURIComponent(name)}`, settings);
+    return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }
 }
 
@@ -149,12 +147,12 @@ export class Keys {
 
   /** Changes what `changes` names. */
   async change(name: string, changes: Document): Promise<Document> {
-    return await this.#requester.call("PUT", `/key/${encodeURIComponent(name)}`, changes);
+    return await this.#requester.call("PUT", `/key/${segment(name)}`, changes);
   }
 
   /** Refuses it on all nodes from now on. */
   async revoke(name: string): Promise<Document> {
-    return await this.#requester.call("DELETE", `/key/${encodeURIComponent(name)}`);
+    return await this.#requester.call("DELETE", `/key/${segment(name)}`);
   }
 }
 
@@ -174,9 +172,9 @@ export class NodeHandlers {
 }
 
 function schedule(id: string): string {
-  return `/schedule/${encodeURIComponent(id)}`;
+  return `/schedule/${segment(id)}`;
 }
 
 function flow(id: string): string {
-  return `/flow/${encodeURIComponent(id)}`;
+  return `/flow/${segment(id)}`;
 }

@@ -131,6 +131,13 @@ export class Importer {
       return;
     }
     for (const [at, outcome] of (await this.client.submitMany(jobs)).entries()) {
+      if (outcome.kind === "unknown") {
+        throw new RefusedError({
+          ...outcome.problem,
+          type: "urn:orrery:problem:unknown-outcome",
+          detail: `job ${outcome.id} may or may not have been imported; run the import again`,
+        });
+      }
       if (outcome.kind === "refused") this.#skip(entries[at]!, problemText(outcome.problem));
       else this.#count(entries[at]!, outcome.kind === "exists" ? "existing" : "imported");
     }

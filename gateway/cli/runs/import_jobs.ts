@@ -39,6 +39,8 @@ interface ImportReport {
   /** Jobs of ours have their ids: most likely from an earlier run. Those whose ids others have are refused. */
   existing: number;
   refused: number;
+  /** Jobs that may have been accepted; absent: none. `errors` has their lines and ids. */
+  unknown?: number;
   readonly errors: {
     readonly line: number;
     readonly status: number | null;
@@ -89,6 +91,7 @@ export const importJobs: RunProgram = async (plan, world) => {
     ? `${report.accepted} jobs would be submitted  ${report.refused} refused`
     : `${summary(report)}  ${pace(report, ms)}`;
   world.print(json ? JSON.stringify(report) : done);
+  if (report.unknown !== undefined) return EXIT.unreachable;
   return report.refused === 0 ? EXIT.done : EXIT.refused;
 };
 
@@ -139,11 +142,12 @@ function tableTeller(report: ImportReport, { json, world }: Telling): FileOption
 
 function tell(report: ImportReport, { json, world }: Telling): void {
   if (json) return;
-  const { accepted, existing, refused, errors, warnings = [] } = report;
-  if (accepted + existing + refused === 0) world.complain("there are no jobs in it");
+  const { accepted, existing, refused, unknown = 0, errors, warnings = [] } = report;
+  const failed = refused + unknown;
+  if (accepted + existing + failed === 0) world.complain("there are no jobs in it");
   for (const warning of warnings) world.complain(warning);
   for (const { line, why } of errors) world.complain(`line ${line}: ${why}`);
-  if (refused > errors.length) world.complain(`and ${refused - errors.length} more`);
+  if (failed > errors.length) world.complain(`and ${failed - errors.length} more`);
 }
 
 interface BatchTerms {
@@ -192,7 +196,11 @@ function count(report: ImportReport, line: number, outcome: BulkOutcome): void {
     report.accepted++;
     warn(report, line, outcome.job.warnings ?? []);
   } else if (outcome.kind === "exists") report.existing++;
-  else refuse(report, line, { status: outcome.problem.status, why: problemText(outcome.problem) });
+  else if (outcome.kind === "unknown") {
+    report.unknown = (report.unknown ?? 0) + 1;
+    const why = `it may have been accepted${outcome.id === null ? "" : ` as job ${outcome.id}`}`;
+    if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, status: 504, why });
+  } else refuse(report, line, { status: outcome.problem.status, why: problemText(outcome.problem) });
 }
 
 function warn(report: ImportReport, line: number, warnings: readonly string[]): void {
@@ -212,9 +220,9 @@ function refuse(
   if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, ...why });
 }
 
-function summary({ accepted, existing, refused }: ImportReport): string {
+function summary({ accepted, existing, refused, unknown }: ImportReport): string {
   const there = existing === 0 ? "" : `  ${existing} there already`;
-  return `${accepted} accepted${there}  ${refused} refused`;
+  return `${accepted} accepted${there}  ${refused} refused${unknown ? `  ${unknown} unknown` : ""}`;
 }
 
 function pace({ accepted }: ImportReport, ms: number): string {

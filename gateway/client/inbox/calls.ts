@@ -10,8 +10,9 @@ import type {
   FailureGroup,
   FailureGroups,
 } from "./api_types.ts";
+import { type Query, segment, withQuery } from "../address.ts";
 import type { Requester } from "../requester.ts";
-import type { Document, Query } from "../resources.ts";
+import type { Document } from "../resources.ts";
 
 /** What became of a command on many jobs. */
 export interface ActionCounts {
@@ -27,14 +28,13 @@ export class MatchingJobs {
   /** How many there are. */
   async count(): Promise<number> {
     const { all: _, ...filter } = this.filter as Query;
-    const query = new URLSearchParams(filter);
-    for (let sum = 0;;) {
+    for (let sum = 0, query = filter;;) {
       const { body } = await this.requester.send<{ total: number; cursor: string | null }>({
-        path: `/jobs/matches?${query}`,
+        path: withQuery("/jobs/matches", query),
       });
       sum += body.total;
       if (body.cursor === null) return sum;
-      query.set("cursor", body.cursor);
+      query = { ...filter, cursor: body.cursor };
     }
   }
 
@@ -46,7 +46,7 @@ export class MatchingJobs {
     for (let json = this.filter;;) {
       const { body } = await this.requester.send<ActionCounts & { cursor: string | null }>({
         method: "POST",
-        path: `/jobs/${command}`,
+        path: `/jobs/${segment(command)}`,
         json,
       });
       for (const name of ["matched", "done", "refused"] as const) sums[name] += body[name];
@@ -62,12 +62,12 @@ export class FailureInbox {
 
   /** The groups; the query's fields are those of `GET /failures`. */
   async list(query: Query = {}): Promise<FailureGroups> {
-    return await this.requester.call("GET", `/failures?${new URLSearchParams(query)}`);
+    return await this.requester.call("GET", withQuery("/failures", query));
   }
 
   /** One group. */
   async get(id: string): Promise<FailureGroup> {
-    return await this.requester.call("GET", `/failures/${encodeURIComponent(id)}`);
+    return await this.requester.call("GET", `/failures/${segment(id)}`);
   }
 
   /** Raises no alerts for this error for a while; 0 ends the silence. */
@@ -75,7 +75,7 @@ export class FailureInbox {
     id: string,
     json: { readonly for: string | number; readonly note?: string },
   ): Promise<FailureGroup> {
-    const path = `/failures/${encodeURIComponent(id)}/silence`;
+    const path = `/failures/${segment(id)}/silence`;
     return (await this.requester.send<FailureGroup>({
       method: "POST",
       path,
@@ -108,7 +108,7 @@ export class AlertSettings<Asked, Shown> {
   }
 
   #path(name: string): string {
-    return `/alerts/${this.what}/${encodeURIComponent(name)}`;
+    return `/alerts/${this.what}/${segment(name)}`;
   }
 }
 

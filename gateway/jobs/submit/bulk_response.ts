@@ -19,6 +19,8 @@ export class CollectedResponse implements BulkReport {
   #warned = 0;
   readonly #errors: { index: number; problem: Problem }[] = [];
   #onlyFaults = true;
+  /** The problem of a job that may have been accepted. */
+  #unknown: Problem | undefined;
 
   constructor(
     private readonly listed = { jobs: BULK_JOBS_LISTED_MAX, errors: BULK_ERRORS_LISTED_MAX },
@@ -32,12 +34,14 @@ export class CollectedResponse implements BulkReport {
 
   rejected(index: number, problem: Problem): void {
     if (problem.status < 500) this.#onlyFaults = false;
+    if (problem.status === 504) this.#unknown = problem;
     if (this.#errors.length < this.listed.errors) this.#errors.push({ index, problem });
   }
 
   /** The answer. When nothing was accepted for faults of ours alone, it is that fault: try again. */
   response(run: BulkRun, incomplete?: string): Response | Problem {
-    const fault = this.#errors[0]?.problem;
+    // A 503 would say that none of the jobs exists.
+    const fault = this.#unknown ?? this.#errors[0]?.problem;
     if (run.accepted === 0 && fault !== undefined && this.#onlyFaults) return fault;
     const byIndex = (a: { index: number }, b: { index: number }): number => a.index - b.index;
     const omitted = {

@@ -1,0 +1,28 @@
+/**
+ * Address: writes the ids and filters of calls into URLs, so that a missing value is never sent as "undefined".
+ * @module
+ */
+import { UnsendableError } from "./failures.ts";
+
+/** The fields of a query. Fields that are undefined or null are left out. */
+export type Query = Readonly<Record<string, string | number | boolean | Date | null | undefined>>;
+
+/** `path` with the fields of `query` that have a value. */
+export function withQuery(path: string, query: Query): string {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value === undefined || value === null) continue;
+    parameters.set(name, value instanceof Date ? value.toISOString() : String(value));
+  }
+  const text = parameters.toString();
+  return text === "" ? path : `${path}?${text}`;
+}
+
+/** An id or name as one segment of a path. Throws an `UnsendableError` if it would address something else. */
+export function segment(id: string): string {
+  if (typeof id === "object" || [undefined, "", ".", ".."].includes(id)) {
+    const given = typeof id === "string" ? `"${id}"` : String(id);
+    throw new UnsendableError(`this call needs an id or a name, but got ${given}`);
+  }
+  return encodeURIComponent(id);
+}
