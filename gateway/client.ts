@@ -25,14 +25,7 @@ import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_han
 import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
 import { newJobId, newKey } from "./client/random_key.ts";
 import { Requester, type RequesterOptions } from "./client/requester.ts";
-import {
-  type Document,
-  Flows,
-  Keys,
-  NodeHandlers,
-  Queues,
-  Schedules,
-} from "./client/resources.ts";
+import { type Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
   HandlerSource,
   HistoryQuery,
@@ -67,14 +60,7 @@ export type {
 export { JobHandle } from "./client/job_handle.ts";
 export type { CallOptions, Deduplicated } from "./client/job_handle.ts";
 export type { RequesterOptions } from "./client/requester.ts";
-export type {
-  Document,
-  Flows,
-  Keys,
-  NodeHandlers,
-  Queues,
-  Schedules,
-} from "./client/resources.ts";
+export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 export type {
   AsJson,
   HistoryQuery,
@@ -305,7 +291,9 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       const { problem } = error;
-      return isInDoubt(error) ? { kind: "unknown", id: null, problem } : { kind: "refused", problem };
+      return isInDoubt(error)
+        ? { kind: "unknown", id: null, problem }
+        : { kind: "refused", problem };
     }
   }
 

@@ -151,7 +151,7 @@ Deno.test("calls that are not safe to repeat are sent once when their outcome is
     (client) => client.alerts.test("ops"),
   ];
   for (const call of calls) {
-    for (const line of [refusal(504), refusal(502), NO_ANSWER]) {
+    for (const line of [refusal(504), refusal(502), NO_ANSWER] as const) {
       const { client, seen } = scripted(refusal(503), line, JOB);
       await assert.rejects(call(client), String(call));
       assert.equal(seen.length, 2, String(call));
@@ -161,7 +161,7 @@ Deno.test("calls that are not safe to repeat are sent once when their outcome is
 
 Deno.test("a submission that may have been accepted ends as unknown, with its key", async () => {
   const busy = () => Array.from({ length: 5 }, () => refusal(503));
-  for (const first of [refusal(504), NO_ANSWER]) {
+  for (const first of [refusal(504), NO_ANSWER] as const) {
     const { client, seen } = scripted(first, ...busy());
     const error = await client.submit("mail", null).catch((error) => error);
     assert.ok(error instanceof RefusedError);

@@ -12,7 +12,13 @@
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
  */
-import { problemOf, RefusedError, unknownOutcome, UnreachableError, UnsendableError } from "./failures.ts";
+import {
+  problemOf,
+  RefusedError,
+  unknownOutcome,
+  UnreachableError,
+  UnsendableError,
+} from "./failures.ts";
 import { readJson, writeJson } from "./json_text.ts";
 
 /** Attempts of one call, the first included. */

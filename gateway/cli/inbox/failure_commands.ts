@@ -3,7 +3,7 @@
  * @module
  */
 import { writeJson } from "../../client/json_text.ts";
-import type { Query } from "../../client/resources.ts";
+import type { Query } from "../../client/address.ts";
 import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
   type Answer,

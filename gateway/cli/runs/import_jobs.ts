@@ -200,7 +200,10 @@ function count(report: ImportReport, line: number, outcome: BulkOutcome): void {
     report.unknown = (report.unknown ?? 0) + 1;
     const why = `it may have been accepted${outcome.id === null ? "" : ` as job ${outcome.id}`}`;
     if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, status: 504, why });
-  } else refuse(report, line, { status: outcome.problem.status, why: problemText(outcome.problem) });
+  } else {refuse(report, line, {
+      status: outcome.problem.status,
+      why: problemText(outcome.problem),
+    });}
 }
 
 function warn(report: ImportReport, line: number, warnings: readonly string[]): void {
