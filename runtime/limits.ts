@@ -13,8 +13,10 @@ import { invariant } from "./fault.ts";
 export const BATCH_WRITES_MAX = 512;
 /** Actors that one transition may insert in its commit. */
 export const ATOMIC_INSERTS_MAX = 100;
-/** Bytes (UTF-16 units, roughly) of one commit: large payloads make small batches. */
-export const BATCH_CHARS_MAX = 4 * 1024 * 1024;
+/** Bytes of the texts of one commit, in UTF-8: large payloads make small batches. Upstash takes 10 MB a request. */
+export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
+/** A page of a search ends with the actor that brings its heads and bodies to so many bytes. */
+export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 /** Writes waiting for a commit. Beyond it: `overloaded`, a 503 for the client. ~1 s of full load. */
 export const WRITES_PENDING_MAX = 20_000;
 /** Commits handed to the store and unanswered: one being written, one ready behind it. */
@@ -28,7 +30,7 @@ export const BATCH_BEHIND_WRITES_MIN = 24;
 export const LOAD_IDS_MAX = 512;
 /** Snapshots of one page of a search. */
 export const FIND_LIMIT_MAX = 500;
-/** Actors of one page of an adoption: as many as run on a node, and not too many of the largest ones (2 MiB). */
+/** Actors of one page of an adoption: as many as run on a node. */
 export const ADOPTED_PAGE_MAX = 100;
 /** Labels of which a search may ask for any: each has to be looked up, which takes Redis ~10 µs. */
 export const FIND_ANY_MAX = 200;
@@ -62,6 +64,8 @@ export const REDIS_RECONNECT_MAX_MS = 500;
 export const REDIS_COMMIT_WRITES_MAX = 160;
 /** Actors and chunks that one page of a search visits: ~5 µs each. */
 export const REDIS_FIND_VISITS_MAX = 640;
+/** Bytes of actors or journal lines after which a script stops reading, and the next goes on: ~5 ms. */
+export const REDIS_READ_BYTES_MAX = 1024 * 1024;
 /** Entries of the due index that one script reads of a lane: ~0.5 µs each. */
 export const REDIS_ENTRIES_MAX = 4_096;
 /** Ids that one script looks up: ~1 µs each. */

@@ -2,6 +2,7 @@
  * Steps: the write and the effects of a reducer's answer.
  * @module
  */
+import { utf8Bytes } from "../json/text.ts";
 import type { Step, Stored } from "./behaviour.ts";
 import type { Envelope } from "./envelope.ts";
 import { Fault } from "../fault.ts";
@@ -23,9 +24,12 @@ export interface OwedStep<State, Message, Reply, Effect> {
   readonly step: Step<State, Reply, Effect>;
 }
 
+/** Smaller heads can't fill a batch. */
+const LARGE_HEAD_CHARS = 4_096;
+
 /** The write of what a step made of `snapshot`, under `epoch`. */
 export function transitionOf(
-  { id, shard, version }: Snapshot,
+  { id, shard, version, head: before }: Snapshot,
   { epoch, stored, step: { carries } }: {
     readonly epoch: number;
     readonly stored: Stored;
@@ -33,7 +37,10 @@ export function transitionOf(
   },
 ): Transition {
   const { head, index } = stored;
-  const write = { kind: "transition", id, shard, epoch, expectedVersion: version } as const;
+  const base = { kind: "transition", id, shard, epoch, expectedVersion: version } as const;
+  const write = before.length > LARGE_HEAD_CHARS
+    ? { ...base, replacedBytes: utf8Bytes(before) }
+    : base;
   if (carries === undefined) return { ...write, head, index };
   const { inserts, ...rest } = carries;
   if (inserts === undefined) return { ...write, head, index, carries: rest };

@@ -20,7 +20,14 @@ export function isDeeper(value: unknown, max: number): boolean {
 export function exceedsBytes(text: string, max: number): boolean {
   if (text.length > max) return true;
   if (text.length * 3 <= max) return false;
-  return new TextEncoder().encode(text).length > max;
+  return utf8Bytes(text) > max;
+}
+
+const BEYOND_ASCII = /[\u0080-\uffff]/;
+
+/** The bytes that `text` takes in UTF-8. */
+export function utf8Bytes(text: string): number {
+  return BEYOND_ASCII.test(text) ? new TextEncoder().encode(text).length : text.length;
 }
 
 /** How to write numbers, and those of a {@link JsonPart}. */

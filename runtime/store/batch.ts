@@ -6,6 +6,7 @@
  */
 import { invariant, InvariantError } from "../fault.ts";
 import { shardOf } from "../ids.ts";
+import { utf8Bytes } from "../json/text.ts";
 import {
   ATOMIC_INSERTS_MAX,
   BATCH_WRITES_MAX,
@@ -13,8 +14,16 @@ import {
   FIND_LIMIT_MAX,
   LOAD_IDS_MAX,
 } from "../limits.ts";
-import type { Draft, Indexing } from "../snapshot.ts";
-import type { FindQuery, LabelsQuery, Transition, TransitionWrites, Write } from "./port.ts";
+import type { Draft, Indexing, Snapshot } from "../snapshot.ts";
+import type {
+  FindQuery,
+  JournalLine,
+  LabelsQuery,
+  ReadOptions,
+  Transition,
+  TransitionWrites,
+  Write,
+} from "./port.ts";
 
 /** Most labels of one actor. */
 const LABELS_MAX = 40;
@@ -53,7 +62,8 @@ export function checkLoad(ids: readonly unknown[]): void {
 }
 
 /** Throws `InvariantError` unless a search keeps to its bounds. */
-export function checkFind({ limit, anyOf = [] }: FindQuery): void {
+export function checkFind({ limit, anyOf = [], text, indexOnly }: FindQuery): void {
+  invariant(!indexOnly || text === undefined, "a search for a text needs heads and bodies");
   checkLimit(limit, FIND_LIMIT_MAX);
   invariant(anyOf.length <= FIND_ANY_MAX, `a search for any of ${anyOf.length} labels`);
 }
@@ -81,30 +91,31 @@ export function writesOf(write: Write): number {
   return write.kind === "insert" ? 1 : 1 + insertsOf(write);
 }
 
-/** What `write` counts for against `BATCH_CHARS_MAX`: its texts, without those that are always small. */
-export function charsOf(write: Write): number {
+/** What `write` counts for against `BATCH_BYTES_MAX`: its texts, without those that are always small. */
+export function bytesOf(write: Write): number {
   switch (write.kind) {
     case "insert":
-      return charsOfDraft(write.draft);
+      return bytesOfDraft(write.draft);
     case "transition":
-      return write.head.length +
-        (write.carries === undefined ? 0 : charsOfAtomicWrites(write.carries));
+      return Math.max(utf8Bytes(write.head), write.replacedBytes ?? 0) +
+        (write.carries === undefined ? 0 : bytesOfAtomicWrites(write.carries));
     case "append":
-      return charsOfLines(write.lines);
+      return bytesOfLines(write.lines);
   }
 }
 
-function charsOfDraft({ head, body }: Draft): number {
-  return head.length + body.length;
+/** The bytes of an actor's head and body. */
+export function bytesOfDraft({ head, body }: Draft): number {
+  return utf8Bytes(head) + utf8Bytes(body);
 }
 
-function charsOfAtomicWrites({ body = "", inserts = [], lines }: TransitionWrites): number {
-  return inserts.reduce((sum, draft) => sum + charsOfDraft(draft), body.length) +
-    charsOfLines(lines?.texts ?? []);
+function bytesOfAtomicWrites({ body = "", inserts = [], lines }: TransitionWrites): number {
+  return inserts.reduce((sum, draft) => sum + bytesOfDraft(draft), utf8Bytes(body)) +
+    bytesOfLines(lines?.texts ?? []);
 }
 
-function charsOfLines(lines: readonly string[]): number {
-  return lines.reduce((sum, line) => sum + line.length, 0);
+function bytesOfLines(lines: readonly string[]): number {
+  return lines.reduce((sum, line) => sum + utf8Bytes(line), 0);
 }
 
 /** Called for every write: says what is wrong only when something is. */
@@ -134,4 +145,21 @@ export function limitedCounts(
   { limit, descending = false }: LabelsQuery,
 ): ReadonlyMap<string, number> {
   return new Map([...counts].sort(([a], [b]) => (a < b) === descending ? 1 : -1).slice(0, limit));
+}
+
+/** `snapshot` as a read with these options returns it. */
+export function asRead(snapshot: Snapshot, { indexOnly }: ReadOptions): Snapshot {
+  return indexOnly ? { ...snapshot, head: "", body: "" } : snapshot;
+}
+
+/** The first of `lines`, up to the one that brings them to `bytesMax`. Takes no more of them than that. */
+export function linesWithin(lines: Iterable<JournalLine>, bytesMax = Infinity): JournalLine[] {
+  const taken: JournalLine[] = [];
+  let bytes = 0;
+  for (const line of lines) {
+    taken.push(line);
+    bytes += utf8Bytes(line.text);
+    if (bytes >= bytesMax) break;
+  }
+  return taken;
 }

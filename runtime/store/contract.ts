@@ -10,6 +10,7 @@ import { dueContract } from "./testing/due_contract.ts";
 import { journalContract } from "./testing/journal_contract.ts";
 import { ownershipContract } from "./testing/ownership_contract.ts";
 import { searchContract } from "./testing/search_contract.ts";
+import { sizeContract } from "./testing/size_contract.ts";
 import { sweepContract } from "./testing/sweep_contract.ts";
 import { writeContract } from "./testing/write_contract.ts";
 import { SHARDS } from "./testing/fixtures.ts";
@@ -35,6 +36,7 @@ export function storeContract(
   writeContract(check);
   journalContract(check);
   searchContract(check);
+  sizeContract(check);
   dueContract(check);
   sweepContract(check);
   ownershipContract(check);

@@ -10,7 +10,7 @@
  *   store.G1. Writes reach the store in the order of their submission.
  *   store.G2. Every submitted write is answered exactly once, with its outcome or with the fault of its batch.
  *   store.G3. At most `BATCHES_IN_FLIGHT_MAX` batches are unanswered; a batch has at most as many writes as the
- *       store likes and, unless it is a single one, `BATCH_CHARS_MAX` characters.
+ *       store likes and, unless it is a single one, `BATCH_BYTES_MAX` bytes.
  *       While one is unanswered, the next has at least `BATCH_BEHIND_WRITES_MIN` writes.
  *   store.G4. At most `WRITES_PENDING_MAX` writes are unanswered; the next one gets `overloaded` at once.
  *   store.G5. `quiet` waits for what was submitted before it and for nothing else.
@@ -20,12 +20,12 @@
 import { Fault, InvariantError } from "../fault.ts";
 import {
   BATCH_BEHIND_WRITES_MIN,
-  BATCH_CHARS_MAX,
+  BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
   BATCHES_IN_FLIGHT_MAX,
   WRITES_PENDING_MAX,
 } from "../limits.ts";
-import { charsOf, writesOf } from "./batch.ts";
+import { bytesOf, writesOf } from "./batch.ts";
 import type { Store, Write, WriteOutcome } from "./port.ts";
 
 /** Takes the outcome of one write. It is called once, must not throw, and may submit more. */
@@ -44,12 +44,12 @@ export interface GroupCommitCounters {
  * actor alive.
  */
 class Waiting {
-  readonly chars: number;
+  readonly bytes: number;
   /** How many writes it counts as. */
   readonly weight: number;
 
   constructor(readonly number: number, readonly write: Write, readonly done: WriteDone) {
-    this.chars = charsOf(write);
+    this.bytes = bytesOf(write);
     this.weight = writesOf(write);
   }
 }
@@ -167,12 +167,12 @@ export class GroupCommit {
   /** The next batch (store.G1, store.G3). */
   #take(): Waiting[] {
     let end = this.#first;
-    let [chars, writes] = [0, 0];
+    let [bytes, writes] = [0, 0];
     for (const last = end + this.#share(); end < last; end++) {
       const next = this.#queue[end] as Waiting;
-      chars += next.chars;
+      bytes += next.bytes;
       writes += next.weight;
-      const full = writes > this.#writesMax || chars > BATCH_CHARS_MAX;
+      const full = writes > this.#writesMax || bytes > BATCH_BYTES_MAX;
       if (full && end > this.#first) break;
     }
     const batch = this.#queue.slice(this.#first, end);

@@ -3,7 +3,7 @@ import { Fault } from "../fault.ts";
 import { actorId } from "../ids.ts";
 import {
   BATCH_BEHIND_WRITES_MIN,
-  BATCH_CHARS_MAX,
+  BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
   BATCHES_IN_FLIGHT_MAX,
   WRITES_PENDING_MAX,
@@ -139,12 +139,12 @@ Deno.test("submit() keeps batches within their number of writes (store.G3)", asy
   assert.deepEqual(store.sizes().at(-1), 5);
 });
 
-Deno.test("submit() keeps batches within their characters; a huge write goes alone (store.G3)", async () => {
+Deno.test("submit() keeps batches within their bytes; a huge write goes alone (store.G3)", async () => {
   const { store, submit } = setup();
-  const half = "x".repeat(BATCH_CHARS_MAX / 2);
+  const half = "x".repeat(BATCH_BYTES_MAX / 2);
   submit("big-1", insert("a", { body: half }));
   submit("big-2", append("a", [half]));
-  submit("huge", insert("b", { body: "x".repeat(BATCH_CHARS_MAX + 1) }));
+  submit("huge", insert("b", { body: "x".repeat(BATCH_BYTES_MAX + 1) }));
   submit("small");
   await settled();
   await store.calls[0]?.answer();

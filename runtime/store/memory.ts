@@ -10,9 +10,18 @@
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
-import { FIND_VISITS_MAX, JOURNAL_LINES_MAX, SWEEP_ACTORS_MAX } from "../limits.ts";
+import { FIND_VISITS_MAX, JOURNAL_LINES_MAX, PAGE_BYTES_MAX, SWEEP_ACTORS_MAX } from "../limits.ts";
 import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
-import { checkBatch, checkFind, checkLimit, checkLoad, limitedCounts } from "./batch.ts";
+import {
+  asRead,
+  bytesOfDraft,
+  checkBatch,
+  checkFind,
+  checkLimit,
+  checkLoad,
+  limitedCounts,
+  linesWithin,
+} from "./batch.ts";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 import { DueIndex, type DueKey, type IsMine } from "./memory_due.ts";
 import { FenceTable, reservedFrom } from "./fence_table.ts";
@@ -25,11 +34,13 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  JournalQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
   RangeQuery,
+  ReadOptions,
   Renewal,
   Reservation,
   Session,
@@ -73,10 +84,15 @@ export class MemoryStore implements Store {
     });
   }
 
-  load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
+  load(
+    ids: readonly ActorId[],
+    options: ReadOptions = {},
+  ): Promise<readonly (Snapshot | undefined)[]> {
     return this.#answer("load", () => {
       checkLoad(ids);
-      return ids.map((id) => this.#actors.get(id)?.snapshot);
+      return ids.map((id) => this.#actors.get(id)?.snapshot).map((one) =>
+        one && asRead(one, options)
+      );
     });
   }
 
@@ -94,12 +110,13 @@ export class MemoryStore implements Store {
   }
 
   journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
+    query: JournalQuery,
   ): Promise<readonly JournalLine[]> {
     return this.#answer("journal", () => {
       checkLimit(query.limit, JOURNAL_LINES_MAX);
       const lines = this.#actors.get(query.id)?.journals.get(query.stream) ?? [];
-      return lines.filter((line) => line.n > query.after).slice(0, query.limit);
+      const later = lines.filter((line) => line.n > query.after);
+      return linesWithin(later.slice(0, query.limit), query.bytesMax);
     });
   }
 
@@ -252,12 +269,14 @@ export class MemoryStore implements Store {
     const snapshots: Snapshot[] = [];
     let at = query.cursor === undefined ? first : decodeCursor(query.cursor) + step;
     if (step < 0) at = Math.min(at, first);
-    for (let visits = 0; at >= 0 && at < this.#bySerial.length; at += step) {
+    for (let visits = 0, bytes = 0; at >= 0 && at < this.#bySerial.length; at += step) {
       if (++visits > FIND_VISITS_MAX) break; // (store.S7)
       const snapshot = this.#bySerial[at]?.snapshot;
       if (snapshot === undefined || !matches(snapshot, query)) continue;
-      if (snapshots.length === query.limit) break;
-      snapshots.push(snapshot);
+      if (snapshots.length === query.limit || bytes >= PAGE_BYTES_MAX) break;
+      const found = asRead(snapshot, query);
+      snapshots.push(found);
+      bytes += bytesOfDraft(found);
     }
     const ended = at < 0 || at >= this.#bySerial.length;
     return { snapshots, cursor: ended ? null : encodeCursor(at - step) };

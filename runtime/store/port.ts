@@ -9,9 +9,11 @@
  *   store.S2. A transition is applied only when the stored version equals `expectedVersion`; the version grows by one.
  *   store.S3. An insert is applied only when the id is absent.
  *   store.S4. A write whose outcome was reported is durable, and every later read sees it.
- *   store.S5. Writes of one batch take effect in their order; reads see whole batches.
+ *   store.S5. Writes of one batch take effect in their order; reads see whole batches. (A read of more than
+ *       `REDIS_READ_BYTES_MAX` may be made in parts, each of which does.)
  *   store.S6. Due index, labels, tallies and expiry always agree with the snapshot they belong to.
- *   store.S7. Every read, list and sweep is bounded by its limit, whatever the store holds.
+ *   store.S7. Every read, list and sweep is bounded by its limit, whatever the store holds; a page of a search also by
+ *       `PAGE_BYTES_MAX`.
  *   store.S8. What a transition carries is applied with it or not at all.
  *   store.S9. A store whose memory is full refuses new actors, and lets sessions, sweeps and batches without inserts
  *       in: what it has accepted can end, and make room. (A full disk takes nothing.)
@@ -54,6 +56,8 @@ export interface Transition {
   readonly head: string;
   readonly index: Indexing;
   readonly carries?: TransitionWrites;
+  /** The size of the head that it replaces, if that is large: stores read it, so it counts for the size of a batch. */
+  readonly replacedBytes?: number;
 }
 
 /** Adds lines to one of an actor's journals (store.S1); the oldest beyond `JOURNAL_LINES_MAX` are dropped. */
@@ -82,8 +86,25 @@ export type WriteOutcome =
   | { readonly kind: "conflict"; readonly version: number }
   | { readonly kind: "missing" };
 
+/** How actors are read. */
+export interface ReadOptions {
+  /** Heads and bodies are not read, and come as empty texts: for counts, and for callers that only need ids or labels. */
+  readonly indexOnly?: boolean;
+}
+
+/** Selects lines of one journal. */
+export interface JournalQuery {
+  readonly id: ActorId;
+  readonly stream: string;
+  /** The number of the line before the first; 0: from the start. */
+  readonly after: number;
+  readonly limit: number;
+  /** The lines end with the one that brings them to so many bytes; absent: no such bound. */
+  readonly bytesMax?: number;
+}
+
 /** A search: every given condition must hold. */
-export interface FindQuery {
+export interface FindQuery extends ReadOptions {
   readonly kind: string;
   /** All of these labels. */
   readonly labels: readonly string[];
@@ -95,7 +116,7 @@ export interface FindQuery {
   readonly toMs?: number;
   /**
    * A hint: only actors with this text in head or body are wanted, in any case. It is ASCII in lower case. A store may
-   * return others as well.
+   * return others as well. Not with `indexOnly`.
    */
   readonly text?: string;
   readonly order: "newest" | "oldest";
@@ -234,17 +255,15 @@ export interface Store {
   apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]>;
 
   /** The snapshots of `ids` (at most `LOAD_IDS_MAX`), in their order; undefined where there is none. */
-  load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]>;
+  load(ids: readonly ActorId[], options?: ReadOptions): Promise<readonly (Snapshot | undefined)[]>;
   /** One page of a search. Cost: O(limit) typical, bounded by a time slice. */
   find(query: FindQuery): Promise<FoundPage>;
   /** How many actors of `kind` are in each tally; zeros are left out. Cost: O(tallies). */
   tallies(kind: string): Promise<ReadonlyMap<string, number>>;
   /** How many actors carry each of some labels; zeros are left out. No actor is read. */
   labelCounts(query: LabelsQuery): Promise<ReadonlyMap<string, number>>;
-  /** Lines of one journal after line number `after` (0: from the start), oldest first. */
-  journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
-  ): Promise<readonly JournalLine[]>;
+  /** Lines of one journal, oldest first. */
+  journal(query: JournalQuery): Promise<readonly JournalLine[]>;
 
   /**
    * Lanes with entries in the due index, of all shards: the first page has all those without a key, the others those

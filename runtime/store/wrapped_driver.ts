@@ -19,7 +19,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
   return {
     ...(commitWritesMax !== undefined && { commitWritesMax }),
     apply: (batch) => around("apply", () => inner.apply(batch)),
-    load: (ids) => around("load", () => inner.load(ids)),
+    load: (ids, options) => around("load", () => inner.load(ids, options)),
     find: (query) => around("find", () => inner.find(query)),
     tallies: (kind) => around("tallies", () => inner.tallies(kind)),
     labelCounts: (query) => around("labelCounts", () => inner.labelCounts(query)),

@@ -7,7 +7,7 @@
 import type { ActorRef } from "../actor/behaviour.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { Store } from "../store/port.ts";
+import type { ReadOptions, Store } from "../store/port.ts";
 
 /** The outcome of a creation. */
 export type CreateOutcome =
@@ -38,7 +38,10 @@ export interface ActorSystem
   /** The committed snapshot of `id`. */
   read(id: ActorId): Promise<Snapshot | undefined>;
   /** The same of up to `LOAD_IDS_MAX` actors, in the order of their ids. */
-  readAll(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]>;
+  readAll(
+    ids: readonly ActorId[],
+    options?: ReadOptions,
+  ): Promise<readonly (Snapshot | undefined)[]>;
   /** Adds durable lines to one of an actor's journals; false when the actor does not exist or this node lost its shard. */
   append(entry: { id: ActorId; stream: string; lines: readonly string[] }): Promise<boolean>;
   /** The shard of `id`. */

@@ -138,14 +138,14 @@ async function reindex(
   }
 }
 
-/** The results of a search in `shards`, page by page. */
+/** The results of a search in `shards`, page by page, without heads and bodies. */
 async function* pagesOf(
   search: Pick<FindQuery, "kind" | "labels" | "anyOf">,
   shards: readonly ShardId[],
   options: AdoptionOptions,
 ): AsyncGenerator<readonly Snapshot[]> {
   const ours = new Set(shards);
-  const query = { ...search, order: "oldest", limit: ADOPTED_PAGE_MAX } as const;
+  const query = { ...search, order: "oldest", limit: ADOPTED_PAGE_MAX, indexOnly: true } as const;
   let next: { readonly cursor?: string } = {};
   for (;;) {
     const page = await answerOf(() => options.store.find({ ...query, ...next }), options);

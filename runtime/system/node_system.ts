@@ -17,7 +17,7 @@ import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
-import type { Claimant, FindQuery, LabelsQuery, Store } from "../store/port.ts";
+import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import type { WakeAdmission } from "../wakeups/wake_admission.ts";
@@ -205,8 +205,11 @@ export class NodeSystem implements ActorSystem {
     return (await this.#options.store.load([id]))[0];
   }
 
-  readAll(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
-    return this.#options.store.load(ids);
+  readAll(
+    ids: readonly ActorId[],
+    options?: ReadOptions,
+  ): Promise<readonly (Snapshot | undefined)[]> {
+    return this.#options.store.load(ids, options);
   }
 
   find(query: FindQuery) {

@@ -8,10 +8,10 @@
 import { ownJob } from "../../actors/ownership/ownership.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import type { FoundPage } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { AUDIT_IDS_MAX } from "../limits.ts";
-import type { BulkRequest } from "./service.ts";
+import { readEach } from "./read_each.ts";
+import type { BulkRequest, JobListQuery } from "./service.ts";
 import { findJobs, isOfFilter } from "./find/find_jobs.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
@@ -43,14 +43,14 @@ export async function applyToAll(
   const first: string[] = [];
   let cursor: string | null | undefined = request.cursor;
   for (let pages = 0; pages < BULK_PAGES_MAX && matched < request.limit; pages++) {
-    const page: FoundPage = request.ids ? await named(system, request) : await findJobs(system, {
+    const page: IdPage = request.ids ? await named(system, request) : await found(system, {
       filter: request.filter,
       order: "oldest",
       limit: Math.min(FIND_LIMIT_MAX, request.limit - matched),
       ...(cursor === undefined ? {} : { cursor }),
     });
-    matched += page.snapshots.length;
-    const ids = page.snapshots.map((snapshot) => snapshot.id);
+    const { ids } = page;
+    matched += ids.length;
     first.push(...ids.slice(0, AUDIT_IDS_MAX - first.length));
     const outcomes = await act(ids);
     done += outcomes.filter(({ kind }) => DONE.has(kind)).length;
@@ -60,16 +60,30 @@ export async function applyToAll(
   return { matched, done, refused: matched - done, cursor: cursor ?? null, first };
 }
 
+interface IdPage {
+  readonly ids: readonly ActorId[];
+  readonly cursor: string | null;
+}
+
+async function found(
+  system: Pick<ActorSystem, "find" | "tallies">,
+  query: JobListQuery,
+): Promise<IdPage> {
+  const { snapshots, cursor } = await findJobs(system, { ...query, indexOnly: true });
+  return { ids: snapshots.map(({ id }) => id), cursor };
+}
+
 /** Those of `ids` that exist, are of the filter, and are the caller's. */
 async function named(
   system: Pick<ActorSystem, "readAll">,
   { ids, filter, onBehalfOf }: BulkRequest,
-): Promise<FoundPage> {
-  const read = await system.readAll([...new Set(ids)].filter(isJobId));
-  const snapshots = read.filter((one) => one !== undefined).filter((one) =>
-    isOfFilter(one, filter) && (onBehalfOf === undefined || ownJob(one, onBehalfOf) !== undefined)
-  );
-  return { snapshots, cursor: null };
+): Promise<IdPage> {
+  const meant: ActorId[] = [];
+  for await (const one of readEach(system, [...new Set(ids)].filter(isJobId))) {
+    const isOwn = onBehalfOf === undefined || ownJob(one, onBehalfOf) !== undefined;
+    if (isOwn && isOfFilter(one, filter)) meant.push(one.id);
+  }
+  return { ids: meant, cursor: null };
 }
 
 /** Does `work` for each of `items`, a bounded number at a time; the results are in their order. */

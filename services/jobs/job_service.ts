@@ -174,7 +174,11 @@ class Jobs implements JobService {
       (ids) =>
         command === "purge"
           ? purgeJobs(this.#system, ids, asked.onBehalfOf)
-          : mapConcurrently(ids, (id) => this.command(id, command, terms)),
+          : mapConcurrently(ids, async (id) => {
+            // Not the whole outcome: it holds the job.
+            const { kind } = await this.command(id, command, terms);
+            return { kind };
+          }),
     );
   }
 

@@ -21,6 +21,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { unanswered } from "../refused.ts";
 import type { CommandOutcome } from "./service.ts";
 import { mapConcurrently } from "./bulk.ts";
+import { readEach } from "./read_each.ts";
 
 /** What became of the purge of one job. */
 export type PurgeOutcome =
@@ -38,7 +39,7 @@ export async function purgeJobs(
   ids: readonly ActorId[],
   onBehalfOf?: OnBehalfOf,
 ): Promise<readonly PurgeOutcome[]> {
-  const flows = flowsOf(await system.readAll(ids), onBehalfOf);
+  const flows = await flowsOf(system, ids, onBehalfOf);
   const kept = new Map<ActorId, PurgeOutcome>();
   for (const [flowId, jobIds] of flows) {
     const why = await forgetInFlow(system, { flowId, jobIds });
@@ -53,14 +54,17 @@ export async function purgeJobs(
 }
 
 /** The finished jobs of each flow. Of others a flow need not hear: they refuse by themselves. */
-function flowsOf(
-  snapshots: readonly (Snapshot | undefined)[],
+async function flowsOf(
+  system: System,
+  ids: readonly ActorId[],
   onBehalfOf: OnBehalfOf | undefined,
-): Map<string, ActorId[]> {
+): Promise<Map<string, ActorId[]>> {
+  const inFlows = (await system.readAll(ids, { indexOnly: true }))
+    .flatMap((one) => one && labelled(one, label.flow("")) !== undefined ? [one.id] : []);
   const flows = new Map<string, ActorId[]>();
-  for (const snapshot of snapshots) {
+  for await (const snapshot of readEach(system, inFlows)) {
     // One that can't be read says so when it is told.
-    if (snapshot?.kind !== JOB_KIND || !isOver(snapshot)) continue;
+    if (snapshot.kind !== JOB_KIND || !isOver(snapshot)) continue;
     const flowId = labelled(snapshot, label.flow(""));
     if (flowId === undefined) continue;
     if (onBehalfOf !== undefined && ownJob(snapshot, onBehalfOf) === undefined) continue;

@@ -1,16 +1,15 @@
 /**
  * LastRun: how the latest run of a schedule went.
  *
- * Intuition: it is read from the job or flow itself, so a retry by hand that succeeds shows at once.
+ * Intuition: it is read from the labels of the job or flow itself, so a retry by hand that succeeds shows at once.
  * @module
  */
-import { decodeFlow } from "../../actors/flow/codec.ts";
-import type { FlowStateName } from "../../actors/flow/state.ts";
-import { decodeJob } from "../../actors/job/codec.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
+import { flowStateLabel } from "../../actors/flow/codec.ts";
+import { FLOW_STATES, type FlowStateName } from "../../actors/flow/state.ts";
+import { label } from "../../actors/job/codec.ts";
+import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
 import { isFlowRun } from "../../actors/schedule/run/run.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
-import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -25,7 +24,7 @@ export async function withLastStates<Item extends { readonly schedule: ScheduleS
 ): Promise<readonly (Item & { readonly lastState?: RunState })[]> {
   const ids = records.flatMap(({ schedule: { last } }) => last ? [actorId(last.jobId)] : []);
   if (ids.length === 0) return records;
-  const runs = (await system.readAll(ids)).filter((run) => run !== undefined);
+  const runs = (await system.readAll(ids, { indexOnly: true })).filter((run) => run !== undefined);
   const states = new Map<unknown, RunState | undefined>(runs.map((run) => [run.id, stateOf(run)]));
   return records.map((record) => {
     const lastState = states.get(record.schedule.last?.jobId);
@@ -33,14 +32,9 @@ export async function withLastStates<Item extends { readonly schedule: ScheduleS
   });
 }
 
-function stateOf(run: Snapshot): RunState | undefined {
-  try {
-    if (isFlowRun(run.id)) return decodeFlow(run).state;
-    const job = decodeJob(run);
-    return job.purged ? undefined : job.state;
-  } catch (error) {
-    // A corrupt run must not hide its schedule.
-    if (error instanceof Fault) return undefined;
-    throw error;
-  }
+/** A purged job has no labels. */
+function stateOf({ id, index: { labels } }: Snapshot): RunState | undefined {
+  return isFlowRun(id)
+    ? FLOW_STATES.find((state) => labels.includes(flowStateLabel(state)))
+    : JOB_STATES.find((state) => labels.includes(label.state(state)));
 }

@@ -42,7 +42,7 @@ export async function findMissingTimes(
     if (next.fires && !madeMs.has(next.atMs)) timesMs.push(next.atMs);
     next = recurrence.after(next.atMs);
   }
-  const jobs = await system.readAll(timesMs.map((ms) => runId(spec, id, ms)));
+  const jobs = await system.readAll(timesMs.map((ms) => runId(spec, id, ms)), { indexOnly: true });
   const missingMs = timesMs.filter((_, at) => jobs[at] === undefined);
   return { missingMs, nextMs: next !== null && next.atMs <= toMs ? next.atMs : null };
 }

@@ -18,6 +18,7 @@ import { Fault } from "../../fault.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import {
   JOURNAL_LINES_MAX,
+  PAGE_BYTES_MAX,
   REDIS_COMMIT_WRITES_MAX,
   REDIS_DUE_MAX,
   REDIS_GROUPS_MAX,
@@ -42,11 +43,13 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  JournalQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
   RangeQuery,
+  ReadOptions,
   Renewal,
   Reservation,
   Session,
@@ -166,10 +169,13 @@ export class RedisStore implements Store {
     });
   }
 
-  async load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
+  async load(
+    ids: readonly ActorId[],
+    options: ReadOptions = {},
+  ): Promise<readonly (Snapshot | undefined)[]> {
     checkLoad(ids);
     const parts = this.#spread.parts(ids, (id) => this.#spread.ofActor(id));
-    return await this.#byGroup("load", parts, (group, some) => group.load(some));
+    return await this.#byGroup("load", parts, (group, some) => group.load(some, options));
   }
 
   async find(query: FindQuery): Promise<FoundPage> {
@@ -180,7 +186,8 @@ export class RedisStore implements Store {
     const groups = this.#groups.length;
     const { snapshots, reached } = pageOf(
       await this.#inAll("find", (one, group) => {
-        return one.find(query, place === null ? -1 : serialBehind(place, { group, groups, order }));
+        const after = place === null ? -1 : serialBehind(place, { group, groups, order });
+        return one.find(query, { after, bytesMax: Math.ceil(PAGE_BYTES_MAX / groups) });
       }),
       query,
     );
@@ -197,7 +204,7 @@ export class RedisStore implements Store {
   }
 
   async journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
+    query: JournalQuery,
   ): Promise<readonly JournalLine[]> {
     checkLimit(query.limit, JOURNAL_LINES_MAX);
     return await this.#group(this.#spread.ofActor(query.id)).journal(query);

@@ -1,12 +1,12 @@
 /**
  * StorageGroup: the part of a store that lies in one slot: some shards, with their actors, indexes and fences, and a
- * copy of the sessions, so that a takeover is atomic. Each call is one script, or one command.
+ * copy of the sessions, so that a takeover is atomic. Each call is one script, or one command, except for large reads.
  *
  * The driver merges the answers of several groups.
  * @module
  */
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
-import { REDIS_FIND_VISITS_MAX, REDIS_PLACES_MAX } from "../../limits.ts";
+import { REDIS_FIND_VISITS_MAX, REDIS_PLACES_MAX, REDIS_READ_BYTES_MAX } from "../../limits.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type {
   AcquireOutcome,
@@ -14,8 +14,10 @@ import type {
   Fence,
   FindQuery,
   JournalLine,
+  JournalQuery,
   LabelsQuery,
   LanesPage,
+  ReadOptions,
   Renewal,
   Reservation,
   Session,
@@ -77,32 +79,52 @@ export class StorageGroup implements LaneSource {
     return this.calls.command("newest", async (redis) => Number(await redis.get(key) ?? 0));
   }
 
-  async load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
-    const found = await this.#run("load", "load", ids) as (Uint8Array | null)[];
-    return ids.map((id, at) => {
-      const [packed, body = null, shape = null] = found.slice(3 * at, 3 * at + 3);
-      if (!packed) return undefined;
-      return snapshotOf(id, packed, { body, shape });
-    });
+  /** Large actors take several scripts. */
+  async load(
+    ids: readonly ActorId[],
+    { indexOnly }: ReadOptions,
+  ): Promise<readonly (Snapshot | undefined)[]> {
+    const snapshots: (Snapshot | undefined)[] = [];
+    while (snapshots.length < ids.length) {
+      const asked = [REDIS_READ_BYTES_MAX, indexOnly ? 1 : 0, ...ids.slice(snapshots.length)];
+      const found = await this.#run("load", "load", asked) as (Uint8Array | null)[];
+      for (let at = 0; at < found.length; at += 3) {
+        const [packed, body = null, shape = null] = found.slice(at, at + 3);
+        const id = ids[snapshots.length] as ActorId;
+        snapshots.push(packed ? snapshotOf(id, packed, { body, shape }) : undefined);
+      }
+    }
+    return snapshots;
   }
 
-  /** One page of a search, from behind serial `after`; -1: from the start. */
-  async find(query: FindQuery, after: number): Promise<FoundPart> {
+  /** One page of a search, from behind serial `after` (-1: from the start). Large actors take several scripts. */
+  async find(
+    query: FindQuery,
+    { after, bytesMax }: { readonly after: number; readonly bytesMax: number },
+  ): Promise<FoundPart> {
     const { kind, labels, anyOf = [], fromMs = -1, toMs = -1, order, limit } = query;
-    const span = [fromMs, toMs, order === "newest", limit, after, REDIS_FIND_VISITS_MAX];
-    const answer = await this.#run("find", "find", [
-      pack([kind, labels, ...span, anyOf, query.text ?? ""]),
-    ]);
-    const [reached, ...fields] = answer as [number, ...(Uint8Array | null)[]];
+    const { text = "", indexOnly = false } = query;
     const found: FoundPart["found"][number][] = [];
-    for (let at = 0; at < fields.length; at += 4) {
-      const [id, packed, body = null, shape = null] = fields.slice(at, at + 4);
-      const record = packed as Uint8Array;
-      const name = TEXT.decode(id as Uint8Array) as ActorId;
-      const snapshot = snapshotOf(name, record, { body, shape });
-      found.push({ serial: serialOf(record), snapshot });
+    for (let behind = after, bytesLeft = bytesMax;;) {
+      const bytes = Math.min(bytesLeft, REDIS_READ_BYTES_MAX);
+      const span = [fromMs, toMs, order === "newest", limit - found.length, behind];
+      const answer = await this.#run("find", "find", [
+        pack([kind, labels, ...span, REDIS_FIND_VISITS_MAX, anyOf, text, bytes, indexOnly]),
+      ]);
+      const [reached, read, ...fields] = answer as [number, number, ...(Uint8Array | null)[]];
+      for (let at = 0; at < fields.length; at += 4) {
+        const [id, packed, body = null, shape = null] = fields.slice(at, at + 4);
+        const record = packed as Uint8Array;
+        const name = TEXT.decode(id as Uint8Array) as ActorId;
+        const snapshot = snapshotOf(name, record, { body, shape });
+        found.push({ serial: serialOf(record), snapshot });
+      }
+      bytesLeft -= read;
+      if (reached < 0 || read < bytes || bytesLeft <= 0 || found.length === limit) {
+        return { found, reached };
+      }
+      behind = reached;
     }
-    return { found, reached };
   }
 
   async labelCounts(
@@ -131,12 +153,21 @@ export class StorageGroup implements LaneSource {
     return Object.entries(found).map(([tally, count]) => [tally, Number(count)]);
   }
 
+  /** Long lines take several scripts. */
   async journal(
-    { id, stream, after, limit }: { id: ActorId; stream: string; after: number; limit: number },
+    { id, stream, after, limit, bytesMax = Infinity }: JournalQuery,
   ): Promise<readonly JournalLine[]> {
-    const answer = await this.#run("journal", "journal", [id, stream, after, limit]);
-    const [first, ...lines] = answer as [number, ...Uint8Array[]];
-    return lines.map((line, at) => ({ n: first + at, text: TEXT.decode(line) }));
+    const lines: JournalLine[] = [];
+    for (let bytesLeft = bytesMax; bytesLeft > 0 && lines.length < limit;) {
+      const bytes = Math.min(bytesLeft, REDIS_READ_BYTES_MAX);
+      const asked = [id, stream, lines.at(-1)?.n ?? after, limit - lines.length, bytes];
+      const answer = await this.#run("journal", "journal", asked);
+      const [first, read, ...texts] = answer as [number, number, ...Uint8Array[]];
+      lines.push(...texts.map((line, at) => ({ n: first + at, text: TEXT.decode(line) })));
+      if (read < bytes) break;
+      bytesLeft -= read;
+    }
+    return lines;
   }
 
   /** The lanes without keys. */

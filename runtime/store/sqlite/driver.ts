@@ -12,6 +12,7 @@ import type {
   Claimant,
   FindQuery,
   FoundPage,
+  ReadOptions,
   Renewal,
   Reservation,
   Store,
@@ -75,8 +76,12 @@ export class SqliteStore implements Store {
     return unpackOutcomes(await this.#channel.call("apply", packWrites(batch)) as number[]);
   }
 
-  async load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
-    return unpackSnapshots(await this.#channel.call("load", ids) as Flat);
+  async load(
+    ids: readonly ActorId[],
+    options?: ReadOptions,
+  ): Promise<readonly (Snapshot | undefined)[]> {
+    const op = options?.indexOnly ? "loadIndex" : "load";
+    return unpackSnapshots(await this.#channel.call(op, ids) as Flat);
   }
 
   async find(query: FindQuery): Promise<FoundPage> {

@@ -68,7 +68,9 @@ export class ThreadService {
       return packOutcomes(outcomes);
     }
     const value = perform(engine, op, argument);
-    if (op === "load") return packSnapshots(value as (Snapshot | undefined)[]);
+    if (op === "load" || op === "loadIndex") {
+      return packSnapshots(value as (Snapshot | undefined)[]);
+    }
     if (op !== "find") return value;
     const { snapshots, cursor } = value as FoundPage;
     return { snapshots: packSnapshots(snapshots), cursor };

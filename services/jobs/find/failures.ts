@@ -161,7 +161,7 @@ export class Failures {
       limit: REINDEX_STEP,
     };
     for (;;) {
-      const { snapshots, cursor } = await findJobs(this.system, query);
+      const { snapshots, cursor } = await findJobs(this.system, { ...query, indexOnly: true });
       const old = snapshots.filter(({ index }) => failureIn(index) === undefined);
       await Promise.all(
         old.map(({ id }) =>

@@ -6,8 +6,9 @@
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import type { FoundPage } from "../../../runtime/store/port.ts";
+import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { queuesWithin, searchOf } from "../search.ts";
 import type { JobFilter, JobListQuery } from "../service.ts";
@@ -18,23 +19,30 @@ const PAGES_MAX = 5;
 const TEXT_PAGES_MAX = 25;
 /** Jobs that are read at once to compare their texts: ~1 ms. */
 const COMPARED_MAX = 100;
+/** A call ends with the page that brings its jobs to so many characters. */
+const FOUND_CHARS_MAX = 2 * PAGE_BYTES_MAX;
 
-/** Up to `limit` jobs; fewer, even none, before the end. Rejects with `Fault`. */
+/**
+ * Up to `limit` jobs; fewer, even none, before the end. A search for a text reads heads and bodies even with
+ * `indexOnly`. Rejects with `Fault`.
+ */
 export async function findJobs(
   system: Pick<ActorSystem, "find" | "tallies">,
-  { filter, order, limit, cursor, ...whose }: JobListQuery,
+  { filter, order, limit, cursor, indexOnly, ...whose }: JobListQuery & ReadOptions,
 ): Promise<FoundPage> {
   const { search } = filter;
   const text = storedPartOf(search ?? "");
   const query = {
     ...{ kind: JOB_KIND, order, ...searchOf(filter), ...(text !== undefined && { text }) },
+    ...(indexOnly && search === undefined && { indexOnly }),
     ...await queuesWithin(system, JOB_KIND, whose),
   };
   const snapshots: Snapshot[] = [];
   let next: string | null | undefined = cursor;
   let step = COMPARED_MAX;
   let pages = search === undefined ? PAGES_MAX : TEXT_PAGES_MAX;
-  while (pages > 0 && snapshots.length < limit && next !== null) {
+  let chars = 0;
+  while (pages > 0 && chars < FOUND_CHARS_MAX && snapshots.length < limit && next !== null) {
     const room = limit - snapshots.length;
     const page: FoundPage = await system.find({
       ...query,
@@ -49,6 +57,7 @@ export async function findJobs(
     if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
     else {
       snapshots.push(...found);
+      chars += found.reduce((sum, { head, body }) => sum + head.length + body.length, 0);
       next = page.cursor;
       pages--;
     }

@@ -1,7 +1,8 @@
 /**
  * Matches: how many jobs a filter means, for whoever is about to act on them.
  *
- * States, queues and failure groups are counted by the store. For other conditions the jobs are read, page by page.
+ * States, queues and failure groups are counted by the store. For other conditions their index entries are read, page
+ * by page; only a search for a text reads the jobs themselves.
  * @module
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
@@ -53,6 +54,7 @@ export async function countMatches(
         ...next,
         order: "newest",
         limit: STEP,
+        indexOnly: true,
       });
       for (const { index } of snapshots) add(index.tally, 1);
       if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) {

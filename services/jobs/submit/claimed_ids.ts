@@ -75,7 +75,9 @@ export async function firstTakenId(
   ids: readonly string[],
 ): Promise<string | undefined> {
   for (let at = 0; at < ids.length; at += LOAD_IDS_MAX) {
-    const found = await system.readAll(ids.slice(at, at + LOAD_IDS_MAX).map(actorId));
+    const found = await system.readAll(ids.slice(at, at + LOAD_IDS_MAX).map(actorId), {
+      indexOnly: true,
+    });
     const taken = found.find((snapshot) => snapshot !== undefined);
     if (taken !== undefined) return taken.id;
   }

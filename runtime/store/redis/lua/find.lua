@@ -1,9 +1,9 @@
--- Find: one page of a search. ARGV: packed {kind, labels, from, to, newest, limit, after, visits, anyOf, text}; from, to and
--- after are -1 for none; of `anyOf` one label suffices, empty: none is asked for. Answers the serial it has dealt with
--- (-1: the end), then id, record, body and shape of each found.
--- Cost: bounded by `visits`, in actors looked at and sets of labels compared, and a look or two for each label.
+-- Find: one page of a search. ARGV: packed {kind, labels, from, to, newest, limit, after, visits, anyOf, text, bytes,
+-- indexOnly}; from, to and after are -1 for none; of `anyOf` one label suffices, empty: none is asked for. Answers the
+-- serial it has dealt with (-1: the end), the bytes it has read, then id, record, body and shape of each found.
+-- Cost: bounded by `visits`, in actors looked at and sets of labels compared, a look or two for each label, and `bytes`.
 local q = cmsgpack.unpack(ARGV[1])
-local kind, labels, from, to, newest, limit, after, visits, anyOf, text = unpack(q, 1, 10)
+local kind, labels, from, to, newest, limit, after, visits, anyOf, text, bytes, indexOnly = unpack(q, 1, 12)
 
 local function sizeOf(name) return call('ZCARD', G .. 'd:' .. name) end
 
@@ -72,7 +72,7 @@ end
 for _, way in ipairs(ways) do go(way, false) end
 table.sort(ahead, isFarther)
 
-local found = { -1 }
+local found = { -1, 0 }
 local got = 0
 
 local function carriersOf(names, chunk)
@@ -113,9 +113,9 @@ local function isWanted(shape)
 end
 
 -- An empty text is not asked for. Long actors count as several visits.
-local function hasText(id, packed)
+local function hasText(packed, body)
   if text == '' then return true end
-  local whole = packed .. (call('GET', G .. 'b:' .. id) or '')
+  local whole = packed .. (body or '')
   visits = visits - 1 - math.floor(#whole / 1024)
   return string.find(string.lower(whole), text, 1, true) ~= nil
 end
@@ -135,17 +135,20 @@ local function look(chunk, here)
   for _, rest in ipairs(rests) do
     local seq = chunk * CHUNK + rest
     if after < 0 or (newest and seq < after) or (not newest and seq > after) then
-      if got == limit or visits <= 0 then return true end
+      if got == limit or visits <= 0 or found[2] >= bytes then return true end
       visits = visits - 1
       local id = idOf(seq)
-      local packed = call('GET', G .. 'a:' .. id)
+      local packed = indexOnly and indexOf(id) or call('GET', G .. 'a:' .. id)
       local created, shape = createdOf(packed), recordFrom(packed)[4]
       local inTime = (from < 0 or created >= from) and (to < 0 or created < to)
-      if inTime and isWanted(shape) and hasText(id, packed) then
+      local isMeant = inTime and isWanted(shape)
+      local body = isMeant and not indexOnly and call('GET', G .. 'b:' .. id)
+      found[2] = found[2] + #packed + #(body or '')
+      if isMeant and hasText(packed, body) then
         got = got + 1
         found[#found + 1] = id
         found[#found + 1] = packed
-        found[#found + 1] = call('GET', G .. 'b:' .. id)
+        found[#found + 1] = body
         found[#found + 1] = shapeText(shape)
       end
       found[1] = seq

@@ -24,7 +24,7 @@
 local G = KEYS[1]
 local call = redis.call
 local CHUNK, BUCKET = 512, 128
-local HEADER, CREATED_AT = '>I5I6I2', 6
+local HEADER, HEADER_BYTES, CREATED_AT = '>I5I6I2', 13, 6
 
 local function nowMs()
   local t = call('TIME')
@@ -54,8 +54,21 @@ local function recordFrom(packed)
   return rest, seq, created, shard
 end
 
+-- A record with an empty head and body; false if there is none. Only its beginning is read, unless its shape is long.
+local function indexOf(id)
+  local key = G .. 'a:' .. id
+  local start = call('GETRANGE', key, 0, 2047)
+  if start == '' then return false end
+  local isWhole, behind = pcall(cmsgpack.unpack_limit, start, 4, HEADER_BYTES + 1)
+  if not isWhole or behind < 0 then
+    start = call('GET', key)
+    behind = cmsgpack.unpack_limit(start, 4, HEADER_BYTES + 1)
+  end
+  return string.sub(start, 1, behind) .. '\160\160'
+end
+
 local function recordOf(id)
-  local packed = call('GET', G .. 'a:' .. id)
+  local packed = indexOf(id)
   if packed then return recordFrom(packed) end
 end
 

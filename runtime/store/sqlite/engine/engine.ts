@@ -19,7 +19,7 @@ import {
 } from "../../../ids.ts";
 import { JOURNAL_LINES_MAX, SWEEP_ACTORS_MAX } from "../../../limits.ts";
 import type { DueEntry, Snapshot } from "../../../snapshot.ts";
-import { checkBatch, checkLimit, checkLoad } from "../../batch.ts";
+import { checkBatch, checkLimit, checkLoad, linesWithin } from "../../batch.ts";
 import { FenceTable, reservedFrom } from "../../fence_table.ts";
 import type {
   AcquireOutcome,
@@ -29,6 +29,7 @@ import type {
   FindQuery,
   FoundPage,
   JournalLine,
+  JournalQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
@@ -46,10 +47,12 @@ import { DueReads, type IsMine } from "./due.ts";
 import { TimeIndex } from "./time_index.ts";
 import { Postings } from "./postings.ts";
 import { Search } from "./search.ts";
-import { readSnapshot, SNAPSHOT_COLUMNS } from "./snapshots.ts";
+import { INDEX_COLUMNS, readSnapshot, SNAPSHOT_COLUMNS } from "./snapshots.ts";
 import { ExpiryDeletion } from "./expiry_deletion.ts";
 import { fromColumn, SPACE, Terms } from "./terms.ts";
 import { Writer } from "./writes.ts";
+
+const LINES_PER_READ = 16;
 
 /** One open store. Throws only `Fault`s and broken invariants. */
 export class Engine {
@@ -65,6 +68,7 @@ export class Engine {
   readonly #sweeper: ExpiryDeletion;
   readonly #backups: BackupSource;
   readonly #snapshot: Statement;
+  readonly #index: Statement;
   readonly #lines: Statement;
   readonly #putFence: Statement;
   readonly #fences: Statement;
@@ -83,6 +87,7 @@ export class Engine {
     this.#due = new DueReads(database, terms);
     this.#sweeper = new ExpiryDeletion(database, { terms, marks, postings });
     this.#backups = new BackupSource(database, options.path);
+    this.#index = database.prepare(`SELECT ${INDEX_COLUMNS} FROM actor WHERE id = ?`);
     this.#snapshot = database.prepare(
       `SELECT ${SNAPSHOT_COLUMNS} FROM actor WHERE id = ?`,
     );
@@ -118,10 +123,19 @@ export class Engine {
   }
 
   load(ids: readonly ActorId[]): readonly (Snapshot | undefined)[] {
+    return this.#load(ids, this.#snapshot);
+  }
+
+  /** `load` with `indexOnly`. */
+  loadIndex(ids: readonly ActorId[]): readonly (Snapshot | undefined)[] {
+    return this.#load(ids, this.#index);
+  }
+
+  #load(ids: readonly ActorId[], select: Statement): readonly (Snapshot | undefined)[] {
     checkLoad(ids);
     return this.#database.read("load", () =>
       ids.map((id) => {
-        const row = this.#snapshot.get(id);
+        const row = select.get(id);
         return row && readSnapshot(row, { terms: this.#terms, shards: this.#shards });
       }));
   }
@@ -148,13 +162,22 @@ export class Engine {
   }
 
   journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
+    query: JournalQuery,
   ): readonly JournalLine[] {
     checkLimit(query.limit, JOURNAL_LINES_MAX);
-    return this.#database.read("journal", () => {
-      const rows = this.#lines.all(query.id, query.stream, query.after, query.limit);
-      return rows.map(([n, line]) => ({ n: n as number, text: fromColumn(line) }));
-    });
+    return this.#database.read("journal", () => linesWithin(this.#linesOf(query), query.bytesMax));
+  }
+
+  /** Reads a few lines at a time: each may be large. */
+  *#linesOf({ id, stream, after, limit }: JournalQuery): Generator<JournalLine> {
+    for (let left = limit, last = after; left > 0; left -= LINES_PER_READ) {
+      const rows = this.#lines.all(id, stream, last, Math.min(left, LINES_PER_READ));
+      for (const [n, line] of rows) {
+        last = n as number;
+        yield { n: last, text: fromColumn(line) };
+      }
+      if (rows.length < LINES_PER_READ) return;
+    }
   }
 
   lanes(query: LanesQuery): LanesPage {

@@ -13,15 +13,15 @@
  * @module
  */
 import { invariant } from "../../../fault.ts";
-import { BATCH_CHARS_MAX, FIND_VISITS_MAX } from "../../../limits.ts";
+import { FIND_VISITS_MAX, PAGE_BYTES_MAX } from "../../../limits.ts";
 import type { Snapshot } from "../../../snapshot.ts";
-import { checkFind } from "../../batch.ts";
+import { bytesOfDraft, checkFind } from "../../batch.ts";
 import { decodeCursor, encodeCursor } from "../../cursor.ts";
 import type { FindQuery, FoundPage } from "../../port.ts";
 import type { Database, Statement } from "./database.ts";
 import type { TimeIndex } from "./time_index.ts";
 import { CHUNK, eitherOf, type Jump, type Landing, nextSerial } from "./postings.ts";
-import { readSnapshot, SNAPSHOT_COLUMNS } from "./snapshots.ts";
+import { INDEX_COLUMNS, readSnapshot, SNAPSHOT_COLUMNS } from "./snapshots.ts";
 import { SPACE, type Terms } from "./terms.ts";
 
 /** A jump in an index costs as much as reading this many neighbouring entries. */
@@ -55,6 +55,7 @@ export class Search {
   readonly #jump: { readonly newest: Statement; readonly oldest: Statement };
   readonly #scan: { readonly newest: Statement; readonly oldest: Statement };
   readonly #snapshot: Statement;
+  readonly #index: Statement;
   readonly #next: { readonly newest: Statement; readonly oldest: Statement };
   readonly #matching: Statement;
 
@@ -85,6 +86,7 @@ export class Search {
        AND (?6 = '' OR octet_length(head) > ${HEAD_BYTES_MAX} OR body IS NULL
             OR body LIKE ?6 OR head LIKE ?6)`,
     );
+    this.#index = database.prepare(`SELECT ${INDEX_COLUMNS} FROM actor WHERE seq = ?`);
     this.#snapshot = database.prepare(
       `SELECT ${SNAPSHOT_COLUMNS} FROM actor WHERE seq = ?`,
     );
@@ -103,25 +105,29 @@ export class Search {
     const hits = lists.length > 0 ? this.#leapfrog(lists, { walk, narrow }) : this.#all(kind, walk);
     const wanted = query.anyOf && new Set(query.anyOf);
     const snapshots: Snapshot[] = [];
-    let chars = 0;
+    let bytes = 0;
     let read = 0;
+    let skipped = 0;
     for (const seq of hits) {
-      if (snapshots.length === query.limit || chars > BATCH_CHARS_MAX) break;
-      if (read > FIND_VISITS_MAX * VISIT_CHARS) break;
-      const row = this.#snapshot.get(seq);
+      if (snapshots.length === query.limit || bytes >= PAGE_BYTES_MAX) break;
+      if (read > FIND_VISITS_MAX * VISIT_CHARS || skipped >= PAGE_BYTES_MAX) break;
+      const row = (query.indexOnly ? this.#index : this.#snapshot).get(seq);
       invariant(row !== undefined, `a posting of ${seq}, which is gone`); // (store.S6)
       const snapshot = readSnapshot(row, this.context);
       walk.visits += JUMP_VISITS;
       walk.at = walk.newest ? seq - 1 : seq + 1;
       const isMeant = wanted === undefined || snapshot.index.labels.some((one) => wanted.has(one));
-      if (!isMeant) continue;
+      if (!isMeant) {
+        skipped += snapshot.head.length + snapshot.body.length;
+        continue;
+      }
       if (query.text !== undefined) {
         const text = snapshot.head + snapshot.body;
         read += text.length;
         if (!text.toLowerCase().includes(query.text)) continue;
       }
       snapshots.push(snapshot);
-      chars += snapshot.body.length + snapshot.head.length;
+      bytes += bytesOfDraft(snapshot);
     }
     if (isOver(walk)) return { snapshots, cursor: null };
     return { snapshots, cursor: encodeCursor(walk.newest ? walk.at + 1 : walk.at - 1) };

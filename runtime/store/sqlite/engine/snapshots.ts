@@ -8,10 +8,13 @@ import type { Row } from "./database.ts";
 import type { Terms } from "./terms.ts";
 import { parseLabels } from "./writes.ts";
 
+const INDEXED = "id, kind, version, lane, rank, wake, expire, created, tally, labels";
+
 /** What {@link readSnapshot} reads, from `actor`. */
-export const SNAPSHOT_COLUMNS =
-  `id, kind, version, lane, rank, wake, expire, created, tally, labels, head,
+export const SNAPSHOT_COLUMNS = `${INDEXED}, head,
    ifnull(body, (SELECT apart.body FROM body AS apart WHERE apart.seq = actor.seq))`;
+/** The same with an empty head and body. */
+export const INDEX_COLUMNS = `${INDEXED}, '', ''`;
 
 /** The snapshot in a row of {@link SNAPSHOT_COLUMNS}. */
 export function readSnapshot(row: Row, context: { terms: Terms; shards: number }): Snapshot {
