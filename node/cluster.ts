@@ -5,7 +5,11 @@
  */
 import type { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { PeerSelector } from "../actors/dispatch/peer_selector.ts";
-import type { AttemptDispatch, RemoteExecutors } from "../actors/dispatch/remote_executors.ts";
+import type {
+  AttemptAbort,
+  AttemptDispatch,
+  RemoteExecutors,
+} from "../actors/dispatch/remote_executors.ts";
 import type { AttemptKey } from "../actors/executor/port.ts";
 import { laneOf } from "../actors/job/codec.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
@@ -162,7 +166,10 @@ export class NodeCluster {
   ): void {
     const { calls } = this.cluster;
     calls.serve(RUN, (dispatch) => mayWork() && dispatcher.accept(dispatch as AttemptDispatch));
-    calls.serve(ABORT, (key) => dispatcher.abort((key as AttemptKey).token));
+    calls.serve(ABORT, (body) => {
+      const { token, reason } = body as AttemptAbort;
+      dispatcher.abort(token, reason);
+    });
     calls.serve(CONFIRM, (key) => dispatcher.confirm(key as AttemptKey));
     calls.serve(CALENDAR, (update) => calendars.apply(update as CalendarUpdate));
     calls.serve(KEY, (update) => keys.apply(update as KeyUpdate));

@@ -4,10 +4,21 @@
  */
 import type { Submission, SubmissionScope } from "./submission.ts";
 
-/** What was asked for: name and options, and the payload, as JSON text; or why they can be none. */
-export type SubmitCall =
-  | { readonly kind: "submit"; readonly request: string; readonly payload: string }
-  | { readonly kind: "unfit"; readonly problem: string };
+/** A call whose arguments could be written as JSON. Steps store it in this form. */
+export interface JobRequestCall {
+  readonly kind: "submit";
+  /** Name and options, JSON text. */
+  readonly request: string;
+  /** JSON text. */
+  readonly payload: string;
+  /** The step that made the call, and the call's number within it; absent: it was made outside of steps. */
+  readonly step?: readonly [name: string, turn: number, call: number];
+  /** An earlier attempt made the call, in a step that it completed. */
+  readonly restored?: true;
+}
+
+/** A call, or why its arguments can't be written as JSON. */
+export type SubmitCall = JobRequestCall | { readonly kind: "unfit"; readonly problem: string };
 
 /** Where a call comes from. */
 export interface CallOrigin {
@@ -17,9 +28,12 @@ export interface CallOrigin {
   readonly traceparent?: string;
 }
 
-/** Reads the attempt's `count`-th call by the API's rules; throws a {@link SubmissionRefused} that says what is wrong. */
+/**
+ * Reads a call by the API's rules; throws a {@link SubmissionRefused} that says what is wrong. `count`: the attempt's
+ * calls outside of steps so far, including this one.
+ */
 export type ReadSubmission = (
-  call: Extract<SubmitCall, { readonly kind: "submit" }>,
+  call: JobRequestCall,
   origin: CallOrigin & { readonly count: number },
 ) => Submission;
 

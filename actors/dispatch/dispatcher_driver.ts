@@ -14,7 +14,10 @@
  *   dispatch.X6. An attempt goes to another node only when this one is full, its queue has no limit of its own, and
  *     that node accepts it: a full node refuses, and the job is due again as before.
  *   dispatch.X5. An attempt that is aborted while its steps are being read is never passed to the executor.
- *   dispatch.X7. What an attempt writes to its job's journals follows its start's commit (dispatch.PS2).
+ *   dispatch.X7. An attempt that is no longer its job's current one is aborted. The job's owner says so when it gives
+ *     the attempt up; since that message may be lost, every attempt in a cluster also asks, each `CHECK_EVERY_MS`.
+ *   dispatch.PS1. An attempt whose start is provisional has a slot until its start or its end is committed, so that a
+ *     crash repeats no more of them than there are slots.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -22,6 +25,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { JOURNAL_LINES_MAX, QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -36,16 +40,26 @@ import type {
   KeptStep,
 } from "../executor/port.ts";
 import type { JobEvents } from "../job/events.ts";
-import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
-import { LOG_STREAM } from "../job/state.ts";
-import { waitingForOwner } from "./owner_wait_driver.ts";
-import { ProvisionalStarts, type SignalJob } from "./provisional_starts.ts";
+import type {
+  AbortReason,
+  ExecutorPlace,
+  JobEffect,
+  JobMessage,
+  JobReply,
+} from "../job/messages.ts";
+import {
+  AttemptWriter,
+  type AttemptWriterOptions,
+  type SignalJob,
+} from "./attempt_writer_driver.ts";
 import type { AttemptDispatch, RemoteExecutors } from "./remote_executors.ts";
 import type { Slots } from "./slots.ts";
 import { decodeStep, encodeStep, stepStream } from "./step_journal.ts";
 
 /** How often an attempt's progress is sent to its job, ms. */
 export const PROGRESS_EVERY_MS = 250;
+/** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
+export const CHECK_EVERY_MS = 1_000;
 
 /** What the dispatcher needs of its node. */
 export interface DispatcherOptions {
@@ -72,23 +86,31 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   #executor: Executor | undefined;
   readonly #progress = new Map<string, { key: AttemptKey; percent: number }>();
   #progressTimed = false;
-  /** Number of steps stored so far, by token: beyond its bound the journal would drop the oldest. */
-  readonly #steps = new Map<string, number>();
-  /** The latest checkpoint, by token: one that is repeated must not overwrite a later one. */
-  readonly #checkpoints = new Map<string, string>();
-  /** The run of the job that each attempt belongs to, by token; absent: the first. */
-  readonly #runs = new Map<string, number>();
+  /** The writers of the running attempts, by token. */
+  readonly #writers = new ChurnMap<string, AttemptWriter>();
+  readonly #writerOptions: AttemptWriterOptions;
+  #checkTimed = false;
   /** Attempts whose steps are being read, by token: the executor does not have them yet (dispatch.X5). */
   readonly #preparing = new Map<string, AttemptKey>();
   /** Actors that are being woken for a slot of another node (dispatch.X6). */
   readonly #reservedRemotely = new Map<ActorId, ExecutorPlace>();
   /** Tokens of ended attempts whose jobs have not handled the end yet (dispatch.X1). */
   readonly #unacknowledged = new Set<string>();
-  readonly #provisional: ProvisionalStarts;
+  /** Tokens of attempts whose start is not committed yet (dispatch.PS1). */
+  readonly #provisional = new Set<string>();
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
-    this.#provisional = new ProvisionalStarts(options.signal);
+    const { clock, system, signal, log } = options;
+    this.#writerOptions = {
+      clock,
+      system,
+      signal,
+      isProvisional: (token) => this.#provisional.has(token),
+      outdated: ({ token }) => this.abort(token, "lost"), // (dispatch.X7)
+      logLost: ({ jobId }, error) =>
+        log("warn", "job log lines lost", { event: "job.log-lost", job: jobId, error }),
+    };
   }
 
   /** Tells whether an attempt of this lane may run before its start is committed: nobody counts it. */
@@ -134,7 +156,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     switch (effect.kind) {
       case "run": {
         const { order, repeated, boot, provisional } = effect;
-        if (provisional) this.#provisional.began(order.key.token);
+        if (provisional) this.#provisional.add(order.key.token);
         const dispatch = { order, repeated, lane: snapshot.index.lane };
         const { remote } = this.#options;
         if (remote === undefined || boot === remote.boot) return this.#run(dispatch);
@@ -142,8 +164,9 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
       }
       case "abort": {
         const { remote: away } = this.#options;
-        if (away && effect.boot !== away.boot) return away.abort(effect.boot, effect.key);
-        return this.abort(effect.key.token);
+        const { boot, key, reason } = effect;
+        if (away && boot !== away.boot) return away.abort(boot, { ...key, reason });
+        return this.abort(key.token, reason);
       }
       case "confirm": {
         const { remote: away } = this.#options;
@@ -185,85 +208,44 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   }
 
   log(key: AttemptKey, lines: readonly string[]): void {
-    if (!this.#options.slots.has(key.token)) return;
     const at = new Date(this.#options.clock.wallMs()).toISOString();
-    const entry = {
-      id: actorId(key.jobId),
-      stream: LOG_STREAM,
-      lines: lines.map((line) => `${at} ${line}`),
-    };
-    const append = () =>
-      this.#options.system.append(entry).catch((error) =>
-        this.#options.log("warn", "job log lines lost", {
-          event: "job.log-lost",
-          job: key.jobId,
-          error,
-        })
-      );
-    const committed = this.#provisional.committed(key); // (dispatch.X7)
-    if (committed === undefined) void append();
-    else void committed.then((isCommitted) => isCommitted && append());
+    this.#writers.get(key.token)?.log(lines.map((line) => `${at} ${line}`));
   }
 
-  async step(key: AttemptKey, name: string, result: string, turn?: number): Promise<void> {
-    // The journal doesn't tell which run a step belongs to, and the job may have started from scratch.
-    if (!this.#options.slots.has(key.token)) throw new Error("the attempt is over");
-    const stored = this.#steps.get(key.token) ?? 0;
-    if (stored >= JOURNAL_LINES_MAX) {
-      throw new Error(`a job can have ${JOURNAL_LINES_MAX} steps at most`);
-    }
-    this.#steps.set(key.token, stored + 1);
-    const lines = [encodeStep({ name, result, turn })];
-    const committed = await (this.#provisional.committed(key) ?? true); // (dispatch.X7)
-    const entry = { id: actorId(key.jobId), stream: stepStream(this.#runs.get(key.token)), lines };
-    const durable = committed && await this.#write(key, () => this.#options.system.append(entry));
-    if (!durable) {
-      throw new Error(`step ${name} could not be stored: this node no longer has the job`);
-    }
+  async step(key: AttemptKey, ...[name, result, turn, effects]: KeptStep): Promise<void> {
+    await this.#writerOf(key).step(encodeStep({ name, result, turn, effects }));
   }
 
   async checkpoint(key: AttemptKey, value: string): Promise<void> {
-    const { token } = key;
-    if (this.#options.slots.has(token)) this.#checkpoints.set(token, value);
-    let isStored = false;
-    await this.#write(key, () =>
-      new Promise((resolve) => {
-        const latest = this.#checkpoints.get(token) ?? value;
-        const message: JobMessage = { kind: "checkpoint", token, value: latest };
-        this.#options.signal(actorId(key.jobId), message, (settled) => {
-          isStored = settled.kind === "handled" && settled.reply?.kind !== "refused";
-          resolve(settled.kind !== "busy");
-        });
-      }));
-    if (!isStored) throw new Error("the checkpoint could not be stored");
+    await this.#writerOf(key).checkpoint(value);
   }
 
-  #write({ token }: AttemptKey, write: () => Promise<boolean>): Promise<boolean> {
-    const { clock, slots, remote } = this.#options;
-    return remote ? waitingForOwner(write, { clock, mayWait: () => slots.has(token) }) : write();
+  #writerOf({ token }: AttemptKey): AttemptWriter {
+    const writer = this.#writers.get(token);
+    if (writer === undefined) throw new Error("the attempt is over"); // (dispatch.X2)
+    return writer;
   }
 
   ended(key: AttemptKey, outcome: AttemptOutcome): void {
     const { slots } = this.#options;
-    if (!slots.has(key.token)) return;
+    const writer = this.#writers.get(key.token);
+    if (writer === undefined) return;
+    this.#writers.delete(key.token);
     const lane = this.#provisional.has(key.token)
       ? slots.endedUncommitted(key.token) // (dispatch.PS1)
       : slots.ended(key.token);
     // The progress of a postponed job still matters.
     if (isPostponed(outcome)) this.#sendProgress(key.token);
     this.#progress.delete(key.token);
-    this.#steps.delete(key.token);
-    this.#checkpoints.delete(key.token);
-    this.#runs.delete(key.token);
-    this.#provisional.ended(key.token);
     this.#unacknowledged.add(key.token);
-    this.#sendOutcome(key, outcome);
+    writer.end(outcome, (final) => this.#sendOutcome(key, final));
     if (lane !== undefined) this.#options.capacityFreed(lane);
   }
 
-  /** A job of any node was cancelled: stops its attempt here. */
-  abort(token: string): void {
-    this.#abort(token, "cancelled");
+  /** Stops an attempt of any node's job that runs here: the job was cancelled, or has given the attempt up as lost. */
+  abort(token: string, reason: AbortReason = "cancelled"): void {
+    // For its handler, a lost attempt is like a drained one: the job goes on elsewhere.
+    this.#abort(token, reason === "lost" ? "drain" : reason);
   }
 
   /** Asks every running attempt to stop, so that it can run elsewhere or later. */
@@ -274,10 +256,24 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   #run({ order, lane, repeated }: AttemptDispatch): void {
     const { token, jobId } = order.key;
     this.#options.slots.began(jobId, { token, lane });
-    if (order.run !== undefined) this.#runs.set(token, order.run);
+    const parts = { stepStream: stepStream(order.run), options: this.#writerOptions };
+    this.#writers.set(token, new AttemptWriter(order.key, parts));
+    if (this.#options.remote !== undefined) this.#checkLater();
     if (!repeated) return this.#executor?.run({ ...order, steps: [] });
     this.#preparing.set(token, order.key);
     void this.#runWithSteps(order);
+  }
+
+  /** Checks the attempts that run now, if they still do after a while (dispatch.X7). */
+  #checkLater(): void {
+    if (this.#checkTimed || this.#writers.size === 0) return;
+    this.#checkTimed = true;
+    const tokens = this.#writers.keys();
+    this.#options.clock.after(CHECK_EVERY_MS, () => {
+      this.#checkTimed = false;
+      for (const token of tokens) void this.#writers.get(token)?.check();
+      this.#checkLater();
+    });
   }
 
   /** It never began: the job may start at once, on any node with room. */
@@ -313,7 +309,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
       const report = { name: "StepJournalUnreadable", message: String(error) };
       return this.ended(order.key, { kind: "error", error: report, retryable: false });
     }
-    this.#steps.set(order.key.token, lines.length);
+    this.#writers.get(order.key.token)?.resumeAfter(lines.length);
     this.#executor?.run({ ...order, steps });
   }
 
@@ -360,7 +356,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
 
   /** The attempt's start was committed, alone or with its end, or never will be. */
   #startSettled(token: string): void {
-    this.#provisional.settled(token);
+    this.#provisional.delete(token);
     const lane = this.#options.slots.freed(token);
     if (lane !== undefined) this.#options.capacityFreed(lane);
   }

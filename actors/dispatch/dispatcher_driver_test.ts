@@ -9,7 +9,7 @@ import type { AttemptOrder, AttemptOutcome, Executor, KeptStep } from "../execut
 import { draftOfJob } from "../job/codec.ts";
 import type { JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import { jobIn } from "../job/testing/samples.ts";
-import { Dispatcher, PROGRESS_EVERY_MS } from "./dispatcher_driver.ts";
+import { CHECK_EVERY_MS, Dispatcher, PROGRESS_EVERY_MS } from "./dispatcher_driver.ts";
 import { Slots } from "./slots.ts";
 import { encodeStep } from "./step_journal.ts";
 
@@ -238,6 +238,8 @@ Deno.test("a drain ends attempts whose steps are read as never begun, and aborts
   assert.equal(message.outcome.begun, false);
   await clock.pass(10 * STORE_RETRY_MIN_MS);
   assert.ok(!events.includes("run t1"));
+  dispatcher.ended({ ...KEY, token: "t2" }, OK);
+  await clock.pass(CHECK_EVERY_MS);
   assert.equal(clock.timers, 0, "and the journal is not asked for ever");
 });
 
@@ -309,49 +311,59 @@ Deno.test("confirm() reports nothing about an attempt that runs, or whose end is
   assert.equal(sent.length, 0, "nobody may take it for unbegun");
 });
 
-Deno.test("step() resolves when its line is durable, and rejects when it is not (dispatch.X2)", async () => {
-  const { dispatcher, store, run, clock } = setup();
-  const late = (name: string) => Promise.all([dispatcher.step(KEY, name, "1"), clock.pass(11_000)]);
+Deno.test("step() resolves when its line is durable, and is refused after the attempt's end (dispatch.X2)", async () => {
+  const { dispatcher, store, run, answer } = setup();
   run();
   const seen: unknown[] = [];
   store.append = ({ stream, lines }) => {
     seen.push([stream, ...lines]);
     return Promise.resolve(true);
   };
-  await dispatcher.step(KEY, "charge", "7");
+  const stored = dispatcher.step(KEY, "charge", "7");
+  answer({ kind: "handled" });
+  await stored;
   assert.deepEqual(seen, [["step", '["charge",7]']]);
-  store.append = () => Promise.resolve(false);
-  await assert.rejects(late("b"), /no longer has the job/);
-  store.append = () => Promise.reject(UNAVAILABLE);
-  await assert.rejects(late("c"), { code: "unavailable" });
   dispatcher.ended(KEY, { kind: "cancelled" });
   await assert.rejects(dispatcher.step(KEY, "d", "1"), /the attempt is over/);
 });
 
+Deno.test("an attempt is aborted when its job has gone on without it, but not while nobody answers (dispatch.X7)", async () => {
+  const stale = { kind: "refused", state: "cancelled", why: "stale" } as const;
+  for (const last of [{ kind: "handled", reply: stale }, { kind: "missing" }] as const) {
+    const { clock, events, run, answer } = setup();
+    run();
+    for (const kind of ["handled", "busy", "unknown"] as const) {
+      await clock.pass(CHECK_EVERY_MS);
+      answer({ kind });
+    }
+    await clock.pass(CHECK_EVERY_MS);
+    assert.deepEqual(events, ["run t1"]);
+    answer(last);
+    assert.deepEqual(events, ["run t1", "abort t1 drain"]);
+  }
+});
+
 Deno.test("step() refuses a step that would push the first ones out of the journal", async () => {
-  const { dispatcher, store, run } = setup();
+  const { dispatcher, store, run, answer } = setup();
   const line = encodeStep({ name: "same", result: "1" });
   store.journal = () => Promise.resolve(Array(JOURNAL_LINES_MAX - 1).fill(line));
   run(true);
   await settle();
-  await dispatcher.step(KEY, "last", "1");
+  const last = dispatcher.step(KEY, "last", "1");
+  answer({ kind: "handled" });
+  await last;
   await assert.rejects(dispatcher.step(KEY, "one more", "1"), /steps at most/);
 });
 
-Deno.test("checkpoint() resolves when the job has committed it, and rejects otherwise (dispatch.X2)", async () => {
-  const { dispatcher, answer } = setup();
-  const checkpoint = () => dispatcher.checkpoint(KEY, "1");
-  const kept = checkpoint();
+Deno.test("checkpoint() resolves when the job has committed it, and rejects when the job refuses it (dispatch.X2)", async () => {
+  const { dispatcher, run, answer } = setup();
+  run();
+  const kept = dispatcher.checkpoint(KEY, "1");
   assert.deepEqual(answer({ kind: "handled" }), { kind: "checkpoint", token: "t1", value: "1" });
   await kept;
-  const refused = checkpoint();
+  const refused = dispatcher.checkpoint(KEY, "2");
   answer({ kind: "handled", reply: { kind: "refused", state: "failed", why: "stale" } });
   await assert.rejects(refused);
-  for (const kind of ["busy", "unknown", "missing", "crashed"] as const) {
-    const failed = checkpoint();
-    answer({ kind });
-    await assert.rejects(failed);
-  }
 });
 
 Deno.test("progress() is sent at most once per period, the latest value, and not after the end (dispatch.X3)", () => {
@@ -377,7 +389,7 @@ Deno.test("log() appends lines with their time; lines that could not be kept are
   const seen: string[] = [];
   store.append = ({ stream, lines }) => {
     seen.push(stream, ...lines);
-    return Promise.reject(UNAVAILABLE);
+    return Promise.reject(new Fault("store.x", "corrupt", { message: "injected" }));
   };
   dispatcher.log(KEY, ["hello"]);
   await settle();

@@ -55,7 +55,7 @@ function setup() {
   };
 }
 
-Deno.test("step() and log() wait until the start is committed, and keep their order (dispatch.X7, dispatch.PS2)", async () => {
+Deno.test("step() and log() wait until the start is committed, and keep their order (dispatch.AW5)", async () => {
   const { dispatcher, key, told, appended, answer, commit } = setup();
   const step = dispatcher.step(key, "charge", "1");
   dispatcher.log(key, ["first"]);
@@ -73,11 +73,11 @@ Deno.test("step() and log() wait until the start is committed, and keep their or
   ]);
 });
 
-Deno.test("step() is refused when the attempt is not its job's any more (dispatch.X7)", async () => {
+Deno.test("step() is refused when the attempt is not its job's any more (dispatch.AW1)", async () => {
   const { dispatcher, key, appended, answer } = setup();
   const step = dispatcher.step(key, "charge", "1");
   answer("refused");
-  await assert.rejects(step, /could not be stored/);
+  await assert.rejects(step, /no longer the job's current one/);
   assert.deepEqual(appended, []);
 });
 

@@ -1,10 +1,12 @@
 /**
  * StepJournal: the form of a durable step's result in a job's journal: `["name",result]`, followed by the number of the
- * name's use from the second on.
+ * name's use from the second on, or by that number and the step's effects. Version 0.2.0 skips the effects.
  * @module
  */
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
-import type { KeptStep } from "../executor/port.ts";
+import type { KeptStep, StepEffects } from "../executor/port.ts";
+
+type StoredStep = [name: string, result: unknown, turn?: number, effects?: StepEffects];
 
 /** The journal of steps that a job's attempts completed in its `run`th run from scratch. */
 export function stepStream(run = 1): string {
@@ -13,14 +15,23 @@ export function stepStream(run = 1): string {
 
 /** One line of the journal; `result` is JSON text. */
 export function encodeStep(
-  { name, result, turn }: { name: string; result: string; turn?: number | undefined },
+  { name, result, turn, effects }: {
+    name: string;
+    result: string;
+    turn?: number | undefined;
+    effects?: StepEffects | undefined;
+  },
 ): string {
-  return `[${JSON.stringify(name)},${result}${turn === undefined ? "" : `,${turn}`}]`;
+  const fields = [JSON.stringify(name), result];
+  if (turn !== undefined || effects !== undefined) fields.push(String(turn ?? 1));
+  if (effects !== undefined) fields.push(JSON.stringify(effects));
+  return `[${fields.join(",")}]`;
 }
 
 /** The step, its result as JSON text; throws for a line that `encodeStep` did not write. */
 export function decodeStep(line: string): KeptStep {
-  const [name, result, turn] = parseAsWritten(line) as [string, unknown, number?];
+  const [name, result, turn, effects] = parseAsWritten(line) as StoredStep;
   const text = JSON.stringify(result);
-  return turn === undefined ? [name, text] : [name, text, turn];
+  if (turn === undefined) return [name, text];
+  return effects === undefined ? [name, text, turn] : [name, text, turn, effects];
 }

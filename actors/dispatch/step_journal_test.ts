@@ -19,6 +19,13 @@ Deno.test("encodeStep() writes one readable line", () => {
   assert.ok(!encodeStep({ name: "a\nb", result: '"c\\nd"' }).includes("\n"));
 });
 
+Deno.test("a step's effects follow the fields that version 0.2.0 reads", () => {
+  const effects = { submitted: [], inner: [["in", 2]] } as const;
+  const line = encodeStep({ name: "out", result: "1.0", effects });
+  assert.equal(line, '["out",1.0,1,{"submitted":[],"inner":[["in",2]]}]');
+  assert.deepEqual(decodeStep(line), ["out", "1.0", 1, effects]);
+});
+
 Deno.test("decodeStep() throws on a line that encodeStep() did not write", () => {
   for (const line of ["", "{}", "[", "7"]) assert.throws(() => decodeStep(line), line);
 });

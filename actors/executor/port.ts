@@ -13,6 +13,7 @@
  * @module
  */
 import type { Submission, SubmissionScope } from "../continuation/submission.ts";
+import type { JobRequestCall } from "../continuation/submit_call.ts";
 import type { HandlerRetry } from "./define.ts";
 
 /** An attempt of a job: the job refuses reports with a stale `token`. */
@@ -25,9 +26,22 @@ export interface AttemptKey {
 
 /**
  * A completed step: its name, its result as JSON text, and the number of the name's use within its attempt; absent: the
- * first.
+ * first. `effects`: absent if it had none.
  */
-export type KeptStep = readonly [name: string, result: string, turn?: number];
+export type KeptStep = readonly [
+  name: string,
+  result: string,
+  turn?: number | undefined,
+  effects?: StepEffects | undefined,
+];
+
+/** What a step did through `ctx`: later attempts skip its code, and must still account for this. */
+export interface StepEffects {
+  /** Its calls of `ctx.submit`, except those that its completed inner steps have stored. */
+  readonly submitted: readonly JobRequestCall[];
+  /** The steps that were used inside it, at any depth. */
+  readonly inner: readonly (readonly [name: string, turn: number])[];
+}
 
 /** Everything that an attempt needs to run. */
 export interface AttemptOrder {
@@ -132,8 +146,8 @@ export interface AttemptReports {
   progress(key: AttemptKey, percent: number): void;
   /** Lines for the job's log, at most `LOG_LINE_CHARS_MAX` each. */
   log(key: AttemptKey, lines: readonly string[]): void;
-  /** The step `name` was completed with `result` (JSON text); `turn`: as in {@link KeptStep}. */
-  step(key: AttemptKey, name: string, result: string, turn?: number): Promise<void>;
+  /** A step was completed. */
+  step(key: AttemptKey, ...step: KeptStep): Promise<void>;
   /** Stores `value` (JSON text) for later attempts. */
   checkpoint(key: AttemptKey, value: string): Promise<void>;
   /** The attempt ended (executor.E1). */

@@ -82,12 +82,19 @@ export function ended(
 export function adopted(job: JobState, context: ReducerContext): JobStep {
   const running = job.running;
   if (running === null) return unchanged(job);
-  if (running.boot === context.boot || context.isAlive(running.boot)) {
-    const key = { jobId: context.id, attempt: running.number, token: running.token };
-    const { boot } = running;
+  const key = { jobId: context.id, attempt: running.number, token: running.token };
+  const { boot } = running;
+  if (boot === context.boot || context.isAlive(boot)) {
     const effects = [{ kind: "confirm", boot, key } as const, ...abortOf(running, key)];
     return { ...unchanged(job), effects };
   }
+  const step = givenUp(job, running, context);
+  // Its node may only be paused, or cut off from the store (dispatch.X7).
+  return { ...step, effects: [...step.effects, { kind: "abort", boot, key, reason: "lost" }] };
+}
+
+/** Ends an attempt whose node seems to be gone. */
+function givenUp(job: JobState, running: RunningAttempt, context: ReducerContext): JobStep {
   const { id, nowMs, chance } = context;
   const ending = { id, job, running, nowMs, chance };
   const error = {

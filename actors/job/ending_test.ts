@@ -227,6 +227,14 @@ Deno.test("adopted() takes an attempt of an ended instance for lost", () => {
   assert.match(job.error?.message ?? "", /node a went away/);
 });
 
+Deno.test("adopted() tells the node of a lost attempt to stop it, in case that node is alive (dispatch.X7)", () => {
+  const job = jobIn("running");
+  const { boot, token } = job.running ?? assert.fail();
+  const abort = adopted(job, { ...context, boot: "boot-2" as InstanceId }).effects.at(-1);
+  assert.ok(abort?.kind === "abort");
+  assert.deepEqual([abort.boot, abort.key.token, abort.reason], [boot, token, "lost"]);
+});
+
 Deno.test("adopted() does not count an armed start whose moment has not come", () => {
   const armed = {
     runAtMs: later + 30,

@@ -116,6 +116,9 @@ export const JOB_STATES = [
   "cancelled",
 ] as const;
 
+/** Why a job stops an attempt: a user cancelled the job, or the attempt's node was taken for dead. */
+export type AbortReason = "cancelled" | "lost";
+
 /** A job's effects. */
 export type JobEffect =
   /** Run an attempt on that instance; `repeated`: earlier ones may have stored steps. */
@@ -132,7 +135,7 @@ export type JobEffect =
     readonly kind: "abort";
     readonly boot: InstanceId;
     readonly key: AttemptKey;
-    readonly reason: "cancelled";
+    readonly reason: AbortReason;
   }
   /** That instance should be running the attempt: if it never began there, report its end. */
   | { readonly kind: "confirm"; readonly boot: InstanceId; readonly key: AttemptKey }

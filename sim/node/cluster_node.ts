@@ -7,7 +7,7 @@
  * @module
  */
 import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { RemoteExecutors } from "../../actors/dispatch/remote_executors.ts";
+import type { AttemptAbort, RemoteExecutors } from "../../actors/dispatch/remote_executors.ts";
 import type { AttemptKey } from "../../actors/executor/port.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
@@ -101,7 +101,10 @@ export class ClusterNode {
   join({ system, dispatcher, permits }: JoinedParts): void {
     this.cluster.join(system);
     const { calls } = this.cluster;
-    calls.serve(ABORT, (key) => dispatcher.abort((key as AttemptKey).token));
+    calls.serve(ABORT, (body) => {
+      const { token, reason } = body as AttemptAbort;
+      dispatcher.abort(token, reason);
+    });
     calls.serve(CONFIRM, (key) => dispatcher.confirm(key as AttemptKey));
     calls.serve(CLAIM, (call) => {
       const { queue, gates } = call as ClaimCall;

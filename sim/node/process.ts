@@ -245,7 +245,7 @@ export class SimProcess {
         const { key } = effect.order;
         this.#preparing.set(key.token, key);
         observe({ kind: "starting", boot, id, token: key.token, lane });
-      } else if (effect.kind === "abort") {
+      } else if (effect.kind === "abort" && effect.reason === "cancelled") {
         this.#endUnordered(effect.key.token, { kind: "cancelled" });
       }
       this.#dispatcher.perform(effect, snapshot);

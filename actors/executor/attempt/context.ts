@@ -17,7 +17,7 @@ import { createPostpone } from "../continuation/postpone.ts";
 import { type BigIntChoice, parseForeignJson, parseOwnJson } from "./bigint_json.ts";
 import { Date, Object } from "./primordials.ts";
 import type { CodeSpans } from "./spans.ts";
-import { createStep } from "./steps.ts";
+import { Steps } from "./steps.ts";
 import { createSubmit } from "../continuation/submit.ts";
 
 /** The part of an attempt's order that its `ctx` shows. */
@@ -86,6 +86,15 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
   let oddProgress = false;
   const log = boundedLog(sink.log);
   const fail = (error: Error) => sink.postpone(failureOf(error));
+  const steps = new Steps(facts.steps, {
+    signal,
+    spans,
+    bigint,
+    log,
+    fail,
+    keep: sink.step,
+    submit: sink.submit,
+  });
   const ctx: PlainContext = {
     jobId: facts.jobId,
     attempt: facts.attempt,
@@ -97,7 +106,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     parents: {},
     lastCheckpoint: facts.checkpoint === "null" ? null : parseOwnJson(facts.checkpoint, bigint),
     [SIGNAL]: signal,
-    step: createStep(facts.steps, { signal, spans, bigint, log, fail, keep: sink.step }),
+    step: ((name, fn) => steps.use(name, fn)) as HandlerContext["step"],
     async checkpoint(value) {
       const text = encodeJson(value, {
         ...{ charsMax: CHECKPOINT_CHARS_MAX, what: "the checkpoint" },
@@ -116,7 +125,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => sink.submit(call), log),
+    submit: createSubmit((call) => steps.submit(call), log),
     postpone: createPostpone((outcome) => sink.postpone(outcome), now),
     log,
   };

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import type { HandlerContext } from "../define.ts";
 import type { KeptStep } from "../port.ts";
 import type { CodeSpans } from "./spans.ts";
-import { createStep, StepRefusedError } from "./steps.ts";
+import { StepRefusedError, Steps } from "./steps.ts";
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
 function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
@@ -11,7 +12,8 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
   const controller = new AbortController();
   const stored = [...kept];
   let durable: () => Promise<void> = () => Promise.resolve();
-  const step = createStep(stored, {
+  const steps = new Steps(stored, {
+    submit: () => Promise.resolve("id"),
     signal: () => controller.signal,
     spans,
     log: (...parts) => logged.push(parts.join(" ")),
@@ -21,6 +23,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
       kept.push(step);
     },
   });
+  const step = steps.use.bind(steps) as HandlerContext["step"];
   const answer = (by: () => Promise<void>) => {
     durable = by;
   };

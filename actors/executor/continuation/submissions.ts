@@ -2,7 +2,8 @@
  * Submissions: the jobs that running attempts submit, held until the attempts end.
  *
  * Intuition: this class sits between the executor and the receiver of its reports. A submission is parsed and gets its
- * id at the call; the jobs are sent with a successful outcome, and dropped with any other.
+ * id at the call; the jobs are sent with a successful outcome, and dropped with any other. Submissions that
+ * were stored with a step come here again at the start of every later attempt (attempt/steps.ts).
  *
  * Invariants: executor.SU2. An attempt with a refused submission does not succeed. executor.SU3. The submissions of one
  * attempt fit into one commit. executor.SU4. Within an attempt no two submissions have one id. executor.SU5. No
@@ -38,10 +39,13 @@ export interface ReportsWithSubmit extends AttemptReports {
 interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   readonly submitter: SubmissionScope | undefined;
   readonly permissions: PermissionSet | null;
+  /** Calls outside of steps. */
   calls: number;
   actors: number;
   chars: number;
   readonly submissions: Map<string, Submission>;
+  /** Ids of the submissions that steps of earlier attempts made; null: none. */
+  restored: Set<string> | null;
   refusal: SubmissionRefused | undefined;
 }
 
@@ -62,6 +66,7 @@ export class Submissions {
       calls: 0,
       actors: 0,
       chars: 0,
+      restored: null,
       refusal: undefined,
       submissions: new Map(),
       ...(trace !== undefined && { traceparent: trace.parent }),
@@ -100,13 +105,18 @@ export class Submissions {
           "then retry the job",
       );
     }
-    const submission = this.read(call, { ...attempt, submitter, count: ++attempt.calls });
+    if (call.step === undefined) attempt.calls++;
+    const submission = this.read(call, { ...attempt, submitter, count: attempt.calls });
     const { permissions } = attempt;
     const why = permissions === null ? null : whyMayNotSubmit(submission.job, permissions); // (executor.SU5)
     if (why !== null) throw new SubmissionRefused(`name: ${why}`);
-    if (submissions.has(submission.id)) { // (executor.SU4)
-      throw new SubmissionRefused(`this attempt has submitted ${submission.id} already`);
+    const earlier = submissions.get(submission.id);
+    if (earlier !== undefined) {
+      // New code may submit the same key elsewhere than the step that stored it: that is still one job.
+      if (call.restored || attempt.restored?.delete(earlier.id)) return earlier;
+      throw new SubmissionRefused(`this attempt has submitted ${submission.id} already`); // (executor.SU4)
     }
+    if (call.restored) (attempt.restored ??= new Set()).add(submission.id);
     attempt.actors += draftCountOf(submission.job);
     attempt.chars += call.payload.length + call.request.length;
     if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.chars > SUBMITTED_CHARS_MAX) { // (executor.SU3)

@@ -127,10 +127,13 @@ export class Pool {
       case "log":
         return reports.log(key, report.lines);
       case "step":
-        return this.#answer(reports.step(key, report.name, report.result, report.turn), {
-          ticket,
-          request: report.request,
-        });
+        return this.#answer(
+          reports.step(key, report.name, report.result, report.turn, report.effects),
+          {
+            ticket,
+            request: report.request,
+          },
+        );
       case "checkpoint":
         return this.#answer(reports.checkpoint(key, report.value), {
           ticket,

@@ -9,12 +9,14 @@
  * @module
  */
 import { INSTANT_MS_END } from "../../../runtime/instant.ts";
+import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { RawDescription } from "../catalog/description.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
 import { isErrorReport } from "../attempt/error_report.ts";
 import { PAYLOAD_BYTES_MAX } from "../../job/spec.ts";
 import { POSTPONED_NAME } from "../../continuation/postponement.ts";
+import { SUBMITTED_ACTORS_MAX } from "../../continuation/submission.ts";
 import { SUBMIT_REQUEST_CHARS_MAX, type SubmitCall } from "../../continuation/submit_call.ts";
 import {
   type AttemptOutcome,
@@ -22,6 +24,7 @@ import {
   type ErrorReport,
   type KeptStep,
   RESULT_CHARS_MAX,
+  type StepEffects,
 } from "../port.ts";
 
 /** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
@@ -143,6 +146,7 @@ export type AttemptReport =
     readonly name: string;
     readonly result: string;
     readonly turn?: number;
+    readonly effects?: StepEffects;
   }
   | { readonly kind: "checkpoint"; readonly request: number; readonly value: string }
   | { readonly kind: "submit"; readonly request: number; readonly call: SubmitCall };
@@ -201,7 +205,8 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
     case "step":
       return Number.isInteger(value.request) && isText(value.name, TEXT_CHARS_MAX) &&
         isText(value.result, RESULT_CHARS_MAX) &&
-        (value.turn === undefined || Number.isInteger(value.turn));
+        (value.turn === undefined || Number.isInteger(value.turn)) &&
+        (value.effects === undefined || isStepEffects(value.effects));
     case "checkpoint":
       return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX);
     case "submit":
@@ -215,7 +220,23 @@ function isSubmitCall(value: unknown): value is SubmitCall {
   if (!isRecord(value)) return false;
   if (value.kind === "unfit") return isText(value.problem, TEXT_CHARS_MAX);
   return value.kind === "submit" && isText(value.request, SUBMIT_REQUEST_CHARS_MAX) &&
-    isText(value.payload, PAYLOAD_BYTES_MAX);
+    isText(value.payload, PAYLOAD_BYTES_MAX) &&
+    (value.step === undefined || isStepUse(value.step, 3));
+}
+
+function isStepEffects(value: unknown): value is StepEffects {
+  if (!isRecord(value)) return false;
+  const { submitted, inner } = value;
+  return Array.isArray(submitted) && submitted.length <= SUBMITTED_ACTORS_MAX &&
+    submitted.every((call) => isSubmitCall(call) && call.kind === "submit") &&
+    Array.isArray(inner) && inner.length <= JOURNAL_LINES_MAX &&
+    inner.every((use) => isStepUse(use, 2));
+}
+
+/** Tells whether `value` is a step's name followed by numbers, `length` items in all. */
+function isStepUse(value: unknown, length: number): boolean {
+  return Array.isArray(value) && value.length === length && isText(value[0], TEXT_CHARS_MAX) &&
+    value.slice(1).every(Number.isInteger);
 }
 
 /** Workers only report success, error and postponement; the host decides all other outcomes. */

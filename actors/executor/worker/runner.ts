@@ -213,11 +213,15 @@ export class Runner {
       sink: {
         progress: (percent) => attempt.over || outbox.progress(attempt, percent),
         log: (line) => attempt.over || outbox.log(attempt, line),
-        step: (name, result, turn) => {
-          const request = ++attempt.requests;
-          const nth = turn !== undefined && { turn };
-          return this.#keep(attempt, { kind: "step", request, name, result, ...nth });
-        },
+        step: (name, result, turn, effects) =>
+          this.#keep(attempt, {
+            kind: "step",
+            request: ++attempt.requests,
+            name,
+            result,
+            ...(turn !== undefined && { turn }),
+            ...(effects !== undefined && { effects }),
+          }),
         checkpoint: (value) => {
           const request = ++attempt.requests;
           return this.#keep(attempt, { kind: "checkpoint", request, value });

@@ -13,6 +13,7 @@
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import {
   type CallOrigin,
+  type JobRequestCall,
   type ReadSubmission,
   SubmissionRefused,
 } from "../../../actors/continuation/submit_call.ts";
@@ -71,6 +72,8 @@ const submissionSchema = z.strictObject({
 const NAME_CHARS = 20;
 
 type Origin = Parameters<ReadSubmission>[1];
+/** Calls in a step are numbered within it, so that skipping the step changes no other id. */
+type Place = NonNullable<JobRequestCall["step"]> | number;
 type Request = z.output<typeof submissionSchema>;
 
 /** Reads what handlers submit; `defaults` as for requests, `quotas` by their last count. */
@@ -106,7 +109,7 @@ export function readSubmission(
       job: made.template,
       runAtMs,
       delayMs,
-      ...naming(request, { origin, queue }),
+      ...naming(request, { origin, queue, place: call.step ?? origin.count }),
       ...(trace && { trace }),
     };
   };
@@ -129,9 +132,13 @@ function payloadOf(text: string): JsonPart {
 /** The submission's id, and how it comes to it. */
 function naming(
   { id, key, unique }: Request,
-  { origin, queue }: { readonly origin: Origin; readonly queue: string },
+  { origin, queue, place }: {
+    readonly origin: Origin;
+    readonly queue: string;
+    readonly place: Place;
+  },
 ): Pick<Submission, "id" | "relay"> {
-  const name = nameOf(origin, key);
+  const name = nameOf(origin, key ?? place);
   const parent = actorId(origin.jobId);
   const relayed = (own: string, gate: DedupRule | null = null) => ({
     id: actorId(own),
@@ -154,8 +161,8 @@ function naming(
   return made === undefined ? relayed(`~${name}`) : { id: made };
 }
 
-function nameOf({ jobId, submitter: { series }, count }: Origin, key?: string): string {
-  const text = JSON.stringify([jobId, series, key ?? count]);
+function nameOf({ jobId, submitter: { series } }: Origin, keyOrPlace: string | Place): string {
+  const text = JSON.stringify([jobId, series, keyOrPlace]);
   return sha256(text).slice(0, NAME_CHARS);
 }
 

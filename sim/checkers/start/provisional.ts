@@ -23,7 +23,7 @@ interface Uncommitted {
   readonly sinceMs: number;
 }
 
-/** job.J21, job.J22, dispatch.PS1, dispatch.PS2, actor.B4. */
+/** job.J21, job.J22, dispatch.PS1, dispatch.AW5, actor.B4. */
 export const provisional: Checker = {
   name: "provisional",
   proves:

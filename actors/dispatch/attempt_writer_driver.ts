@@ -1,0 +1,246 @@
+/**
+ * AttemptWriter: stores the steps, checkpoints and log lines of one attempt, and waits while that is impossible.
+ *
+ * Intuition: while the store is away or the job's shard moves, a refusal would fail the attempt and repeat the step's
+ * work. So a write is repeated until it succeeds, or until the job says that the attempt is no longer its current one.
+ * The store doesn't compare tokens when it adds journal lines, so the job is asked before each try of a step.
+ *
+ * Invariants:
+ *   dispatch.AW1. A write fails only if its attempt is no longer current, or with a fault that an operator must repair.
+ *   dispatch.AW2. Lines whose write had an unknown outcome are written again only if the journal doesn't have them.
+ *   dispatch.AW3. An attempt that times out after it had to wait for a write is interrupted: no attempt is used up.
+ *   dispatch.AW4. An attempt that may be repeated reports its end only after its pending steps and checkpoints.
+ *   dispatch.AW5. An attempt whose start is provisional writes nothing before that start is committed, so that the next
+ *     attempt looks for what it wrote.
+ * @module
+ */
+import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { JOURNAL_LINES_MAX, STORE_RETRY_MAX_MS, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { AttemptKey, AttemptOutcome } from "../executor/port.ts";
+import type { JobMessage, JobReply } from "../job/messages.ts";
+import { LOG_STREAM } from "../job/state.ts";
+
+/** A write that takes this long has waited for the store, even if it never failed, ms. */
+export const SLOW_WRITE_MS = 1_000;
+
+/** Sends a job a message about its own work. */
+export type SignalJob = (
+  id: ActorId,
+  message: JobMessage,
+  settle: (settled: MessageOutcome<JobReply>) => void,
+) => void;
+
+/** What the writers of a node share. */
+export interface AttemptWriterOptions {
+  readonly clock: Clock;
+  readonly system: Pick<ActorSystem, "append" | "journal">;
+  readonly signal: SignalJob;
+  /** Tells whether the start of the attempt `token` is not committed yet. */
+  readonly isProvisional: (token: string) => boolean;
+  /** Called once, when the attempt is found not to be its job's current one. */
+  readonly outdated: (key: AttemptKey) => void;
+  readonly logLost: (key: AttemptKey, error: unknown) => void;
+}
+
+/** The job's answer about an attempt; `unknown`: there was none. */
+type Standing = "current" | "outdated" | "unknown";
+
+/** Lines that are added to a journal together. */
+interface Batch {
+  readonly lines: readonly string[];
+  /** A write of them had an unknown outcome. */
+  mayBeStored: boolean;
+}
+
+/** One per running attempt. */
+export class AttemptWriter {
+  readonly #options: AttemptWriterOptions;
+  readonly #stepStream: string;
+  /** Lines in the journal of steps, including those on their way: beyond its bound it would drop the oldest. */
+  #steps = 0;
+  /** The latest checkpoint: one that is repeated must not overwrite a later one. */
+  #checkpoint = "null";
+  /** Log lines that wait, with their numbers in the order of the calls; null: none do. */
+  #backlog: (Batch & { readonly number: number })[] | null = null;
+  #logCalls = 0;
+  /** Steps and checkpoints that are not stored yet. */
+  #pending = 0;
+  /** Since when there have been any (monotonic, ms). */
+  #pendingSinceMs = 0;
+  #hasWaited = false;
+  #whenStored: (() => void) | null = null;
+  #asking: Promise<Standing> | null = null;
+  #isOutdated = false;
+  #hasReportedEnd = false;
+
+  constructor(
+    readonly key: AttemptKey,
+    { stepStream, options }: { stepStream: string; options: AttemptWriterOptions },
+  ) {
+    this.#stepStream = stepStream;
+    this.#options = options;
+  }
+
+  /** Earlier attempts have stored so many steps. */
+  resumeAfter(steps: number): void {
+    this.#steps = steps;
+  }
+
+  /** Adds a line to the journal of steps; resolves when it is durable (dispatch.AW1). */
+  async step(line: string): Promise<void> {
+    if (this.#steps >= JOURNAL_LINES_MAX) {
+      throw new Error(`a job can have ${JOURNAL_LINES_MAX} steps at most`);
+    }
+    this.#steps++;
+    const batch: Batch = { lines: [line], mayBeStored: false };
+    await this.#persist(async () =>
+      await this.check() === "current" && await this.#append(this.#stepStream, [batch])
+    );
+  }
+
+  /** Resolves when this checkpoint, or a later one, is durable (dispatch.AW1). */
+  async checkpoint(value: string): Promise<void> {
+    this.#checkpoint = value;
+    const { token } = this.key;
+    await this.#persist(async () =>
+      await this.#send({ kind: "checkpoint", token, value: this.#checkpoint }) === "current"
+    );
+  }
+
+  /** Adds lines to the job's log: at once, or in their order as soon as that is possible. */
+  log(lines: readonly string[]): void {
+    const batch = { lines, mayBeStored: false, number: this.#logCalls++ };
+    if (this.#backlog !== null || this.#options.isProvisional(this.key.token)) {
+      return this.#logLater(batch); // (dispatch.AW5)
+    }
+    this.#append(LOG_STREAM, [batch]).then(
+      (isStored) => isStored || this.#logLater(batch),
+      (error) => this.#options.logLost(this.key, error),
+    );
+  }
+
+  /** Asks the job whether this attempt is its current one. That also commits a provisional start (dispatch.AW5). */
+  check(): Promise<Standing> {
+    if (this.#isOutdated) return Promise.resolve("outdated");
+    return this.#asking ??= this.#send({ kind: "commit-start", token: this.key.token })
+      .finally(() => this.#asking = null);
+  }
+
+  /** The attempt has ended: calls `report` with the outcome that its job should get (dispatch.AW3, dispatch.AW4). */
+  end(outcome: AttemptOutcome, report: (outcome: AttemptOutcome) => void): void {
+    const finish = () => {
+      this.#hasReportedEnd = true;
+      report(outcome.kind === "timeout" && this.#hasWaited ? TIMED_OUT_WAITING : outcome);
+    };
+    if (this.#pending === 0 || outcome.kind === "ok" || outcome.kind === "cancelled") finish();
+    else this.#whenStored = finish;
+  }
+
+  /** Repeats `write` until it returns true. */
+  async #persist(write: () => Promise<boolean>): Promise<void> {
+    const { clock } = this.#options;
+    if (this.#pending++ === 0) this.#pendingSinceMs = clock.monotonicMs();
+    try {
+      for (let failures = 0; !await write(); failures++) {
+        if (this.#isOutdated || this.#hasReportedEnd) {
+          throw new Error("the attempt is no longer the job's current one");
+        }
+        this.#hasWaited = true;
+        await this.#pause(failures);
+      }
+    } finally {
+      this.#hasWaited ||= clock.monotonicMs() - this.#pendingSinceMs >= SLOW_WRITE_MS;
+      this.#pendingSinceMs = clock.monotonicMs();
+      if (--this.#pending === 0) this.#whenStored?.();
+    }
+  }
+
+  #logLater(batch: Batch & { readonly number: number }): void {
+    const isFlushing = this.#backlog !== null;
+    const backlog = this.#backlog ??= [];
+    backlog.splice(backlog.findLastIndex(({ number }) => number < batch.number) + 1, 0, batch);
+    // The journal would drop the oldest lines anyway.
+    let lines = backlog.reduce((sum, { lines }) => sum + lines.length, 0);
+    while (lines - backlog[0]!.lines.length >= JOURNAL_LINES_MAX) {
+      lines -= backlog.shift()!.lines.length;
+    }
+    if (isFlushing) return;
+    this.#flushLog().catch((error) => {
+      this.#backlog = null;
+      this.#options.logLost(this.key, error);
+    });
+  }
+
+  async #flushLog(): Promise<void> {
+    let failures = 0;
+    while (this.#backlog?.length) {
+      const standing = await this.check();
+      // A job that has handled the attempt's own end calls it outdated, too: then its last lines get one more try.
+      const mayWrite = standing !== "unknown" && !this.#isOutdated;
+      const batches = [...this.#backlog];
+      if (mayWrite && await this.#append(LOG_STREAM, batches)) {
+        this.#backlog = this.#backlog.filter((batch) => !batches.includes(batch));
+      } else if (standing === "outdated") {
+        throw new Error("the attempt is no longer the job's current one");
+      } else await this.#pause(failures++);
+    }
+    this.#backlog = null;
+  }
+
+  /** One try to add `batches` to a journal; false: it has to be repeated (dispatch.AW2). */
+  async #append(stream: string, batches: readonly Batch[]): Promise<boolean> {
+    const { system } = this.#options;
+    const id = actorId(this.key.jobId);
+    try {
+      let missing = batches;
+      if (batches.some(({ mayBeStored }) => mayBeStored)) {
+        const journal = await system.journal({ id, stream, after: 0, limit: JOURNAL_LINES_MAX });
+        const stored = new Set(journal.map(({ text }) => text));
+        missing = batches.filter((batch) => !batch.mayBeStored || !stored.has(batch.lines.at(-1)!));
+      }
+      const lines = missing.flatMap((batch) => batch.lines).slice(-JOURNAL_LINES_MAX);
+      return lines.length === 0 || await system.append({ id, stream, lines });
+    } catch (error) {
+      if (!(error instanceof Fault) || !error.retryable) throw error;
+      if (error.ambiguous) { for (const batch of batches) batch.mayBeStored = true; }
+      return false;
+    }
+  }
+
+  /** Sends the job a message that it accepts only from its current attempt. */
+  #send(message: JobMessage): Promise<Standing> {
+    return new Promise((resolve) =>
+      this.#options.signal(actorId(this.key.jobId), message, (settled) => {
+        const standing = standingOf(settled);
+        if (standing === "outdated" && !this.#isOutdated && !this.#hasReportedEnd) {
+          this.#isOutdated = true;
+          this.#options.outdated(this.key);
+        }
+        resolve(standing);
+      })
+    );
+  }
+
+  #pause(failures: number): Promise<void> {
+    const delayMs = Math.min(STORE_RETRY_MIN_MS * 2 ** failures, STORE_RETRY_MAX_MS / 2);
+    return new Promise((resume) => this.#options.clock.after(delayMs, resume));
+  }
+}
+
+const TIMED_OUT_WAITING: AttemptOutcome = {
+  kind: "interrupted",
+  error: {
+    name: "AttemptInterrupted",
+    message: "the attempt timed out after it had to wait for the store",
+  },
+};
+
+function standingOf(settled: MessageOutcome<JobReply>): Standing {
+  if (settled.kind === "missing") return "outdated";
+  if (settled.kind !== "handled") return "unknown";
+  return settled.reply?.kind === "refused" ? "outdated" : "current";
+}
