@@ -79,11 +79,19 @@ async function fromBullMq(url: string): Promise<void> {
   assert.match(`${refused.code} ${refused.err}`, /^1 nothing is imported: workers of mail/);
   await worker.close();
   await eventually(async () => await mail.getWorkersCount() === 0 || undefined, { what: "none" });
+  // Bull 4 leaves these keys for a queue with two jobs.
+  await redis.send("SET bull:legacy:id 2");
+  await redis.send("LPUSH bull:legacy:wait 1 2");
   const changes = async () => /rdb_changes\S+/.exec(await redis.info("persistence"))![0];
   const before = await changes();
 
   const skipped = await importTwice(url, redis.url);
-  assert.deepEqual(skipped, ["mail/child", "mail/parent", "{ticks}/local"]);
+  assert.deepEqual(skipped, [
+    "legacy (2 unfinished)",
+    "mail/child",
+    "mail/parent",
+    "{ticks}/local",
+  ]);
   assert.equal(await changes(), before, "migrate.M3");
   const jobs = await numbered(url, "mail");
   assert.deepEqual(
@@ -120,18 +128,26 @@ async function fromPgBoss(url: string): Promise<void> {
   const startAfter = iso(Date.now() + DAY_MS);
   const kinds = [{}, { startAfter }, { priority: 100 }];
   await boss.insert("bill", NUMBERS.slice(1).map((n) => ({ data: { n }, ...kinds[n % 3] })));
+  const stale = await boss.send("bill", { n: -2 }, {
+    startAfter: iso(Date.now() - DAY_MS),
+    retentionSeconds: 1,
+  });
   await boss.schedule("bill", "0 2 29 2 *", { all: true }, { tz: "Asia/Tokyo", key: "leap" });
   const refused = await runCli("import", postgres.url, "--url", url);
   assert.match(`${refused.code} ${refused.err}`, /^1 nothing is imported: pg-boss is connected/);
   await runCli("queue", "bill", "--pause", "--url", url);
 
-  assert.deepEqual(await importTwice(url, postgres.url, "--force"), [`bill/${active}`]);
+  assert.deepEqual(
+    await importTwice(url, postgres.url, "--force"),
+    [`bill/${active}`, `bill/${stale}`].sort(),
+  );
   const jobs = await numbered(url, "bill");
   assert.deepEqual(
     jobs.slice(0, 3).map(({ priority, retry, timeout }) => [priority, retry?.attempts, timeout]),
     [[0, 4, 7_200_000], [0, 5, 7_200_000], [1, 5, 7_200_000]],
   );
   assert.equal(jobs[1]!.runAt, startAfter);
+  assert.equal(jobs[1]!.expiresAt, iso(Date.parse(startAfter) + 14 * DAY_MS));
   const { nextAt, job } = await createClient({ url }).schedules.get("pg-boss:bill:leap");
   assert.match(String(nextAt), /-02-28T17:00:00/);
   assert.deepEqual((job as { payload: unknown }).payload, { all: true });

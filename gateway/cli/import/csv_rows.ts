@@ -9,7 +9,7 @@
 import { trimmed } from "../../../runtime/files/text.ts";
 import { isName } from "./columns.ts";
 import { csvParser } from "./deps.ts";
-import { FileError, orFileError } from "./file_error.ts";
+import { NoHeaderError, orFileError } from "./file_error.ts";
 
 /** A row, and the line of the file on which it begins. */
 export interface Row {
@@ -34,7 +34,7 @@ const SEPARATOR_LINE = /^sep=(.)\n/i;
 /** The header is among the first rows. */
 const HEADER_ROW_MAX = 30;
 
-/** Reads `text`; `named`: the table need not say the jobs' names. Rejects with a {@link FileError}. */
+/** Reads `text`; `named`: the table need not say the jobs' names. Rejects with a FileError. */
 export async function readTable(text: string, named: boolean): Promise<Table> {
   const lines = text.replace(/\r\n?/g, "\n");
   const [, told] = SEPARATOR_LINE.exec(lines) ?? [];
@@ -74,7 +74,7 @@ function findHeader(read: ReadRows, separators: readonly string[], named: boolea
     }
   }
   if (best !== undefined) return best;
-  throw new FileError(
+  throw new NoHeaderError(
     "is neither JSON nor a table of jobs: no row has a column called name; " +
       "--name HANDLER says it for all rows",
   );

@@ -8,6 +8,9 @@ export class FileError extends Error {
   override readonly name = "FileError";
 }
 
+/** No row is the header of a table of jobs, so the text may be something else. */
+export class NoHeaderError extends FileError {}
+
 /** What `read` gives; where it throws, a {@link FileError} says `problem` and why. */
 export function orFileError<Value>(problem: string, read: () => Value): Value {
   try {

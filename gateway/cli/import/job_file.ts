@@ -12,8 +12,9 @@ import { LINE_END } from "../../../runtime/files/text.ts";
 import { parseAsWritten } from "../../../runtime/json/numbers.ts";
 import type { TextInput } from "../world.ts";
 import { itemsOfPage, jobRequestOf } from "./exported.ts";
-import { FileError } from "./file_error.ts";
+import { FileError, NoHeaderError } from "./file_error.ts";
 import { type JobTable, readJobTable, type TableOptions } from "./job_table.ts";
+import { refuseCrontab, refuseOtherYaml } from "./other_formats.ts";
 import { readYaml } from "./yaml.ts";
 
 /** A job as the file says it, or what is wrong with it. */
@@ -75,6 +76,8 @@ export async function* jobsOf(input: TextInput, options: FileOptions): AsyncGene
     }
   }
   if (whole === null) return;
+  // A pipe may have nothing to pass on, but an empty file is most likely an export that failed.
+  if (chars === 0 && input.bytes !== null) throw new FileError("is empty");
   const items = await itemsOf(whole.join("\n"), options);
   for (const item of items) yield { ...item, chars: chars / items.length, bytesRead };
 }
@@ -101,6 +104,7 @@ const FENCE = /^(\s*)```\w*([^\S\n]*\n[^]*\n)```\s*$/;
 
 async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
   const text = whole.replace(FENCE, "$1$2");
+  refuseOtherYaml(text);
   switch (text.trimStart().charAt(0)) {
     case "":
       return [];
@@ -126,8 +130,9 @@ async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
     // Above an array, or the first job, there may be a comment.
     if (/^(?:\s*(?:\/[/*]|#|```).*\n)+\s*\[/.test(text)) return arrayItems(text);
     const lines = jobLines(text);
-    if (lines === null) throw error;
-    return lines;
+    if (lines !== null) return lines;
+    if (error instanceof NoHeaderError) refuseCrontab(text);
+    throw error;
   }
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { TextInput } from "../world.ts";
 import { jobsOf } from "./job_file.ts";
+import { schedulesOf } from "./schedule_file.ts";
 
 function inputOf(text: string, pieceChars = 7): TextInput {
   return {
@@ -43,7 +44,12 @@ Deno.test("jobsOf() takes a job a line, over several lines, in an array, or in a
     assert.equal(jobs.length, 2, text);
     assert.match(jobs[0] ?? "", /^{"name":"a","payload":{"n":1.50?/);
   }
-  for (const none of ["[]", "", " \n\r\n"]) assert.deepEqual(await found(none), []);
+  assert.deepEqual(await found("[]"), []);
+  for (const none of ["", " \n\r\n"]) {
+    await assert.rejects(found(none), /is empty/);
+    const piped = jobsOf({ ...inputOf(none), bytes: null }, { table: () => {} });
+    assert.deepEqual(await Array.fromAsync(piped), []);
+  }
 });
 
 Deno.test("jobsOf() takes YAML: a list, one job, or several documents", async () => {
@@ -85,4 +91,26 @@ Deno.test("jobsOf() says what is wrong with a file once", async () => {
   for (const [text, message] of cases) {
     await assert.rejects(found(text), { name: "FileError", message }, text);
   }
+});
+
+Deno.test("jobsOf() and schedulesOf() name the files of other schedulers", async () => {
+  const cronJob = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  schedule: '0 2 * * *'\n";
+  const cases: [string, RegExp][] = [
+    [cronJob, /is a Kubernetes CronJob/],
+    [`---\napiVersion: v1\nkind: Secret\n---\n${cronJob}`, /is a Kubernetes CronJob/],
+    ['{\n "apiVersion": "v1",\n "items": [{"kind": "CronJob"}]\n}', /is a Kubernetes CronJob/],
+    ["# jobs\nreport:\n  cron: '0 2 * * *'\n  class: Report\n", /--source sidekiq/],
+    ["- name: report\n  cron: '0 2 * * *'\n  class: Report\n", /--source sidekiq/],
+    [":concurrency: 5\n:schedule:\n  Poll: {every: 1h}\n", /--source sidekiq/],
+    ["Bill::Run:\r\n  every: 1h\r\n", /--source sidekiq/],
+    ["MAILTO=ops\n0 2 * * * backup\n", /--source crontab/],
+  ];
+  for (const [text, message] of cases) {
+    await assert.rejects(found(text), message, text);
+    await assert.rejects(schedulesOf("a.yaml", text), message, text);
+  }
+  const job = `name: deploy\npayload:\n  class: A\n  every: 1h\n  ${
+    cronJob.replaceAll("\n", "\n  ")
+  }`;
+  assert.match((await found(job)).join(), /^1 {"name":"deploy"/);
 });

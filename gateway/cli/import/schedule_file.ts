@@ -9,6 +9,7 @@ import { parseAsWritten } from "../../../runtime/json/numbers.ts";
 import type { Document } from "../../client.ts";
 import { itemsOfPage, scheduleRequestOf } from "./exported.ts";
 import { FileError, orFileError } from "./file_error.ts";
+import { refuseCrontab, refuseOtherYaml } from "./other_formats.ts";
 import { readYaml } from "./yaml.ts";
 
 /** The endings of such files. */
@@ -22,14 +23,10 @@ export interface FileSchedule {
   readonly paused: { readonly note: string | null } | null;
 }
 
-/** A line of crontab(5): when, then a command. No line of JSON or YAML begins so. */
-const CRONTAB = /^(?:@[a-z]+|[\d*][\d*,/-]*(?:[ \t]+[\w*,/-]+){4})[ \t]+\S/m;
-
 /** The schedules of `text`. Rejects with a {@link FileError}. */
 export async function schedulesOf(path: string, text: string): Promise<readonly FileSchedule[]> {
-  if (CRONTAB.test(text)) {
-    throw new FileError("is a crontab: orrery import FILE --source crontab reads it");
-  }
+  refuseCrontab(text);
+  refuseOtherYaml(text);
   const values = await valuesOf(path, text);
   if (values.length === 0) throw new FileError("has no schedule");
   const found = values.flat().flatMap((value) => itemsOfPage(value, "schedules"));

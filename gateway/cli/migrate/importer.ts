@@ -111,7 +111,7 @@ export class Importer {
       return { createdAt, nextAt: first?.["at"] ?? null, warnings };
     }
     if (paused) {
-      await schedules.put(id, { ...request, startAt: HELD_UNTIL });
+      await schedules.put(id, { ...request, startAt: HELD_UNTIL, endAt: HELD_UNTIL });
       await schedules.pause(id, "disabled when it was imported");
     }
     return await schedules.put(id, request);

@@ -55,6 +55,19 @@ Deno.test("import lets no disabled schedule fire, wherever it is cut off (migrat
   }
 });
 
+Deno.test("import keeps the start and the end of a Sidekiq schedule, also of a disabled one", async () => {
+  const { run, ask } = importing();
+  const bounds = 'first_at: "2027-02-09T19:00:00Z", last_at: "2027/02/10 00:00:00 +0100"';
+  const text = `a: {every: [1h, {${bounds}}]}
+b: {every: [1h, {${bounds}, times: 3}], enabled: false}
+c: {every: [1h, {last_in: 2d}]}`;
+  assert.match((await run(text, SIDEKIQ)).said, /c: `last_in`[^]*2 schedules imported, 1 skipped/);
+  const { nextAt, endAt } = (await ask("GET /schedule/sidekiq:a")).json;
+  assert.deepEqual([nextAt, endAt], ["2027-02-09T19:00:00.000Z", "2027-02-09T23:00:00.000Z"]);
+  const disabled = (await ask("GET /schedule/sidekiq:b")).json;
+  assert.deepEqual([disabled["state"], disabled["endAt"], disabled["count"]], ["paused", endAt, 3]);
+});
+
 Deno.test("import refuses what it cannot read, and repeats no password", async () => {
   for (
     const [text, args, expected] of [

@@ -16,7 +16,7 @@ import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../client/bulk.ts";
 import { EXIT, readCount, type RunProgram, type Values } from "../command.ts";
 import { connect } from "../connection.ts";
 import { problemText } from "../error_text.ts";
-import { FileError } from "../import/file_error.ts";
+import { FileError, NoHeaderError } from "../import/file_error.ts";
 import { type FileJob, type FileOptions, jobsOf } from "../import/job_file.ts";
 import type { JobTable, TableOptions } from "../import/job_table.ts";
 import { Progress } from "../progress.ts";
@@ -78,9 +78,10 @@ export const importJobs: RunProgram = async (plan, world) => {
     const excel = /\.csv$/i.test(path) && error instanceof TextError
       ? " (in Excel: CSV UTF-8)"
       : "";
-    const other = /cron|schedul|sidekiq|^-$/i.test(path) && before === ""
-      ? "\nFor schedules, add --source crontab or --source sidekiq."
-      : "";
+    const other =
+      /cron|schedul|sidekiq|^-$/i.test(path) && before === "" && error instanceof NoHeaderError
+        ? "\nFor schedules, add --source crontab or --source sidekiq."
+        : "";
     throw new Error(`${path}: ${error.message}${excel}${before}${other}`);
   } finally {
     progress.end();

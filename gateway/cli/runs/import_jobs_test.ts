@@ -144,12 +144,13 @@ Deno.test("import tells what may be meant otherwise, with its line; a file may h
   assert.deepEqual(JSON.parse(printed[0] ?? "").warnings, [warning]);
   const many = await imported(setup(), '{"name":"a","timeout":30}\n'.repeat(30));
   assert.deepEqual([many.complaints.length, many.complaints.at(-1)], [21, "and more like these"]);
-  const none = await imported(setup(), "\n");
+  const none = await imported(setup(), "[]\n");
   assert.deepEqual([none.code, none.complaints], [0, ["there are no jobs in it"]]);
 });
 
 Deno.test("import names a file that it cannot understand, once", async () => {
   const cases: [string, string[], RegExp][] = [
+    ["\n", ["--dry-run"], /^jobs: is empty$/],
     ["a;b\n1;2", [], /^jobs: is neither JSON nor a table/],
     ["name;n\na;1.234", [], /^jobs: line 2: 1\.234 may be/],
     ["name;n\na;1", ["--decimal", "dot"], /^--decimal takes point or comma$/],

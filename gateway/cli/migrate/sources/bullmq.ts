@@ -55,14 +55,17 @@ export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGene
 
 async function* entriesOf(redis: Redis, options: StoreOptions): AsyncGenerator<Entry> {
   const { prefix = "bull", queue: only } = options;
-  const found = new Set<string>();
-  for await (const keys of redis.scanStream({ match: "*:*:meta", count: SCAN_KEYS })) {
-    for (const key of keys as string[]) found.add(key.slice(0, -":meta".length));
-  }
-  const queues = [...found].filter((key) => key.startsWith(`${prefix}:`))
-    .map((key) => key.slice(prefix.length + 1)).filter((name) => name === (only ?? name)).sort();
-  if (queues.length === 0) {
-    const others = found.size === 0 ? "" : `, but ${[...found].sort().slice(0, 10).join(", ")}`;
+  const chosen = (keys: readonly string[]) =>
+    keys.filter((key) => key.startsWith(`${prefix}:`)).map((key) => key.slice(prefix.length + 1))
+      .filter((name) => name === (only ?? name));
+  const current = await queuesWith(redis, "meta");
+  // Bull, the predecessor of BullMQ, has the same counter of ids, but no `meta`.
+  const old = (await queuesWith(redis, "id"))
+    .filter((key) => !current.some((queue) => `${key}:`.startsWith(`${queue}:`)));
+  const [queues, oldQueues] = [chosen(current), chosen(old)];
+  if (queues.length + oldQueues.length === 0) {
+    const found = [...current, ...old];
+    const others = found.length === 0 ? "" : `, but ${found.slice(0, 10).join(", ")}`;
     throw new Error(
       `there is no queue ${prefix}:${
         only ?? "*"
@@ -75,6 +78,36 @@ async function* entriesOf(redis: Redis, options: StoreOptions): AsyncGenerator<E
     yield { kind: "note", from: "Redis", text };
   }
   for (const queue of queues) yield* queueOf(redis, { ...options, prefix, queue });
+  for (const queue of oldQueues) yield await oldQueueEntry(redis, { prefix, queue });
+}
+
+/** The queues that have the key `name`, each with its prefix, sorted. */
+async function queuesWith(redis: Redis, name: string): Promise<string[]> {
+  const found = new Set<string>();
+  for await (const keys of redis.scanStream({ match: `*:*:${name}`, count: SCAN_KEYS })) {
+    for (const key of keys as string[]) found.add(key.slice(0, -`:${name}`.length));
+  }
+  return [...found].sort();
+}
+
+/** A queue of Bull 3 or 4 is named, with what is left in it. */
+async function oldQueueEntry(
+  redis: Redis,
+  { prefix, queue }: { readonly prefix: string; readonly queue: string },
+): Promise<Entry> {
+  const key = (name: string) => `${prefix}:${queue}:${name}`;
+  const counts = await answers<number>(redis.multi([
+    ...["active", "paused", "wait"].map((name) => ["llen", key(name)]),
+    ["zcard", key("delayed")],
+  ]));
+  const unfinished = counts.reduce((sum, count) => sum + count);
+  const what = "is a queue of Bull 3 or 4, not of BullMQ";
+  if (unfinished === 0) return { kind: "note", from: queue, text: `${what}, and has no jobs left` };
+  return {
+    kind: "skipped",
+    from: `${queue} (${unfinished} unfinished)`,
+    why: `${what}: let Bull finish its jobs, and create schedules for its repeatable jobs`,
+  };
 }
 
 /** Workers name their connections after their queue. Some hosts don't allow the question. */

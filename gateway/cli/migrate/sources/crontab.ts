@@ -32,6 +32,13 @@ const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)(\d|_|$)/i;
 /** Such a variable only says where a secret is. */
 const PLACE_NAME = /_(FILE|PATH|DIR)$/i;
 const URL_WITH_PASSWORD = /:\/\/[^/@:\s]*:[^/@\s]+@/;
+/** A word that could be a user, and after it one that could be a command. */
+const USER_AND_COMMAND = /^([a-z_][\w.-]{0,31})[ \t]+([\w/.~$[({]\S*)/i;
+/** Programs and words of the shell that are commonly followed by a command, a file or a word. */
+const PROGRAMS =
+  /^(cd|test|if|for|echo|exec|export|source|sleep|env|sudo|nice|ionice|nohup|time|timeout|flock|chronic|run-parts|(ba|da|z)?sh|php|python|perl|ruby|java|bundle|rake|rails|npm|npx|yarn|deno|docker|kubectl|systemctl|service|certbot|logrotate|find|rm|cp|mv|touch|cat|tar|rsync|curl|wget)[\d.]*$/;
+/** These are also common names of users. */
+const PROGRAMS_OR_USERS = /^(node|git)$/;
 
 /** The entries of `text`. Throws {@link FileError} when it is no crontab, or another kind than was said. */
 export function crontabEntries(text: string, options: CrontabOptions): Entry[] {
@@ -74,6 +81,7 @@ function scheduleOf(line: string, context: LineContext): Entry {
   if (!HOME) throw new Unsupported("runs in its user's home folder: name that with --home");
   const notes = [
     `runs as the node's user in ${HOME}, if executors.command.allow has ${SHELL}`,
+    ...(options.user === undefined ? userNotes(command) : []),
     ...(MAILTO ? ["output goes to the job's log, not to MAILTO; alerts tell of failures"] : []),
   ];
   const jitter = Number(RANDOM_DELAY) > 0 ? `${RANDOM_DELAY}m` : undefined;
@@ -109,6 +117,16 @@ function taskOf(line: string, { from, options: { user } }: LineContext) {
   const command = user === undefined ? rest : others;
   if (/^(-|$)/.test(command)) throw new Unsupported("has no command, or flags before it");
   return { cron: rule.replace("@midnight", "@daily").replace(/\s+/g, " "), rest: command };
+}
+
+/** `monitor /opt/daily.sh` and `php /srv/a.php` have the same form: only the name tells a user from a program. */
+function userNotes(command: string): string[] {
+  const [, first, second = ""] = USER_AND_COMMAND.exec(command) ?? [];
+  if (first === undefined || PROGRAMS.test(first)) return [];
+  if (PROGRAMS_OR_USERS.test(first) && /\.[cm]?js$|^(pull|fetch|gc)$/.test(second)) return [];
+  return [
+    `${first} is run as the program. If it is a user, as in /etc/cron.d, import with --user ${first}`,
+  ];
 }
 
 /** The first `%` without a backslash ends the command; the rest is its input, in which `%` ends a line. */

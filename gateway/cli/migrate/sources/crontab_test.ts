@@ -45,3 +45,24 @@ Deno.test("crontabEntries() guesses no user, zone, home or sixth field", () => {
   assert.match(read("0 0 3 * * MON-FRI a")[0]!, /more than five/);
   assert.throws(() => read("export A=1\n@daily a"), /line 1 is neither/);
 });
+
+Deno.test("crontabEntries() names --user where the first word may be a user", () => {
+  const noted = (command: string, options = {}) =>
+    /--user (\w+)/.exec(
+      JSON.stringify(crontabEntries(`19 0 * * * ${command}`, { ...OPTIONS, ...options })),
+    )?.[1];
+  const users = ["monitor /opt/a.sh", "deploy cd /app && make", "pg\t[ -x a ] && a", "node npm t"];
+  assert.deepEqual(users.map((line) => noted(line)), ["monitor", "deploy", "pg", "node"]);
+  for (
+    const line of [
+      "php /srv/a.php",
+      "python3.12 a.py",
+      "node /srv/a.js",
+      "/opt/a.sh b",
+      "backup --all",
+      "backup > /dev/null",
+      "A=1 backup all",
+    ]
+  ) assert.equal(noted(line), undefined, line);
+  assert.equal(noted("monitor check all", { user: "monitor" }), undefined);
+});

@@ -22,11 +22,12 @@ type Columns<Name extends string, Value> = Readonly<Partial<Record<Name, Value>>
 export type Row =
   & { readonly name: string; readonly options?: object; readonly group?: { readonly id: string } }
   & Columns<"id" | "data" | "state" | "startafter" | "startedon" | "expirein" | "policy", string>
-  & Columns<"singletonkey" | "groupid" | "deadletter" | "event", string>
+  & Columns<"singletonkey" | "groupid" | "deadletter" | "event" | "keepuntil", string>
   & Columns<"key" | "kind" | "cron" | "timezone" | "missed", string>
   & Columns<"priority" | "retrylimit" | "retrycount" | "retrydelay" | "retrydelaymax", number>
   & Columns<"expireseconds" | "expireinseconds" | "expireinminutes" | "expireinhours", number>
-  & Columns<"retrybackoff" | "blocked" | "blocking", boolean>;
+  & Columns<"retentionseconds" | "retentionminutes" | "retentionhours" | "retentiondays", number>
+  & Columns<"retrybackoff" | "blocked" | "blocking" | "oncomplete", boolean>;
 
 interface Context extends StoreOptions {
   readonly levels: ReadonlyMap<string, ReadonlyMap<number, number>>;
@@ -35,6 +36,8 @@ interface Context extends StoreOptions {
 
 /** Policies under which one job of each `singletonKey` is active at a time. */
 const ONE_AT_A_TIME = ["singleton", "stately", "exclusive", "key_strict_fifo"];
+/** The API takes no later times. */
+const EXPIRY_MS_MAX = Date.UTC(2199, 0);
 
 /** A row from its JSON, without nulls. */
 export function rowOf({ fields, data }: { readonly fields: object; readonly data?: unknown }): Row {
@@ -74,14 +77,40 @@ export function jobEntry(row: Row, context: Context): Entry {
       }
       if (made > retrylimit) throw new Unsupported("has expired in its last attempt");
     }
+    const expires = expiryOf(row, context);
     const notes: string[] = [];
     const due = Date.parse(startafter) > context.nowMs ? "delayed" : "waiting";
     return {
       ...{ kind: "job", from, notes, group: `${name}, ${made > 0 ? "retrying" : due}` },
       id: context.idPrefix + idOf(`${name}:${id}`),
-      job: { ...fieldsOf(row, { context, made, notes }), runAt: instantOf(startafter) },
+      job: {
+        ...fieldsOf(row, { context, made, notes }),
+        runAt: instantOf(startafter),
+        ...given({ expires }),
+      },
     };
   });
+}
+
+/** pg-boss discards a job that still waits at its `keep_until`. Throws {@link Unsupported} if this one can't run. */
+function expiryOf(
+  { keepuntil = "", startafter = "" }: Row,
+  { nowMs }: Context,
+): string | undefined {
+  const untilMs = Date.parse(keepuntil);
+  if (untilMs <= Math.max(nowMs, Date.parse(startafter))) {
+    throw new Unsupported("is past its retention (keep_until): pg-boss would discard it");
+  }
+  // It may be `infinity`.
+  return untilMs < EXPIRY_MS_MAX ? instantOf(untilMs) : undefined;
+}
+
+/** How long the job of a schedule may wait. */
+function retentionOf(row: Row): string | undefined {
+  const { retentiondays = 0, retentionhours = 0, retentionminutes = 0, retentionseconds } = row;
+  const seconds = retentiondays * 86_400 || retentionhours * 3_600 || retentionminutes * 60 ||
+    retentionseconds;
+  return seconds ? `${seconds}s` : undefined;
 }
 
 /** What a schedule becomes; its job has the queue's settings where it has none. */
@@ -99,7 +128,10 @@ export function scheduleEntry(row: Row, context: Context): Entry {
         ...{ timezone, overlap: "allow" },
         misfire: { policy: "fire-once", ...(terms.missed !== "once" && { window: "1m" }) },
       },
-      job: fieldsOf(terms, { context, made: 0, notes }),
+      job: {
+        ...fieldsOf(terms, { context, made: 0, notes }),
+        ...given({ expires: retentionOf(terms) }),
+      },
     };
   });
 }
@@ -122,6 +154,7 @@ function fieldsOf(row: Row, { context, made, notes }: JobContext): JobFields {
   const key = isSingle ? singletonkey ?? "default" : row.groupid ?? row.group?.id;
   if (singletonkey !== undefined && !isSingle) notes.push("its singletonKey is not imported");
   if (row.deadletter !== undefined) notes.push("stays as failed, without a dead letter queue");
+  if (row.oncomplete) notes.push("onComplete is not imported: use a webhook or a flow's callback");
   return {
     name: context.name ?? nameOf(name),
     queue: nameOf(name),

@@ -4,6 +4,7 @@
  * The class is the handler, and `args` the payload.
  * @module
  */
+import { InvalidRuleError } from "../../../../actors/schedule/recurrence/occurrence.ts";
 import type { Document } from "../../../client.ts";
 import { given } from "../../command.ts";
 import { FileError } from "../../import/file_error.ts";
@@ -21,6 +22,8 @@ const KNOWN: readonly string[] = [
   ...["name", "namespace", "class", "klass", "queue", "args", "retry", "status", "enabled"],
   ...["rails_env", "description", "active_job", "symbolize_args", "source"],
 ];
+/** Options of rufus-scheduler that are imported; they follow a rule, as in `every: [1h, {times: 3}]`. */
+const BOUNDS: readonly string[] = ["first_at", "last_at", "times"];
 const ERB = "has Ruby in it: import what `erb FILE` prints";
 
 type Options = SourceOptions & { readonly nowMs: number };
@@ -86,20 +89,25 @@ function convert(
   }
   const [value, ...more] = [item[rule]].flat();
   const text = typeof value === "string" ? value : JSON.stringify(value ?? null);
-  const notes = [item, ...more].flatMap((part) => Object.keys(settingsOf(part)))
-    .filter((key) => !KNOWN.includes(key)).map((key) => `${key} is not imported`);
+  const ruleOptions: Document = Object.assign({}, ...more.map(settingsOf));
+  const notes = [
+    ...Object.keys(item).filter((key) => !KNOWN.includes(key)),
+    ...Object.keys(ruleOptions).filter((key) => !BOUNDS.includes(key)),
+  ].map((key) => `${key} is not imported`);
   const job = jobOf({ class: item["klass"] ?? from, ...item }, notes);
   const paused = /^:?disabled$/i.test(String(status)) || enabled === false;
   if (rule === "at") {
     if (paused) throw new Unsupported("is disabled");
-    const runAt = momentOf(text, options);
+    const runAt = momentOf("at", text, options);
+    if (Date.parse(runAt) <= options.nowMs) throw new Unsupported("its time has passed");
     return { kind: "job", from, id, notes, group: from, job: { ...job, runAt } };
   }
   if (paused) notes.push("is disabled, and imported paused");
   if (rule === "interval") notes.push("its interval counts from start to start, without overlap");
-  const { cron, zone } = rule === "cron" ? fugitCron(text) : {};
+  const { cron, zone } = rule === "cron" ? fugitCron(text, notes) : {};
   const timing = {
     ...(cron === undefined ? { every: fugitMs(text) } : { cron, timezone: zoneOf(zone, options) }),
+    ...boundsOf(ruleOptions, options),
     overlap: rule === "interval" ? "skip" : "allow",
     misfire: { policy: "fire-once", window: "1m" },
   };
@@ -120,13 +128,30 @@ function jobOf({ class: name, queue, args, retry }: Document, notes: string[]): 
   };
 }
 
-function momentOf(text: string, { timezone, nowMs }: Options): string {
-  if (!/^\d{4}[-/]/.test(text)) throw new Unsupported("write `at` as 2027-02-01 09:00");
+/** When a schedule begins and ends. */
+function boundsOf(ruleOptions: Document, options: Options): Document {
+  const { first_at, last_at, times } = ruleOptions;
+  const relative = ["last_in", "last"].find((key) => ruleOptions[key] != null);
+  if (relative !== undefined) {
+    throw new Unsupported(`\`${relative}\` ends it after Sidekiq's start: write a time as last_at`);
+  }
+  const startAt = first_at == null ? undefined : momentOf("first_at", String(first_at), options);
+  const endAt = last_at == null ? undefined : momentOf("last_at", String(last_at), options);
+  if (endAt !== undefined && Date.parse(endAt) <= options.nowMs) {
+    throw new Unsupported("its last_at has passed");
+  }
+  return given({ startAt, endAt, count: times ?? undefined });
+}
+
+/** Ruby also writes the zone as a word of its own: `2027-02-01 09:00:00 +0100`. */
+function momentOf(key: string, text: string, options: Options): string {
+  if (!/^\d{4}[-/]/.test(text)) throw new Unsupported(`write \`${key}\` as 2027-02-01 09:00`);
+  const [, time = text, timezone = options.timezone] =
+    /^(.+) (?![AP]M$)([A-Z][\w+/-]+|[+-]\d\d:?\d\d)$/.exec(text) ?? [];
   try {
-    const moment = timeOf("at", text, { timezone, order: "day" });
-    if (Date.parse(moment) <= nowMs) throw new Unsupported("its time has passed");
-    return moment;
+    return timeOf(key, time, { timezone, order: "day" });
   } catch (error) {
-    throw error instanceof FileError ? new Unsupported(error.message) : error;
+    const isOfText = error instanceof FileError || error instanceof InvalidRuleError;
+    throw isOfText ? new Unsupported(error.message) : error;
   }
 }

@@ -54,11 +54,35 @@ Deno.test("fugitCron() translates common rules, and refuses other words", () => 
     "0 0 */1 * 1": "0 0 * * 1",
     "0 0 -2 * *": "0 0 L-1 * *",
     "0 0 * * fri#last": "0 0 * * friL",
+    "0 8 * * 1/2": "0 8 * * 1",
+    "0 22-2 * * *": "0 22,23,0,1,2 * * *",
+    "0 9 * * fri-mon": "0 9 * * 5,6,0,1",
+    "0 24 * * *": "0 0 * * *",
+    "50-10/10 18-24/3 * nov-feb *": "50,0,10 18,21,0 * 11,12,1,2 *",
+    "*/90 * 25-L * *": "0 * 25-31 * *",
+    "0 0 1,-3--1 * *": "0 0 1,L-2,L-1,L * *",
+    "0 0 9 * * MON-FRI": "0 0 9 * * MON-FRI",
+    "every month": "0 0 1 * *",
+    "every Monday": "0 0 * * 1",
+    "every day at 9am and 5pm": "0 9,17 * * *",
+    "every month on the 1st and last at 10:30": "30 10 1,L * *",
+    "every fri to mon at noon": "0 12 * * 5,6,0,1",
   };
   for (const [text, cron] of Object.entries(rules)) assert.equal(fugitCron(text).cron, cron);
   for (const text of ["every 90 minutes", "every day at 12am", "every other day"]) {
     assert.throws(() => fugitCron(text), /not understood/);
   }
+});
+
+Deno.test("fugitCron() finds a zone of any form, and says what cron can't express", () => {
+  for (const zone of ["CET", "Japan", "EST5EDT", "Etc/GMT+3", "America/Port-au-Prince", "+0900"]) {
+    assert.deepEqual(fugitCron(`0 3 * * * ${zone}`), { cron: "0 3 * * *", zone });
+  }
+  const notes: string[] = [];
+  fugitCron("0 8 * * mon/2", notes);
+  assert.match(notes.join(), /ignores the step.*on mon every week/);
+  assert.throws(() => fugitCron("0 8 * * mon%2"), /rrule/);
+  assert.throws(() => fugitCron("every day at 9:15 and 17:30"), /its own entry/);
 });
 
 Deno.test("fugitMs() adds up the parts of a duration, and takes no month for a minute", () => {
