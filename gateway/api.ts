@@ -67,7 +67,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...schedulesRoutes(services, parts),
     ...flowRoutes(new FlowParser(defaultsOf(parts))),
     ...failureRoutes(alerts.settings, clock),
-    ...alertSettingsRoutes(alerts.settings, parts.webhooks ?? NO_WEBHOOK_RULES),
+    ...alertSettingsRoutes(alerts, parts.webhooks ?? NO_WEBHOOK_RULES),
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
     historyRoute(services.history),

@@ -113,8 +113,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
     const header = (name: string) =>
       mails.map(({ text }) => new RegExp(`^${name}: (.*)$`, "mi").exec(text)?.[1]);
-    assert.match(header("Subject")[0] ?? "", /^\[Orrery\] Firing: job\.failed/);
-    assert.match(header("Subject")[1] ?? "", /^\[Orrery\] Resolved: job\.failed/);
+    assert.match(header("Subject")[0] ?? "", /^\[Orrery\] A job failed in queue/);
+    assert.match(header("Subject")[1] ?? "", /^\[Orrery\] Resolved: A job failed/);
     const [first, second] = header("References");
     assert.ok(first !== undefined && first === second);
     assert.ok(mails[0]?.text.includes("no money"));

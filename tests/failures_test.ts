@@ -176,7 +176,7 @@ Deno.test("a rule and a channel work as soon as they are set, but not for a sile
   assert.match(await told(1), /Stripe: declined.*jobs\.example\/#\/jobs\/loud/);
   assert.doesNotMatch(await told(1), /known/);
   await alerts.rules.delete("failed");
-  assert.match(await told(2), /Closed: job\.failed/);
+  assert.match(await told(2), /Closed: A job failed/);
 });
 
 Deno.test("a channel of the API reaches no private address unless the node allows it", async () => {

@@ -55,7 +55,7 @@ export function alertEventsOf(
     if (!before.breached.includes(level)) add(kind, "firing", missText(level, after));
     if (kind === "schedule.missed") continue;
     if (isMet(level, after) && (!isMet(level, before) || !before.breached.includes(level))) {
-      add(kind, "resolved", `${spec.name} is late, but there`);
+      add(kind, "resolved", `${spec.name} has ${level === "start" ? "started" : "finished"} late`);
     }
   }
   const hasSucceeded = after.state === "completed" && before.state !== "completed";
@@ -63,7 +63,7 @@ export function alertEventsOf(
     add("schedule.missed", "resolved", `${spec.name} has succeeded`);
   }
   if (hasSucceeded && wasRetried(after)) {
-    add("job.failed", "resolved", `${spec.name} has completed after all`);
+    add("job.failed", "resolved", `${spec.name} has completed after a retry`);
   }
   return events;
 }
@@ -101,5 +101,5 @@ function missText(level: ServiceLevel, { spec, state }: JobState): string {
   const what = { start: "start", finish: "end", success: "succeed" }[level];
   const withinMs =
     { start: startWithinMs, finish: finishWithinMs, success: succeedWithinMs }[level];
-  return `${spec.name} did not ${what} within ${withinMs} ms; it is ${state}`;
+  return `${spec.name} did not ${what} within ${(withinMs ?? 0) / 1_000} s; it is ${state}`;
 }

@@ -101,20 +101,36 @@ export function keyOf({ incident, installation }: AlertNotification): string {
   return installation === undefined ? incident : `${installation}/${incident}`;
 }
 
-/** How things stand, in a word. */
-export function headingOf({ status, quieted }: AlertNotification): string {
-  return status === "firing" ? "Firing" : quieted ? "Closed" : "Resolved";
+/** What happened, as the beginning of a sentence. */
+const HEADLINES: Readonly<Record<AlertKind, string>> = {
+  "job.failed": "A job failed",
+  "sla.start": "A job did not start on time",
+  "sla.finish": "A job did not finish on time",
+  "schedule.missed": "A scheduled run was missed",
+  "schedule.paused": "A schedule was paused",
+  "queue.backlog": "Jobs are waiting",
+  "failure-rate": "Many jobs are failing",
+  "node.lost": "A node is down",
+  "shard.quarantined": "Stored data can't be processed",
+  "webhook.paused": "A webhook was paused",
+  "store.down": "The store was unreachable",
+};
+
+/** What the incident is about, and whether it is over: `Resolved: A job failed in queue mail`. */
+export function headingOf({ kind, labels, status, quieted, test }: AlertNotification): string {
+  const end = status === "firing" ? "" : quieted ? "Closed: " : "Resolved: ";
+  if (test === true) return `${end}Test message from Orrery`;
+  const queue = labels.queue === undefined ? "" : ` in queue ${labels.queue}`;
+  const schedule = labels.schedule === undefined ? "" : ` (${labels.schedule})`;
+  return `${end}${HEADLINES[kind]}${queue}${schedule}`;
 }
 
-/** One line: `Resolved: job.failed, queue=default name=pay: pay failed after 3 attempts …`. */
+/** One line: `A job failed in queue mail, 2 times: pay failed after 3 attempts …`. */
 export function summaryOf(notification: AlertNotification): string {
-  const { kind, labels, last, count, test } = notification;
-  const named = Object.entries(labels).map(([name, value]) => `${name}=${value}`).join(" ");
-  const where = named === "" ? "" : `, ${named}`;
-  const times = count > 1 ? ` (${count} times)` : "";
-  const mark = test === true ? "Test: " : "";
-  const what = `${mark}${headingOf(notification)}: ${kind}${where}${times}`;
-  return oneLine(`${what}: ${last.message}`);
+  const { last, count, status } = notification;
+  const times = count > 1 ? `, ${count} times` : "";
+  const joint = status === "firing" ? ":" : ". Update:";
+  return oneLine(`${headingOf(notification)}${times}${joint} ${last.message}`);
 }
 
 /** The rest, line by line: since when, what of. */
@@ -123,7 +139,7 @@ export function detailsOf(notification: AlertNotification): readonly string[] {
     notification;
   const more = open > subjects.length ? ` and ${open - subjects.length} more` : "";
   return [
-    `Rule: ${rule}`,
+    `Rule: ${rule} (${notification.kind})`,
     `Since: ${new Date(openedAtMs).toISOString()}`,
     ...(resolvedAtMs === null ? [] : [`Until: ${new Date(resolvedAtMs).toISOString()}`]),
     ...(count > 1

@@ -68,6 +68,9 @@ export const alertResponseSchema = z.strictObject({
       told: statusName.nullable(),
       at: moment,
       jobId: jobId.nullable().meta({ description: "The job that is telling it." }),
+      state: z.enum(["sending", "retrying", "failed", "delivered", "silenced"])
+        .meta({ description: "The state of the latest notification." }),
+      error: z.string().nullable().meta({ description: "Why it has not arrived." }),
     }),
   ),
 }).meta({ id: "Alert" });

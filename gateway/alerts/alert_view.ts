@@ -2,13 +2,13 @@
  * AlertView: an incident as users see it.
  * @module
  */
-import type { IncidentState } from "../../actors/alert/incident/state.ts";
+import type { ChannelState, IncidentState } from "../../actors/alert/incident/state.ts";
 import { type Sample, severityOf, SUBJECTS_SHOWN_MAX } from "../../actors/alert/notification.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 import type { ChannelTest, IncidentRecord } from "../../services/alerts/alert_service.ts";
 
 /** The JSON of an incident, as seen at `nowMs`. */
-export function alertView({ id, incident }: IncidentRecord, nowMs: number) {
+export function alertView({ id, incident, errors }: IncidentRecord, nowMs: number) {
   const { subject, status, episode, count, open, openMore, first, last } = incident;
   return {
     id,
@@ -26,7 +26,7 @@ export function alertView({ id, incident }: IncidentRecord, nowMs: number) {
     openedAt: iso(incident.openedAtMs),
     resolvedAt: isoOrNull(incident.resolvedAtMs),
     silence: silenceView(incident, nowMs),
-    channels: channelsView(incident),
+    channels: channelsView(incident, errors),
   };
 }
 
@@ -48,11 +48,19 @@ function silenceView({ silence }: IncidentState, nowMs: number) {
   return { until: iso(silence.untilMs), note: silence.note };
 }
 
-function channelsView({ channels }: IncidentState) {
+function channelsView({ channels }: IncidentState, errors: IncidentRecord["errors"]) {
   return Object.fromEntries(
-    Object.entries(channels).map(([name, { told, atMs, job }]) => [
-      name,
-      { told, at: iso(atMs), jobId: job?.id ?? null },
-    ]),
+    Object.entries(channels).map(([name, channel]) => {
+      const { told, atMs, job, failedJobId } = channel;
+      const error = errors.get(job?.id ?? failedJobId ?? "") ?? null;
+      const state = deliveryState(channel, error);
+      return [name, { told, at: iso(atMs), jobId: job?.id ?? null, state, error }];
+    }),
   );
+}
+
+function deliveryState({ told, job, failedAtMs }: ChannelState, error: string | null) {
+  if (job !== null) return error === null ? "sending" as const : "retrying" as const;
+  if (failedAtMs !== undefined) return "failed" as const;
+  return told === null ? "silenced" as const : "delivered" as const;
 }

@@ -9,6 +9,9 @@ import { type AlertChannel, secretOfChannel } from "../../actors/alert/channel.t
 import type { StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { mailbox, PAGERDUTY_URL } from "../../config/alerts/channels.ts";
 import { z } from "../../deps.ts";
+import type { FailedDelivery } from "../../services/alerts/delivery_errors.ts";
+import { iso } from "../schemas/moment.ts";
+import { moment } from "../schemas/responses.ts";
 import { type Checked, refused } from "../schemas/validate.ts";
 import { addressProblem } from "../webhooks/webhook_request.ts";
 
@@ -49,6 +52,8 @@ export const channelResponseSchema = z.strictObject({
   from: z.string().optional(),
   to: z.array(z.string()).optional(),
   requireTls: z.boolean().optional(),
+  lastError: z.strictObject({ message: z.string(), at: moment, jobId: z.string() }).nullable()
+    .meta({ description: "Why the latest delivery or test failed; null after a success." }),
 }).meta({ id: "AlertChannel" });
 
 /** What is stored for a request; `before`: the channel that it replaces (alert.AS5). */
@@ -96,7 +101,7 @@ function mailServerProblem(text: string): string | null {
 }
 
 /** What may be known of a channel (alert.AS5). */
-export function channelView(channel: AlertChannel) {
+export function channelView(channel: AlertChannel, failed: FailedDelivery | null) {
   const { type, url } = channel;
   const urls = url.kind !== "plain"
     ? []
@@ -108,5 +113,6 @@ export function channelView(channel: AlertChannel) {
     host: urls.map((one) => new URL(one).host).join(" ") || null,
     hasSecret: secretOfChannel(channel) !== null,
     ...(type === "email" && { from: channel.from, to: channel.to, requireTls: channel.requireTls }),
+    lastError: failed && { message: failed.message, at: iso(failed.atMs), jobId: failed.jobId },
   };
 }

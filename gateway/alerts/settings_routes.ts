@@ -5,6 +5,7 @@
 import { channelOfStored } from "../../actors/alert/settings/stored_channel.ts";
 import { rule } from "../../config/alerts/rules.ts";
 import { z } from "../../deps.ts";
+import type { AlertService } from "../../services/alerts/alert_service.ts";
 import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { invalid } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
@@ -35,8 +36,8 @@ const params = z.strictObject({
 export const ruleSchema = rule.meta({ id: "AlertRuleRequest" });
 
 /** The routes; they go before `/alerts/{id}`. */
-export function alertSettingsRoutes(settings: AlertSettingsService, rules: WebhookRules): Route[] {
-  return [...ruleRoutes(settings), ...channelRoutes(settings, rules)];
+export function alertSettingsRoutes(alerts: AlertService, rules: WebhookRules): Route[] {
+  return [...ruleRoutes(alerts.settings), ...channelRoutes(alerts, rules)];
 }
 
 function ruleRoutes(settings: AlertSettingsService): Route[] {
@@ -82,7 +83,8 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
   ];
 }
 
-function channelRoutes(settings: AlertSettingsService, { allowHttp }: WebhookRules): Route[] {
+function channelRoutes(alerts: AlertService, { allowHttp }: WebhookRules): Route[] {
+  const { settings } = alerts;
   const list = z.strictObject({ channels: z.array(channelResponseSchema) });
   return [
     route({
@@ -95,12 +97,12 @@ function channelRoutes(settings: AlertSettingsService, { allowHttp }: WebhookRul
       responses: { 200: { description: "All channels", schema: list } },
       handle: async () => {
         await settings.read();
-        const channels = Object.entries(settings.channels()).map(([name, one]) => ({
+        const channels = Object.entries(settings.channels()).map(async ([name, one]) => ({
           name,
-          ...channelView(one),
+          ...channelView(one, await alerts.lastError(name)),
           source: sourceOf(settings.isInFile("channel", name)),
         }));
-        return { channels };
+        return { channels: await Promise.all(channels) };
       },
     }),
     route({
@@ -125,7 +127,7 @@ function channelRoutes(settings: AlertSettingsService, { allowHttp }: WebhookRul
         if (outcome.kind !== "done") return unmetProblem(outcome, "channel", name);
         return {
           name,
-          ...channelView(channelOfStored(checked.value, false)),
+          ...channelView(channelOfStored(checked.value, false), await alerts.lastError(name)),
           source: sourceOf(false),
         };
       },

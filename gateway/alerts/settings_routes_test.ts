@@ -12,8 +12,15 @@ Deno.test("a channel's secrets never come back, and don't follow it to another a
     await ask("GET /alerts/channels"),
   ];
   assert.deepEqual(answers[2]?.json["channels"], [
-    { name: "hook", type: "webhook", host: "hooks.example", hasSecret: true, source: "api" },
-    { name: "ops", type: "slack", host: null, hasSecret: false, source: "file" },
+    {
+      name: "hook",
+      type: "webhook",
+      host: "hooks.example",
+      hasSecret: true,
+      source: "api",
+      lastError: null,
+    },
+    { name: "ops", type: "slack", host: null, hasSecret: false, source: "file", lastError: null },
   ]);
   assert.doesNotMatch(JSON.stringify([answers, logged]), /hidden/);
   assert.match((await put({ type: "webhook", url: "https://other.example" })).text, /given again/);

@@ -19,6 +19,9 @@ const AHEAD_MS = 50;
 /** Ticks that a wait may last while only hanging handlers without a time-out are under way. */
 const HOPELESS_TICKS = 10_000;
 
+/** Ticks for a request that polls on a timer, as the test of an alert channel does, before it is given up. */
+const POLLING_TICKS = 20;
+
 /** A wait of the test. */
 interface Wait {
   readonly isOver: () => boolean;
@@ -122,7 +125,7 @@ export class TimeKeeper {
       quiet = atRest() ? quiet + 1 : 0;
       if (quiet === 0) await clock.tick();
       else if (quiet < QUIET_LOOKS) await eventLoopTurn();
-      else if (await this.#skip()) quiet = 0;
+      else if (await this.#skip(quiet)) quiet = 0;
       else await clock.tick();
     }
     this.#moving = false;
@@ -157,7 +160,7 @@ export class TimeKeeper {
   }
 
   /** Skips to the next due time, or to the end of a wait (node.TK2); false when that is now. */
-  async #skip(): Promise<boolean> {
+  async #skip(quiet: number): Promise<boolean> {
     const { clock, store } = this.#world;
     const nowMs = clock.wallMs();
     const ends = Array.from(this.#waits, ({ untilMs }) => untilMs ?? Infinity);
@@ -165,6 +168,7 @@ export class TimeKeeper {
     const dueMs = entries[0]?.wakeAtMs ?? Infinity;
     const nextMs = Math.min(dueMs - AHEAD_MS, ...ends);
     if (nextMs === Infinity) {
+      if (quiet < QUIET_LOOKS + POLLING_TICKS) return false;
       this.#giveUp("nothing is under way and nothing is due");
       return true;
     }

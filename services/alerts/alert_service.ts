@@ -26,6 +26,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { type Unanswered, unanswered } from "../refused.ts";
+import { errorsOf, type FailedDelivery, lastErrorOf } from "./delivery_errors.ts";
 import type { AlertSettingsService } from "./settings_service.ts";
 
 /** How long a test waits for its delivery, ms, and how often it looks. */
@@ -37,6 +38,8 @@ export interface IncidentRecord {
   /** The name that users know it by. */
   readonly id: string;
   readonly incident: IncidentState;
+  /** The errors of failed deliveries, by job id. */
+  readonly errors: ReadonlyMap<string, string>;
 }
 
 /** A page of a list. */
@@ -63,7 +66,7 @@ export type ChannelTest =
 
 /** What the service needs of the node. */
 export interface AlertServiceDeps {
-  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find">;
+  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "readAll" | "find">;
   readonly clock: Clock;
   readonly ids: { next(nowMs: number): ActorId };
   readonly node: string;
@@ -100,13 +103,13 @@ export class Alerts {
       limit,
       ...(cursor !== undefined && { cursor }),
     });
-    return { records: page.snapshots.map(recordOf), cursor: page.cursor };
+    return { records: await this.#records(page.snapshots), cursor: page.cursor };
   }
 
   async get(id: string): Promise<IncidentRecord | undefined> {
     const actor = incidentNamed(id);
     const snapshot = actor && await this.deps.system.read(actor);
-    return snapshot?.kind === INCIDENT_KIND ? recordOf(snapshot) : undefined;
+    return snapshot?.kind === INCIDENT_KIND ? await this.#record(snapshot) : undefined;
   }
 
   /** Nothing is told of it until then (ms), but that it is over; null: no longer silent. */
@@ -125,7 +128,27 @@ export class Alerts {
     const ref = this.deps.system.ref<IncidentMessage, IncidentReply>(INCIDENT_KIND, actor);
     const outcome = await ref.ask(message);
     if (outcome.kind !== "replied") return unanswered(outcome);
-    return { kind: "done", record: recordOf(outcome.snapshot) };
+    return { kind: "done", record: await this.#record(outcome.snapshot) };
+  }
+
+  async #record(snapshot: Snapshot): Promise<IncidentRecord> {
+    return (await this.#records([snapshot]))[0]!;
+  }
+
+  async #records(snapshots: readonly Snapshot[]): Promise<readonly IncidentRecord[]> {
+    const found = snapshots.map((one) => ({
+      id: nameOfIncident(one.id),
+      incident: decodeIncident(one),
+    }));
+    const jobIds = found.flatMap(({ incident }) => Object.values(incident.channels))
+      .flatMap(({ job, failedJobId }) => job?.id ?? failedJobId ?? []);
+    const errors = await errorsOf(jobIds, this.deps.system);
+    return found.map((one) => ({ ...one, errors }));
+  }
+
+  /** The error of the channel's latest delivery or test; null if that succeeded. */
+  lastError(channel: string): Promise<FailedDelivery | null> {
+    return lastErrorOf(channel, this.deps.system);
   }
 
   /** Tells a channel something, by a job as any alert, and waits for it. */
@@ -159,7 +182,7 @@ export class Alerts {
   #testNotice(id: string, nowMs: number): AlertNotification {
     const sample = {
       subject: this.deps.node,
-      message: `node ${this.deps.node} tries this channel out`,
+      message: `node ${this.deps.node} can reach this channel`,
       atMs: nowMs,
     };
     const installation = this.deps.installation();
@@ -192,8 +215,4 @@ export class Alerts {
       await new Promise<void>((resume) => clock.after(TEST_LOOKS_EVERY_MS, resume));
     }
   }
-}
-
-function recordOf(snapshot: Snapshot): IncidentRecord {
-  return { id: nameOfIncident(snapshot.id), incident: decodeIncident(snapshot) };
 }

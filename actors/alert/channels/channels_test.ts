@@ -183,6 +183,6 @@ Deno.test("mails of one episode form a thread, and a repeated mail has the same 
   assert.notEqual(mail({}).headers["References"], mail({ episode: 2 }).headers["References"]);
   assert.match(
     mail({}).subject,
-    /^\[Orrery\] Firing: job\.failed, queue=default name=pay: pay failed/,
+    /^\[Orrery\] A job failed in queue default: pay failed/,
   );
 });

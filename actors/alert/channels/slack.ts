@@ -17,10 +17,9 @@ export function slackMessage(
   notification: AlertNotification,
   { url, link = null }: { readonly url: string; readonly link?: string | null },
 ): HttpMessage {
-  const { status, kind, test, quieted } = notification;
+  const { status, quieted } = notification;
   const over = quieted ? ":grey_question:" : ":white_check_mark:";
   const icon = status === "firing" ? ":rotating_light:" : over;
-  const title = `${test === true ? "Test: " : ""}${headingOf(notification)}`;
   const summary = cutText(summaryOf(notification), SECTION_CHARS_MAX / ESCAPED_CHARS_MAX);
   const details = cutText(
     detailsOf(notification).join("\n"),
@@ -36,7 +35,7 @@ export function slackMessage(
         type: "header",
         text: {
           type: "plain_text",
-          text: cutText(`${icon} ${title}: ${kind}`, HEADER_CHARS_MAX),
+          text: cutText(`${icon} ${headingOf(notification)}`, HEADER_CHARS_MAX),
           emoji: true,
         },
       },

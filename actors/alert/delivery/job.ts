@@ -31,6 +31,14 @@ const RETRY: RetryPolicy = {
 /** A test is for whoever waits for its outcome. */
 const TEST_RETRY: RetryPolicy = { ...RETRY, attempts: 1 };
 
+/** The same for both ends: a channel's failure must not outlive the success that followed it. */
+const RETENTION = { ...RETENTION_DEFAULT, completedMs: RETENTION_DEFAULT.failedMs };
+
+/** The tag of the jobs that deliver to a channel. */
+export function channelTag(channel: string): string {
+  return `channel=${channel}`;
+}
+
 /** What such a job has to do. */
 export interface Delivery {
   readonly channel: string;
@@ -55,8 +63,8 @@ export function deliveryJob(
     timeoutMs: DELIVERY_TIMEOUT_MS,
     sla: { startWithinMs: null, finishWithinMs: null },
     delivery: "at-least-once",
-    tags: [`channel=${channel}`],
-    retention: RETENTION_DEFAULT,
+    tags: [channelTag(channel)],
+    retention: RETENTION,
     concurrencyKey: null,
     traceId: null,
     fingerprint: null,

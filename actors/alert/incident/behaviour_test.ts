@@ -132,14 +132,14 @@ Deno.test("nobody is told that something is mended of which there was only no ne
   hosted.pass(11 * MINUTE_MS);
   assert.match(
     last(),
-    /^Closed: job\.failed.*no news of it for 10 min; nobody said that it is mended/,
+    /^Closed: A job failed.*no new events for 10 min, but the cause may remain/,
   );
   hosted.arrive();
   hosted.happen({ subject: "job-9" });
   hosted.happen(resolved("job-9"));
   hosted.pass(1_000);
   hosted.arrive();
-  assert.match(last(), /^Resolved: job\.failed/);
+  assert.match(last(), /^Resolved: A job failed/);
 });
 
 Deno.test("what lasts until it is told otherwise is not over because nothing is heard", () => {

@@ -24,6 +24,8 @@ export interface ChannelState {
   readonly keys?: readonly string[];
   /** When the latest of those jobs failed, ms; absent: it did not. */
   readonly failedAtMs?: number;
+  /** That job, which has the error. */
+  readonly failedJobId?: string;
 }
 
 /** Jobs that ended within a step of the window of a failure rate: since when, and how many of each. */

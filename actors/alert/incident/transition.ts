@@ -96,7 +96,8 @@ export class IncidentTransition {
     for (const [name, { job, ...channel }] of Object.entries(this.#state.channels)) {
       if (job === null || !jobIds.includes(job.id)) continue;
       if (failed.includes(job.id)) {
-        this.#channel(name, { ...channel, failedAtMs: this.scene.context.nowMs, job: null });
+        const failedAtMs = this.scene.context.nowMs;
+        this.#channel(name, { ...channel, failedAtMs, failedJobId: job.id, job: null });
         continue;
       }
       const { keys: earlier, ...others } = channel;
@@ -222,7 +223,7 @@ export class IncidentTransition {
     if (this.#state.status === "firing" && nowMs >= this.#quietAtMs(rule)) {
       const minutes = Math.round(rule.resolveAfterMs / 60_000);
       this.#resolve(
-        this.#sample(`no news of it for ${minutes} min; nobody said that it is mended`),
+        this.#sample(`there were no new events for ${minutes} min, but the cause may remain`),
       );
       this.#set({ quieted: true });
     }

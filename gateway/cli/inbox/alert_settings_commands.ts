@@ -12,9 +12,11 @@ const KINDS = {
     example: `failed '{"on":["job.failed"],"channels":["chat"]}'`,
   },
   channel: {
-    columns: ["NAME", "SOURCE", "TYPE", "TO"],
-    row: ({ name, source, type, host, to }: Answer) =>
-      [name, source, type, to ?? host ?? "-"].map(String),
+    columns: ["NAME", "SOURCE", "TYPE", "TO", "LAST ERROR"],
+    row: ({ name, source, type, host, to, lastError }: Answer) =>
+      [name, source, type, to ?? host ?? "-", (lastError as Answer | null)?.["message"] ?? ""].map(
+        String,
+      ),
     example: `chat '{"type":"slack","url":"https://hooks.slack.com/services/T0/B0/x"}'`,
   },
 };

@@ -94,6 +94,12 @@ export interface AlertChannel {
   readonly from?: string;
   readonly to?: readonly string[];
   readonly requireTls?: boolean;
+  /** Why the latest delivery or test failed; null after a success. */
+  readonly lastError: {
+    readonly message: string;
+    readonly at: string;
+    readonly jobId: string;
+  } | null;
 }
 
 /** `AlertRuleRequest` of the OpenAPI document. */
