@@ -11,7 +11,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { Fault, invariant } from "../../../fault.ts";
 import { breaksConnection, faultOf, isLocked } from "../faults.ts";
-import { fileProblem, makeFolder } from "./files.ts";
+import { fileProblem, makeFolder, makePrivate } from "./files.ts";
 import { SCHEMA, SCHEMA_VERSION } from "./schema.ts";
 
 export interface DatabaseOptions {
@@ -166,7 +166,10 @@ export class Database {
 /** Opening fails without a code of SQLite's: the file is not accessible. */
 function connect(path: string): DatabaseSync {
   try {
-    if (path !== ":memory:") makeFolder(path);
+    if (path !== ":memory:") {
+      makeFolder(path);
+      makePrivate(path);
+    }
     return new DatabaseSync(path);
   } catch (error) {
     const message = `the store's file can't be opened: ${(error as Error).message}`;
