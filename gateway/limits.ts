@@ -7,7 +7,7 @@
  */
 import { PAYLOAD_BYTES_MAX } from "../actors/job/spec.ts";
 import { invariant } from "../runtime/fault.ts";
-import { FIND_LIMIT_MAX, JOURNAL_LINES_MAX } from "../runtime/limits.ts";
+import { BATCH_BYTES_MAX, FIND_LIMIT_MAX, JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import { REMOTE_UNSUBSCRIBE_DELAY_MS } from "../services/limits.ts";
 
 /** Bytes of one request's body, and of one line of a stream: a full payload, even if it is written with escapes. */
@@ -20,6 +20,8 @@ export const FLOW_BODY_BYTES_MAX = 2 * 1024 * 1024;
 export const BULK_ITEMS_MAX = 50_000;
 /** Submissions of one bulk request that wait for the store: two full commits. */
 export const BULK_IN_FLIGHT_MAX = 1_024;
+/** Characters of the jobs of one bulk request that wait for the store: two full commits. */
+export const BULK_IN_FLIGHT_CHARS_MAX = 2 * BATCH_BYTES_MAX;
 /** Bulk requests under way: each may hold {@link BULK_BYTES_MAX}. Beyond it: 503. */
 export const BULK_REQUESTS_MAX = 16;
 /** Nesting of a JSON array of jobs that is still parsed, so that a deep job spoils only itself. */
@@ -53,6 +55,10 @@ export const EVENT_RETRY_MS = 2_000;
 
 /** Nesting of a job's JSON: deeper than anything real, far from any stack's end. */
 export const JSON_DEPTH_MAX = 64;
+/** Arrays and objects that are parsed at once: ~30 MB. A larger array of jobs is parsed job by job. */
+export const JSON_CONTAINERS_MAX = 500_000;
+/** Values of a request outside of its payloads, each of which a schema may find wrong: as many as fit in a usual body. */
+export const CHECKED_VALUES_MAX = BODY_BYTES_MAX / 2;
 /** Problems named in one answer. */
 export const FIELD_ERRORS_MAX = 20;
 /** Characters of user text that an error repeats. */
@@ -67,8 +73,12 @@ export const SHARED_KEY_CHARS_MAX = 255;
 export const LIST_LIMIT_MAX = FIND_LIMIT_MAX;
 /** The same, where the request does not say. */
 export const LIST_LIMIT_DEFAULT = 50;
-/** Characters after which a list's page is cut short: full payloads would make it 250 MB. */
-export const LIST_CHARS_MAX = 8 * 1024 * 1024;
+/** Bytes after which a list's page is cut short: full payloads would make it 250 MB. */
+export const LIST_BYTES_MAX = 8 * 1024 * 1024;
+/** Bytes of a GraphQL response: more than the largest page of a list. */
+export const GRAPHQL_RESPONSE_BYTES_MAX = 24 * 1024 * 1024;
+/** Memory for all that the fields of one GraphQL document have read, bytes. */
+export const GRAPHQL_READ_BYTES_MAX = 64 * 1024 * 1024;
 /** Jobs that one bulk retry or cancel may touch: one page of a search. */
 export const ACTION_LIMIT_MAX = FIND_LIMIT_MAX;
 /** Lines of one page of a job's log. */

@@ -6,10 +6,13 @@
  * Invariants: graphql.N1. A failure that nobody expected is told to `unexpected`, and tells clients nothing of our
  * inside.
  * graphql.N2. Nothing of a document is executed that is over a bound.
+ * graphql.N3. A response is measured before it is written, and replaced by an error if it is too large.
  *
  * Not here: reading the request (graphql_route.ts); loading this costs, so it is loaded when it is first needed.
  * @module
  */
+import { writesMoreThan } from "../../runtime/json/text.ts";
+import { GRAPHQL_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { complexityError, documentError, TOKENS_MAX } from "./query_complexity.ts";
 import { createSchema, createYoga, GraphQLError, parse } from "./deps.ts";
 import { type Dispatch, InternalClient } from "./internal_client.ts";
@@ -31,6 +34,9 @@ export type Engine = (
 ) => Response | Promise<Response>;
 
 const RESPONSE_TYPE = "application/graphql-response+json";
+const TOO_LARGE =
+  `the response would be larger than ${GRAPHQL_RESPONSE_BYTES_MAX / 2 ** 20} MiB: ` +
+  "use a smaller limit, or select fewer fields; mutations of the document were carried out";
 const UNEXPECTED = "an unexpected error occurred; it is in the node's log";
 
 /** Makes an engine. */
@@ -45,6 +51,12 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
       onParams: ({ params, setParams, context }) => {
         const { variables } = context as DocumentContext;
         setParams({ ...params, variables });
+      },
+      onExecutionResult: ({ result, setResult }) => {
+        // A subscription is a stream of small events.
+        if (result === undefined || Symbol.asyncIterator in result) return;
+        if (!writesMoreThan(result, GRAPHQL_RESPONSE_BYTES_MAX)) return;
+        setResult({ data: null, errors: [documentError(TOO_LARGE)] }); // (graphql.N3)
       },
     }],
   });

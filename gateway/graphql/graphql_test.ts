@@ -311,3 +311,29 @@ Deno.test("a subscription ends when the node stops", async () => {
   await test.gateway.stop();
   assert.match(await reader.toEnd(), /"code":"bye"/);
 });
+
+Deno.test("POST /graphql bounds the bytes of its response, of what it reads, and of its arguments", async () => {
+  const test = setup();
+  const payload = "x".repeat(250_000);
+  for (let at = 0; at < 8; at++) await test.ask("POST /job", { body: { name: "a", payload } });
+  const times = (count: number, text: (at: number) => string) =>
+    Array.from({ length: count }, (_, at) => text(at)).join(" ");
+  const aliased = (count: number) =>
+    `{ jobs { nodes { ${times(count, (at) => `a${at}: payload`)} } } }`;
+  assert.deepEqual((await send(test, aliased(2))).errors, []);
+  const large = await send(test, aliased(30));
+  assert.deepEqual([large.data, large.errors[0]?.extensions?.["code"]], [null, "too-large"]);
+  assert.match(large.text, /^.{0,100}response would be larger than 24 MiB.{0,300}$/);
+
+  const jobs = `mutation($job: JobInput!) { submitJobs(jobs: [${
+    times(100, () => "$job")
+  }]) { accepted } }`;
+  const repeated = await send(test, jobs, { job: { name: "a", payload } });
+  assert.match(repeated.errors[0]?.message ?? "", /arguments take more than 16 MiB/);
+
+  const objects = Array.from({ length: 80_000 }, () => ({}));
+  await test.ask("POST /job", { body: { id: "b", name: "a", payload: objects } });
+  const read = await send(test, `{ ${times(20, (at) => `a${at}: job(id: "b") { id }`)} }`);
+  assert.deepEqual(read.data?.["a0"], { id: "b" });
+  assert.match(read.errors[0]?.message ?? "", /reads more than 64 MiB/);
+});

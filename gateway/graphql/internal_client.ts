@@ -3,15 +3,22 @@
  *
  * Invariants: graphql.K1. Every ask passes the guard with the caller's own credentials: scopes, namespaces and rates
  * hold, and writes are written down, as if each had been sent by itself. graphql.K2. At most {@link
- * CONCURRENT_REQUESTS_MAX} asks of one document are under way.
+ * CONCURRENT_REQUESTS_MAX} asks of one document are under way. graphql.K3. A document keeps at most
+ * `GRAPHQL_READ_BYTES_MAX` of what it has read; once that is reached, its other fields ask nothing.
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
+import { scanJson } from "../../runtime/json/scan.ts";
+import { writesMoreThan } from "../../runtime/json/text.ts";
+import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX } from "../limits.ts";
+import { documentError } from "./query_complexity.ts";
 import type { RestRequest, RestResponse } from "./rest_fields.ts";
 import { GraphQLError } from "./deps.ts";
 
-/** Asks of one document under way: a page's nested fields would be hundreds. */
-const CONCURRENT_REQUESTS_MAX = 16;
+/** Asks of one document under way: a page's nested fields would be hundreds, and each may read a page. */
+const CONCURRENT_REQUESTS_MAX = 4;
+/** The memory of a parsed array or object, bytes. */
+const CONTAINER_BYTES = 64;
 
 /** Answers a request as if it had come over the caller's connection. */
 export type Dispatch = (request: Request) => Response | Promise<Response>;
@@ -28,6 +35,7 @@ export class InternalClient {
   readonly #origin: string;
   readonly #waiting: (() => void)[] = [];
   #underWay = 0;
+  #readBytes = 0;
 
   constructor(private readonly dispatch: Dispatch, document: Request) {
     this.#origin = new URL(document.url).origin;
@@ -49,10 +57,14 @@ export class InternalClient {
   ): Promise<RestResponse | null> {
     await this.#acquireSlot();
     try {
+      this.#checkReadBytes();
       const response = await this.#send(ask);
       const text = await response.text();
       if (response.status === 404 && orNull) return null;
       if (!response.ok) throw refused(text);
+      this.#readBytes += text.length + scanJson(text).containers * CONTAINER_BYTES;
+      // A change that was made is always reported.
+      if (ask.method === "GET") this.#checkReadBytes();
       return parseExact(text) as RestResponse;
     } finally {
       this.#underWay--;
@@ -67,6 +79,15 @@ export class InternalClient {
     return response.body;
   }
 
+  #checkReadBytes(): void { // (graphql.K3)
+    if (this.#readBytes <= GRAPHQL_READ_BYTES_MAX) return;
+    throw documentError(
+      `the document reads more than ${
+        GRAPHQL_READ_BYTES_MAX / 2 ** 20
+      } MiB: use a smaller limit, or fewer lists`,
+    );
+  }
+
   async #acquireSlot(): Promise<void> {
     while (this.#underWay >= CONCURRENT_REQUESTS_MAX) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -75,6 +96,14 @@ export class InternalClient {
   }
 
   #send({ method, path, body, idempotencyKey }: RestRequest): Response | Promise<Response> {
+    // A variable may be used many times.
+    if (writesMoreThan(body, GATEWAY_LIMITS.bulkBytesMax)) {
+      throw documentError(
+        `the arguments take more than ${
+          GATEWAY_LIMITS.bulkBytesMax / 2 ** 20
+        } MiB: send fewer jobs at once`,
+      );
+    }
     return this.dispatch(
       new Request(new URL(path, this.#origin), {
         method,

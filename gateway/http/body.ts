@@ -9,8 +9,8 @@
  * @module
  */
 import { parseWithParts } from "../../runtime/json/part.ts";
-import { scanJson } from "../../runtime/json/scan.ts";
-import { JSON_DEPTH_MAX } from "../limits.ts";
+import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
+import { JSON_CONTAINERS_MAX, JSON_DEPTH_MAX } from "../limits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 
@@ -72,19 +72,15 @@ export class BodyReader {
     });
   }
 
-  /** The whole body as JSON that nests at most `depthMax` deep. */
+  /** The whole body as JSON. */
   async json(
     request: Request,
-    { bytesMax, depthMax = JSON_DEPTH_MAX, readNumbers }: {
-      bytesMax: number;
-      depthMax?: number;
-      readNumbers?: ReadNumbers;
-    },
-  ): Promise<{ readonly value: unknown; readonly depth: number } | Problem> {
+    { bytesMax, readNumbers }: { bytesMax: number; readNumbers?: ReadNumbers },
+  ): Promise<{ readonly value: unknown } | Problem> {
     const bytes = await this.bytes(request, bytesMax);
     if (bytes instanceof Problem) return bytes;
     const text = decodeUtf8(bytes);
-    return text instanceof Problem ? text : parseJson(text, depthMax, readNumbers);
+    return text instanceof Problem ? text : parseJson(text, JSON_DEPTH_MAX, readNumbers);
   }
 
   /** The value of a body that must be called JSON. `optional`: no body at all is `undefined`. */
@@ -124,19 +120,40 @@ export type ReadNumbers = (text: string) => unknown;
 export function parseJson(
   text: string,
   depthMax: number,
+  readNumbers?: ReadNumbers,
+): { readonly value: unknown } | Problem {
+  const scan = scanJson(text);
+  return depthProblem(scan, depthMax) ?? parseScanned(text, scan, readNumbers);
+}
+
+/** The refusal of JSON that nests too deep; null when it does not. */
+export function depthProblem({ depth }: JsonScan, depthMax: number): Problem | null {
+  if (depth <= depthMax) return null;
+  const message = `must nest at most ${depthMax} deep`;
+  return new Problem("invalid", `the body ${message}`, { errors: [{ path: "", message }] });
+}
+
+/** As {@link parseJson}, for text whose depth was checked. */
+export function parseScanned(
+  text: string,
+  { containers, hasPlainNumbers }: JsonScan,
   readNumbers: ReadNumbers = (text) => parseWithParts(text, "payload"),
-): { readonly value: unknown; readonly depth: number } | Problem {
-  const { depth, hasPlainNumbers } = scanJson(text);
-  if (depth > depthMax) {
-    const message = `must nest at most ${depthMax} deep`;
-    return new Problem("invalid", `the body ${message}`, { errors: [{ path: "", message }] });
+): { readonly value: unknown } | Problem {
+  if (containers > JSON_CONTAINERS_MAX) {
+    const message = `must have at most ${JSON_CONTAINERS_MAX} arrays and objects`;
+    return new Problem("too-large", `the body ${message}`, { errors: [{ path: "", message }] });
   }
   try {
-    return { value: hasPlainNumbers ? JSON.parse(text) : readNumbers(text), depth };
+    return { value: hasPlainNumbers ? JSON.parse(text) : readNumbers(text) };
   } catch (error) {
-    const message = error instanceof SyntaxError ? error.message : "not JSON";
-    return new Problem("not-json", message, { errors: [{ path: "", message: "must be JSON" }] });
+    return syntaxProblem(error);
   }
+}
+
+/** The refusal of text that a parser of JSON threw `error` for. */
+export function syntaxProblem(error: unknown): Problem {
+  const message = error instanceof SyntaxError ? error.message : "not JSON";
+  return new Problem("not-json", message, { errors: [{ path: "", message: "must be JSON" }] });
 }
 
 /** The server holds clients to the length they declare; callers in this process may not (http.Y1). */

@@ -105,7 +105,7 @@ Deno.test("BodyReader.typedJson() reads what is called JSON, and no body where i
   const json = { "content-type": "application/json" };
   const read = (body: BodyInit | null, headers = {}, optional = true) =>
     bodies.typedJson(post(body, headers), { bytesMax: 100, optional });
-  assert.deepEqual(await read("[1]", json), { value: [1], depth: 1 });
+  assert.deepEqual(await read("[1]", json), { value: [1] });
   assert.deepEqual(await read(null), { value: undefined });
   assert.deepEqual(await read("", json), { value: undefined });
   assert.equal(kindOf(await read(null, {}, false)), "wrong-media-type");
@@ -118,7 +118,7 @@ Deno.test("BodyReader.typedJson() reads what is called JSON, and no body where i
 Deno.test("parseJson() tells depth from syntax", () => {
   const parsed = parseJson("[[1]]", 2);
   assert.ok(!(parsed instanceof Problem));
-  assert.deepEqual([parsed.value, parsed.depth], [[[1]], 2]);
+  assert.deepEqual(parsed.value, [[1]]);
   assert.equal(kindOf(parseJson("[[[1]]]", 2)), "invalid");
   assert.equal(kindOf(parseJson("[[1", 2)), "not-json");
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LIST_CHARS_MAX } from "../limits.ts";
+import { LIST_BYTES_MAX } from "../limits.ts";
 import {
   actionResponseSchema,
   countsResponseSchema,
@@ -83,7 +83,7 @@ Deno.test("GET /jobs cuts a page of large jobs short", async () => {
   const answer = await test.ask("GET /jobs?limit=60");
   const { jobs, cursor } = answer.json as { jobs: unknown[]; cursor: string };
   assert.equal(jobs.length, 50);
-  assert.ok(answer.text.length < 2 * LIST_CHARS_MAX);
+  assert.ok(answer.text.length < 2 * LIST_BYTES_MAX);
   assert.equal((await page(test, `?limit=60&cursor=${cursor}`)).ids[0], "j9");
 });
 

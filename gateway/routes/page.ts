@@ -8,8 +8,9 @@
  */
 import { invalid, type Problem } from "../http/problem.ts";
 import { JsonText } from "../http/reply.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
 import { LIST_STEP } from "../../services/limits.ts";
-import { LIST_CHARS_MAX } from "../limits.ts";
+import { LIST_BYTES_MAX } from "../limits.ts";
 import { openCursor, sealCursor } from "./cursor.ts";
 
 /** The refusal of a cursor that this list did not give out. */
@@ -54,19 +55,19 @@ export async function pageResult<Name extends string, Item>(
   let cursor = place === undefined ? null : openCursor(place, terms);
   if (cursor === undefined) return BAD_CURSOR;
   const texts: string[] = [];
-  let chars = 0;
+  let bytes = 0;
   // Step by step, so that large payloads make a short page instead of a huge one.
   do {
     const step = Math.min(LIST_STEP, limit - texts.length);
     const page = await fetch({ limit: step, backwards, ...(cursor !== null && { cursor }) });
     const found = page.records.map(textOf);
-    chars += found.reduce((sum, text) => sum + text.length, 0);
+    bytes += found.reduce((sum, text) => sum + utf8Bytes(text), 0);
     if (backwards) texts.unshift(...found);
     else texts.push(...found);
     cursor = page.cursor;
     // A short step means that the store stopped looking: hand that on instead of going on for it.
     if (page.records.length < step) break;
-  } while (cursor !== null && texts.length < limit && chars < LIST_CHARS_MAX);
+  } while (cursor !== null && texts.length < limit && bytes < LIST_BYTES_MAX);
   const reached = cursor === null ? null : sealCursor(cursor, terms);
   const next = JSON.stringify(backwards ? before : reached);
   const previous = JSON.stringify(backwards ? reached : list.cursor ?? null);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LIST_CHARS_MAX } from "../limits.ts";
+import { LIST_BYTES_MAX } from "../limits.ts";
 import { schedulePageResponseSchema } from "./schedule_responses.ts";
 import { type GatewayUnderTest, setup } from "../testing/setup.ts";
 
@@ -48,6 +48,6 @@ Deno.test("GET /schedules refuses other states and cursors of other lists", asyn
 Deno.test("GET /schedules cuts a page of large payloads short", async () => {
   const test = await withSchedules(60, "x".repeat(250_000));
   const answer = await test.ask("GET /schedules?limit=60");
-  assert.ok(answer.text.length < 2 * LIST_CHARS_MAX);
+  assert.ok(answer.text.length < 2 * LIST_BYTES_MAX);
   assert.equal(typeof answer.json.cursor, "string");
 });

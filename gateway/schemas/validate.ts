@@ -3,7 +3,7 @@
  * @module
  */
 import type { z } from "../../deps.ts";
-import { ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
+import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
 
 /** What is wrong with one field. `path` is like `retry.attempts` or `tags[2]`; empty for the whole. */
 export interface FieldError {
@@ -24,12 +24,37 @@ const MESSAGES: z.core.ParseContext<z.core.$ZodIssue> = {
   },
 };
 
-/** Checks `value`; at most `FIELD_ERRORS_MAX` problems are told. */
+/** With more values than this, a check ends at the first one of a wrong type: each problem takes about a kilobyte. */
+const FULLY_CHECKED_VALUES_MAX = 10_000;
+/** Zod's types don't name `abortEarly`. */
+const UNTIL_FIRST = { ...MESSAGES, abortEarly: true };
+
+/** Checks `value`, whose nesting must be bounded; at most `FIELD_ERRORS_MAX` problems are told. */
 export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<Value> {
-  const result = schema.safeParse(value, MESSAGES);
+  const values = valuesIn(value);
+  if (values > CHECKED_VALUES_MAX) {
+    return refused("", `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`);
+  }
+  const result = schema.safeParse(
+    value,
+    values > FULLY_CHECKED_VALUES_MAX ? UNTIL_FIRST : MESSAGES,
+  );
   if (result.success) return { ok: true, value: result.data };
-  const errors = result.error.issues.flatMap(fieldErrors).slice(0, FIELD_ERRORS_MAX);
-  return { ok: false, errors };
+  const errors = result.error.issues.slice(0, FIELD_ERRORS_MAX).flatMap(fieldErrors);
+  return { ok: false, errors: errors.slice(0, FIELD_ERRORS_MAX) };
+}
+
+/** How many values a schema may look at. None looks into a payload. */
+function valuesIn(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 1;
+  let count = 1;
+  if (Array.isArray(value)) { for (const item of value) count += valuesIn(item); }
+  else {
+    for (const name in value) {
+      count += name === "payload" ? 1 : valuesIn((value as Record<string, unknown>)[name]);
+    }
+  }
+  return count;
 }
 
 /** A refusal for one field. */

@@ -63,6 +63,23 @@ function cutMembers(text: string, name: string) {
   return { rest: rest + text.slice(from), parts };
 }
 
+/**
+ * The texts of the items of a JSON array that is not empty, none of which is parsed or checked. Throws a `SyntaxError` where what stands
+ * between them is not JSON.
+ */
+export function itemTexts(text: string): string[] {
+  const items: string[] = [];
+  let at = behindBlanks(text, 0);
+  for (let before = "["; text[at] === before; before = ",") {
+    const start = behindBlanks(text, at + 1);
+    const end = valueEnd(text, start);
+    items.push(text.slice(start, end));
+    at = behindBlanks(text, end);
+  }
+  if (text[at] === "]" && behindBlanks(text, at + 1) === text.length) return items;
+  throw new SyntaxError(`Expected ',' or ']' after array element in JSON at position ${at}`);
+}
+
 function behindBlanks(text: string, start: number): number {
   let at = start;
   while (" \t\n\r".includes(text[at] ?? "x")) at++;

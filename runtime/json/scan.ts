@@ -1,14 +1,18 @@
 /**
- * JsonScan: what has to be known about JSON text before it is parsed: how deep it nests, and whether `JSON.parse` keeps
- * its numbers.
+ * JsonScan: what has to be known about JSON text before it is parsed: how deep it nests, how much it holds, and whether
+ * `JSON.parse` keeps its numbers.
  *
- * Intuition: one pass over the text finds both, without recursion or allocation; strings are skipped.
+ * Intuition: one pass over the text finds all that, without recursion or allocation; strings are skipped.
  * @module
  */
 
 export interface JsonScan {
   /** How deep arrays and objects nest; 0 for a bare value. */
   readonly depth: number;
+  /** Its arrays and objects. Parsed, each takes some 60 bytes, though it may be written in two. */
+  readonly containers: number;
+  /** The commas in the outermost array or object: one less than its items. */
+  readonly outerCommas: number;
   /** JavaScript writes every number as it stands there: `JSON.stringify(JSON.parse(text))` changes none. */
   readonly hasPlainNumbers: boolean;
   /** Some number may change its value in JavaScript, not only its form. */
@@ -17,6 +21,7 @@ export interface JsonScan {
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
 const MINUS = 0x2d;
 const PLUS = 0x2b;
 const POINT = 0x2e;
@@ -30,6 +35,8 @@ const DIGITS_SAFE = 15;
 export function scanJson(text: string): JsonScan {
   let depth = 0;
   let deepest = 0;
+  let containers = 0;
+  let outerCommas = 0;
   let hasPlainNumbers = true;
   let mayLoseDigits = false;
   for (let at = 0; at < text.length; at++) {
@@ -37,7 +44,10 @@ export function scanJson(text: string): JsonScan {
     if (unit === QUOTE) {
       at = stringEnd(text, at);
     } else if (unit === 0x7b || unit === 0x5b) {
+      containers++;
       if (++depth > deepest) deepest = depth;
+    } else if (unit === COMMA) {
+      if (depth === 1) outerCommas++;
     } else if (unit === 0x7d || unit === 0x5d) {
       depth--;
     } else if (unit <= NINE && (unit >= ZERO || unit === MINUS)) {
@@ -51,7 +61,7 @@ export function scanJson(text: string): JsonScan {
       at = end - 1;
     }
   }
-  return { depth: deepest, hasPlainNumbers, mayLoseDigits };
+  return { depth: deepest, containers, outerCommas, hasPlainNumbers, mayLoseDigits };
 }
 
 /** The index of the quote that ends the string beginning at `start`; the text's end if there is none. */

@@ -37,3 +37,8 @@ Deno.test("scanJson() tells whether a number may change its value in JavaScript"
     assert.equal(scanJson(text).mayLoseDigits, true, text);
   }
 });
+
+Deno.test("scanJson() counts containers and the outermost commas, outside of strings", () => {
+  const { containers, outerCommas } = scanJson('[{"a":[1,2],"b":"{,"}, "[,", -1, []]');
+  assert.deepEqual([containers, outerCommas], [4, 3]);
+});

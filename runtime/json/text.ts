@@ -30,6 +30,25 @@ export function utf8Bytes(text: string): number {
   return BEYOND_ASCII.test(text) ? new TextEncoder().encode(text).length : text.length;
 }
 
+/**
+ * Tells whether `JSON.stringify(value)` would take more than `max` bytes, without writing it: a value that holds one
+ * large part many times is small in memory, and huge as text. Cost: O(`max`).
+ */
+export function writesMoreThan(value: unknown, max: number): boolean {
+  let left = max;
+  const exceeds = (part: unknown): boolean => {
+    if (typeof part !== "object" || part === null || isWrittenNumber(part)) {
+      return (left -= utf8Bytes(JSON.stringify(part) ?? "")) < 0;
+    }
+    if ("toJSON" in part && typeof part.toJSON === "function") return exceeds(part.toJSON());
+    if (Array.isArray(part)) return (left -= part.length + 1) < 0 || part.some(exceeds);
+    const entries = Object.entries(part);
+    return (left -= 2 * entries.length + 1) < 0 ||
+      entries.some(([key, inner]) => exceeds(key) || exceeds(inner));
+  };
+  return exceeds(value);
+}
+
 /** How to write numbers, and those of a {@link JsonPart}. */
 export interface Spelling {
   readonly parse: (text: string) => unknown;

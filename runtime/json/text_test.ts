@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { canonicalJson, exceedsBytes, isDeeper } from "./text.ts";
+import { canonicalJson, exceedsBytes, isDeeper, writesMoreThan } from "./text.ts";
 
 Deno.test("isDeeper() agrees with the depth of the text", () => {
   const nested = JSON.parse("[".repeat(65) + "]".repeat(65));
@@ -33,4 +33,13 @@ Deno.test("canonicalJson() writes equal values alike", () => {
   assert.equal(canonical(one), '{"a":{"__proto__":1},"b":[1,{"x":"é","y":null}]}');
   assert.equal(canonical(two), canonical(one));
   assert.notEqual(canonical([1, 2]), canonical([2, 1]));
+});
+
+Deno.test("writesMoreThan() counts the bytes of JSON, and stops at its bound", () => {
+  const value = { "ü": [1, null, "\n漢"], b: { c: { toJSON: () => true } } };
+  const bytes = new TextEncoder().encode(JSON.stringify(value)).length;
+  assert.deepEqual([writesMoreThan(value, bytes - 1), writesMoreThan(value, bytes)], [true, false]);
+  let doubled: unknown = "x";
+  for (let times = 0; times < 60; times++) doubled = [doubled, doubled];
+  assert.equal(writesMoreThan(doubled, 1_000), true);
 });

@@ -4,11 +4,13 @@
  * Intuition: many submissions wait together for one commit; as many as two commits hold may be under
  * way. When they are, the source waits, and so do the client's bytes: that is the backpressure.
  *
- * Invariants: submit.K1. At most `inFlightMax` submissions are under way. submit.K2. Every item is reported once, with
+ * Invariants: submit.K1. At most `inFlightMax` submissions are under way, and about `BULK_IN_FLIGHT_CHARS_MAX`.
+ * submit.K2. Every item is reported once, with
  * its index in the source. submit.K3. A bad item harms no other.
  * @module
  */
 import { Problem } from "../../http/problem.ts";
+import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
 
 /** Where the fates go; calls come in the order of completion. */
@@ -18,12 +20,20 @@ export interface BulkReport {
   rejected(index: number, problem: Problem): void;
 }
 
+/** One parsed job of a bulk request. */
+export interface BulkItem {
+  readonly value: unknown;
+  /** About how long its text is; absent: too short to count. */
+  readonly chars?: number;
+}
+
 /** One bulk request. */
 export class BulkRun {
   accepted = 0;
   rejected = 0;
   #count = 0;
   #inFlight = 0;
+  #inFlightChars = 0;
   #wake: (() => void) | null = null;
 
   constructor(
@@ -41,22 +51,28 @@ export class BulkRun {
   }
 
   /** Takes the next item. A promise means: wait for it before the next one (submit.K1). */
-  add(item: { readonly value: unknown } | Problem): Promise<void> | undefined {
+  add(item: BulkItem | Problem): Promise<void> | undefined {
     const index = this.#count++;
     if (item instanceof Problem) {
       this.#settle(index, item);
       return undefined;
     }
+    const { chars = 0 } = item;
     this.#inFlight++;
+    this.#inFlightChars += chars;
     const warnings = jobWarnings(item.value);
     this.options.submit(item.value).then((fate) => {
       this.#inFlight--;
+      this.#inFlightChars -= chars;
       this.#settle(index, fate, warnings);
       this.#wake?.();
     });
-    return this.#inFlight < this.options.inFlightMax ? undefined : this.#until(
-      () => this.#inFlight < this.options.inFlightMax,
-    );
+    return this.#hasRoom() ? undefined : this.#until(() => this.#hasRoom());
+  }
+
+  #hasRoom(): boolean {
+    return this.#inFlight < this.options.inFlightMax &&
+      this.#inFlightChars < BULK_IN_FLIGHT_CHARS_MAX;
   }
 
   /** Resolves when every item is reported. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Problem } from "../../http/problem.ts";
+import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
 import { BulkRun } from "./bulk_run.ts";
 import { CollectedResponse } from "./bulk_response.ts";
 
@@ -61,4 +62,14 @@ Deno.test("CollectedAnswer bounds its lists and keeps its counts", async () => {
     omitted: { jobs: 1, errors: 1 },
     incomplete: "cut",
   });
+});
+
+Deno.test("BulkRun makes the source wait while large jobs are under way (submit.K1)", async () => {
+  const { run, end } = setup(1_000);
+  const chars = BULK_IN_FLIGHT_CHARS_MAX / 2;
+  assert.equal(run.add({ value: "a", chars }), undefined);
+  const wait = run.add({ value: "b", chars });
+  assert.ok(wait instanceof Promise);
+  end("a", "id-a");
+  await wait;
 });

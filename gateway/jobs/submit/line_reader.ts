@@ -9,7 +9,7 @@ import { decodeUtf8, parseJson } from "../../http/body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import { Problem } from "../../http/problem.ts";
 import { JSON_DEPTH_MAX } from "../../limits.ts";
-import type { BulkRun } from "./bulk_run.ts";
+import type { BulkItem, BulkRun } from "./bulk_run.ts";
 import { type Line, LineSplitter } from "./line_splitter.ts";
 
 /** How lines are read. */
@@ -69,9 +69,10 @@ async function addLines(lines: Iterable<Line>, options: LineOptions, end: (why: 
   }
 }
 
-function parseLine(bytes: Uint8Array): { readonly value: unknown } | Problem {
+function parseLine(bytes: Uint8Array): BulkItem | Problem {
   const text = decodeUtf8(bytes);
-  return text instanceof Problem ? text : parseJson(text, JSON_DEPTH_MAX);
+  const parsed = text instanceof Problem ? text : parseJson(text, JSON_DEPTH_MAX);
+  return parsed instanceof Problem ? parsed : { value: parsed.value, chars: bytes.length };
 }
 
 function tooLong(lineBytesMax: number): Problem {

@@ -11,13 +11,14 @@
 import { type BulkReport, BulkRun } from "./bulk_run.ts";
 import { AuditedReport } from "./audited_report.ts";
 import { CollectedResponse, StreamedResponse } from "./bulk_response.ts";
+import { arrayItems } from "./json_array.ts";
 import { readLines } from "./line_reader.ts";
 import { z } from "../../../deps.ts";
 import type { JobTrace } from "../../../actors/trace/job_trace.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
-import { type BodyReader, mediaType } from "../../http/body.ts";
+import { type BodyReader, decodeUtf8, mediaType } from "../../http/body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import type { Lifecycle } from "../../http/lifecycle.ts";
 import { addressOf } from "../../http/mount.ts";
@@ -25,17 +26,10 @@ import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem } from "../../http/refusals.ts";
 import { traceId } from "../../http/request_headers.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
-import {
-  BULK_DEPTH_MAX,
-  BULK_IN_FLIGHT_MAX,
-  BULK_ITEMS_MAX,
-  BULK_REQUESTS_MAX,
-  JSON_DEPTH_MAX,
-} from "../../limits.ts";
+import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, BULK_REQUESTS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { jobRequestSchema } from "../job_request.ts";
-import { isDeeper } from "../../../runtime/json/text.ts";
-import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
+import { type Submission, type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 
 /** What the route needs. */
 export interface BulkDeps {
@@ -116,36 +110,20 @@ async function submitMany(asked: Asked, done: () => void): Promise<Response | Pr
   }
 }
 
-/** Nested deeper than one job may be, the array is still taken, and the deep jobs are refused one by one. */
 async function collectArray(asked: Asked): Promise<Response | Problem> {
-  const body = await asked.bodies.json(asked.request.raw, {
-    bytesMax: asked.bulkBytesMax,
-    depthMax: BULK_DEPTH_MAX,
-  });
-  if (body instanceof Problem) return body;
-  if (!Array.isArray(body.value)) {
-    return invalid([{ path: "", message: "must be an array of jobs" }]);
-  }
-  if (body.value.length > BULK_ITEMS_MAX) {
-    const message = `must be at most ${BULK_ITEMS_MAX} jobs: stream them as ${LINES}`;
-    return invalid([{ path: "", message }], "too-large");
-  }
+  const bytes = await asked.bodies.bytes(asked.request.raw, asked.bulkBytesMax);
+  const text = bytes instanceof Problem ? bytes : decodeUtf8(bytes);
+  const items = text instanceof Problem ? text : arrayItems(text);
+  if (items instanceof Problem) return items;
   const answer = new CollectedResponse();
   const { run, settled } = newRun(asked, answer);
-  const someTooDeep = body.depth > JSON_DEPTH_MAX + 1;
-  for (const value of body.value as unknown[]) {
-    const tooDeep = someTooDeep && isDeeper(value, JSON_DEPTH_MAX);
-    const wait = run.add(tooDeep ? TOO_DEEP : { value });
+  for (const item of items) {
+    const wait = run.add(item);
     if (wait !== undefined) await wait;
   }
   await settled();
   return answer.response(run);
 }
-
-const TOO_DEEP = invalid([{
-  path: "payload",
-  message: `must nest at most ${JSON_DEPTH_MAX} deep`,
-}]);
 
 /** The answer waits for the end of the stream (bulk_response.ts says why). */
 async function collectLines(asked: Asked): Promise<Response | Problem> {
@@ -195,8 +173,7 @@ function newRun(asked: Asked, answer: BulkReport): {
   const trace = asked.traceOf?.();
   const queue = caller.principal.limits?.queue;
   const headers = { idempotencyKey: null, traceId: traceId(raw.headers), queue };
-  const submit = async (value: unknown): Promise<string | Problem> => {
-    const submission = submissions.parse(value, headers);
+  const send = async (submission: Submission | Problem): Promise<string | Problem> => {
     if (submission instanceof Problem) return submission;
     const refused = caller.recheck();
     if (refused !== null) {
@@ -213,7 +190,8 @@ function newRun(asked: Asked, answer: BulkReport): {
   };
   const audited = auditedReport(asked, answer);
   const run = new BulkRun({
-    submit,
+    // The parsed value is not kept while the job waits for the store: it may take twenty times its text.
+    submit: (value) => send(submissions.parse(value, headers)),
     report: audited ?? answer,
     inFlightMax: BULK_IN_FLIGHT_MAX,
   });

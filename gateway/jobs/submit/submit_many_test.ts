@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../runtime/fault.ts";
-import { BULK_IN_FLIGHT_MAX } from "../../limits.ts";
+import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JSON_CONTAINERS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { flushPromises, setup, StreamReader } from "../../testing/setup.ts";
 
@@ -160,4 +160,28 @@ Deno.test("POST /jobs refuses items that ask for a schedule, one by one", async 
   const [error] = json.errors as { index: number; errors: { path: string }[] }[];
   assert.deepEqual([json.accepted, error?.index, error?.errors[0]?.path], [1, 1, "schedule"]);
   assert.deepEqual([jobs.records.size, schedules.records.size], [1, 0]);
+});
+
+Deno.test("POST /jobs counts the items of an array before it parses them", async () => {
+  const { ask } = setup();
+  // Parsing would find that it is not JSON.
+  const answer = await ask("POST /jobs", { body: `[${"{},".repeat(BULK_ITEMS_MAX)}?]` });
+  assert.equal(answer.status, 413);
+  assert.match(answer.text, /at most 50000 jobs/);
+});
+
+Deno.test("POST /jobs takes an array with very many objects one job at a time", async () => {
+  const { ask, jobs } = setup();
+  const huge = `{"name":"b","payload":[${"{},".repeat(JSON_CONTAINERS_MAX)}{}]}`;
+  const items = `{"name":"a","payload":[1.50,"],"]} , ${huge},\n7,{"name":"c"}`;
+  for (
+    const broken of [`[${items},]`, `[${items}`, `[${items}]]`, `[${items} 1]`, `[${items},{a}]`]
+  ) {
+    const { status } = await ask("POST /jobs", { body: broken });
+    assert.deepEqual([status, jobs.records.size], [400, 0]);
+  }
+  const told = bulkResponseSchema.parse((await ask("POST /jobs", { body: ` [${items}]\n` })).json);
+  assert.deepEqual(told.errors.map(({ index, status }) => [index, status]), [[1, 413], [2, 400]]);
+  const payloads = [...jobs.records.values()].map(({ job }) => job.spec.payload);
+  assert.deepEqual(payloads, ['[1.50,"],"]', "null"]);
 });

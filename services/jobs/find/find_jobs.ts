@@ -6,6 +6,7 @@
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
@@ -19,8 +20,8 @@ const PAGES_MAX = 5;
 const TEXT_PAGES_MAX = 25;
 /** Jobs that are read at once to compare their texts: ~1 ms. */
 const COMPARED_MAX = 100;
-/** A call ends with the page that brings its jobs to so many characters. */
-const FOUND_CHARS_MAX = 2 * PAGE_BYTES_MAX;
+/** A call ends with the page that brings its jobs to so many bytes. */
+const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
 
 /**
  * Up to `limit` jobs; fewer, even none, before the end. A search for a text reads heads and bodies even with
@@ -41,8 +42,8 @@ export async function findJobs(
   let next: string | null | undefined = cursor;
   let step = COMPARED_MAX;
   let pages = search === undefined ? PAGES_MAX : TEXT_PAGES_MAX;
-  let chars = 0;
-  while (pages > 0 && chars < FOUND_CHARS_MAX && snapshots.length < limit && next !== null) {
+  let bytes = 0;
+  while (pages > 0 && bytes < FOUND_BYTES_MAX && snapshots.length < limit && next !== null) {
     const room = limit - snapshots.length;
     const page: FoundPage = await system.find({
       ...query,
@@ -57,7 +58,7 @@ export async function findJobs(
     if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
     else {
       snapshots.push(...found);
-      chars += found.reduce((sum, { head, body }) => sum + head.length + body.length, 0);
+      bytes += found.reduce((sum, { head, body }) => sum + utf8Bytes(head) + utf8Bytes(body), 0);
       next = page.cursor;
       pages--;
     }
