@@ -41,6 +41,24 @@ function argumentsOf(words) {
     : [...common, join(DIST, "gateway/cli.js"), ...words];
 }
 
+/** Deno exits at its start if OTLP over HTTP is given any compression, so it has to send without. */
+function dropOtlpCompression(env) {
+  if (!env.OTEL_DENO || env.OTEL_DENO === "false") return;
+  for (const name of Object.keys(env)) {
+    if (!/^OTEL_EXPORTER_OTLP_(\w+_)?COMPRESSION$/.test(name)) continue;
+    if (env[name] !== "" && env[name] !== "none") {
+      console.error(`orrery: ${name} is ignored: telemetry is sent without compression.`);
+    }
+    delete env[name];
+  }
+}
+
+// Yarn's Plug'n'Play keeps packages in zip files, which only its own patched Node.js can read.
+if (process.versions.pnp) {
+  console.error("orrery: Yarn's Plug'n'Play is not supported, because Deno can't read its packages.");
+  console.error("Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
+  process.exit(EXIT_FAILED);
+}
 if (!existsSync(DIST)) {
   console.error(
     "orrery: this installation from git is not whole: npm ran no script, which makes it.",
@@ -48,10 +66,11 @@ if (!existsSync(DIST)) {
   console.error("Install it without --ignore-scripts, or from the tarball that `npm pack` makes.");
   process.exit(EXIT_FAILED);
 }
+dropOtlpCompression(process.env);
 const deno = findDeno();
 const args = argumentsOf(process.argv.slice(2));
 // Node.js 22.15 and later can become another program, so that nobody stands between it and who started it.
-if (process.execve && process.platform !== "win32") process.execve(deno, [deno, ...args]);
+if (process.execve && process.platform !== "win32") process.execve(deno, [deno, ...args], process.env);
 
 // A node looks after who started it when it knows that somebody did.
 const env = { INIT_CWD: process.cwd(), ...process.env };
