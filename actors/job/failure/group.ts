@@ -2,7 +2,7 @@
  * Failure groups: which failed jobs have the same error.
  *
  * Intuition: those of one queue and handler whose errors read the same, once ids, numbers and quoted values are left
- * out. The stack doesn't count, because its lines move with every release. A group is a label of its jobs and nothing
+ * out; HTTP statuses and exit codes count. The stack doesn't count, because its lines move with every release. A group is a label of its jobs and nothing
  * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own.
  * @module
  */
@@ -18,7 +18,7 @@ const MESSAGE_CHARS = 300;
 
 /** What tells errors apart although it looks like a value: a status, an exit code, the name of a property. */
 const TELLING =
-  /\b(?:status|code|http|answered|returned|exited with)[ :=]+\d{1,3}\b|\((?:reading|setting) '\w+'\)/;
+  /\b(?:status|code|http|answered|returned|responded|responded with|exit|exited|exited with)[ :=]+\d{1,3}\b|\((?:reading|setting) '\w+'\)/;
 /** Quoted texts, JSON, and words with a digit, an @ or a slash. */
 const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
 const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
@@ -48,7 +48,12 @@ export function openGroupOf(id: string): string {
 function essenceOf(error: ErrorReport | null | undefined): unknown {
   if (!error) return null;
   const [line = ""] = error.message.trimStart().slice(0, MESSAGE_CHARS).split("\n");
-  return [error.name, error.code, line.replace(TELLING_OR_VALUE, (_, kept) => kept ?? "*")];
+  const text = line.replace(TELLING_OR_VALUE, (_, kept) => kept ?? "*");
+  const { status, statusCode, exitCode } = error.details ?? {};
+  // Only those that the text and the code don't have already, so that other groups keep their ids.
+  const codes = [status, statusCode, exitCode]
+    .filter((code) => typeof code === "number" && code !== error.code && !text.includes(`${code}`));
+  return [error.name, error.code, text, ...new Set(codes)];
 }
 
 /** The first `file:line` of a stack that is neither in a package nor in the runtime; null: there is none. */

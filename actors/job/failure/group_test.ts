@@ -4,9 +4,9 @@ import { newJob } from "../codec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
 import { FAILURE_ID, failureOf, locationOf } from "./group.ts";
 
-function groupOf(message: string): string | null {
+function groupOf(message: string, details = {}): string | null {
   const job = newJob({ ...SPEC_DEFAULTS, name: "bill", runAtMs: 0 }, 0);
-  return failureOf({ ...job, state: "failed", error: { name: "Error", message } });
+  return failureOf({ ...job, state: "failed", error: { name: "Error", message, details } });
 }
 
 Deno.test("failureOf() leaves out what differs from job to job, and nothing else", () => {
@@ -21,9 +21,23 @@ Deno.test("failureOf() leaves out what differs from job to job, and nothing else
     ["Cannot read properties of undefined (reading 'total')"],
     ["订单17不存在", "订单18不存在"],
     ["订单17已取消"],
-  ].map((messages) => [...new Set(messages.map(groupOf))]);
+    ["convert: exit 1"],
+    ["convert: exit 137"],
+    ["the server responded with 401"],
+    ["the server responded with 503"],
+  ].map((messages) => [...new Set(messages.map((message) => groupOf(message)))]);
   assert.deepEqual(groups.map(({ length }) => length), groups.map(() => 1));
   assert.equal(new Set(groups.flat()).size, groups.length);
+});
+
+Deno.test("failureOf() separates errors by their HTTP status and exit code", () => {
+  const groups = [401, 404, 503].flatMap((code) => [
+    groupOf(`expected 2xx, got ${code}`, { status: code }),
+    groupOf("request failed", { statusCode: code }),
+    groupOf("command failed", { exitCode: code % 256 }),
+  ]);
+  assert.equal(new Set(groups).size, groups.length);
+  assert.equal(groupOf("HTTP 404", { status: 404, requestId: "r1" }), groupOf("HTTP 404"));
 });
 
 Deno.test("failureOf() gives a valid id for any text, whatever id comes before it", () => {

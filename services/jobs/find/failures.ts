@@ -8,7 +8,7 @@
  * @module
  */
 import { decodeJob, failureIn, JOB_KIND, label, parseTally } from "../../../actors/job/codec.ts";
-import { isDismissed, queueOfFailure } from "../../../actors/job/failure/group.ts";
+import { failureOf, isDismissed, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/ownership/ownership.ts";
@@ -60,6 +60,8 @@ export interface FailureGroups {
 export class Failures {
   /** By queue: when it may be indexed again, ms. */
   readonly #reindexAtMs = new Map<string, number>();
+  /** Groups that an earlier version made by other rules; their jobs are indexed again. */
+  readonly #outdated = new Set<string>();
   #reindexing = Promise.resolve();
 
   constructor(
@@ -114,7 +116,12 @@ export class Failures {
       (["oldest", "newest"] as const).map((order) => this.#end(id, order)),
     );
     const [first, last = first] = ends.flatMap(({ snapshots }) => snapshots).map((snapshot) => {
-      const { spec: { name }, error, finishedAtMs } = decodeJob(snapshot);
+      const job = decodeJob(snapshot);
+      const { spec: { name, queue }, error, finishedAtMs } = job;
+      if (job.state === "failed" && failureOf(job) !== id) {
+        this.#outdated.add(id);
+        this.#reindexSoon(queue);
+      }
       return { jobId: snapshot.id, name, error, lastAtMs: finishedAtMs ?? snapshot.createdAtMs };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
     return first && last ? [{ id, count, firstAtMs: first.lastAtMs, ...last }] : [];
@@ -145,13 +152,17 @@ export class Failures {
       const more = failed - (grouped.get(queue) ?? failed);
       if (more <= 0) continue;
       sum += more;
-      if (this.clock.wallMs() < (this.#reindexAtMs.get(queue) ?? 0)) continue;
-      this.#reindexAtMs.set(queue, Infinity);
-      // After a fault the difference is still there, and starts it again.
-      const pause = () => void this.#reindexAtMs.set(queue, this.clock.wallMs() + REINDEX_PAUSE_MS);
-      this.#reindexing = this.#reindexing.then(() => this.#reindex(queue)).then(pause, pause);
+      this.#reindexSoon(queue);
     }
     return sum;
+  }
+
+  #reindexSoon(queue: string): void {
+    if (this.clock.wallMs() < (this.#reindexAtMs.get(queue) ?? 0)) return;
+    this.#reindexAtMs.set(queue, Infinity);
+    // After a fault the difference is still there, and starts it again.
+    const pause = () => void this.#reindexAtMs.set(queue, this.clock.wallMs() + REINDEX_PAUSE_MS);
+    this.#reindexing = this.#reindexing.then(() => this.#reindex(queue)).then(pause, pause);
   }
 
   async #reindex(queue: string): Promise<void> {
@@ -162,7 +173,10 @@ export class Failures {
     };
     for (;;) {
       const { snapshots, cursor } = await findJobs(this.system, { ...query, indexOnly: true });
-      const old = snapshots.filter(({ index }) => failureIn(index) === undefined);
+      const old = snapshots.filter(({ index }) => {
+        const id = failureIn(index);
+        return id === undefined || this.#outdated.has(id);
+      });
       await Promise.all(
         old.map(({ id }) =>
           this.system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({
