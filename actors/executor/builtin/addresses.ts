@@ -11,96 +11,74 @@
  * Source: IANA special-purpose address registries (RFC 6890).
  * @module
  */
+import { ipaddr } from "./deps.ts";
 
-/** IPv4 blocks that are not public: address and prefix length. */
-const IPV4_SPECIAL: readonly (readonly [string, number])[] = [
-  ["0.0.0.0", 8], // this network
-  ["10.0.0.0", 8], // private
-  ["100.64.0.0", 10], // carrier-grade NAT
-  ["127.0.0.0", 8], // loopback
-  ["169.254.0.0", 16], // link-local, and the clouds' metadata service
-  ["172.16.0.0", 12], // private
-  ["192.0.0.0", 24], // protocol assignments
-  ["192.0.2.0", 24], // documentation
-  ["192.88.99.0", 24], // 6to4 relays
-  ["192.168.0.0", 16], // private
-  ["198.18.0.0", 15], // benchmarking
-  ["198.51.100.0", 24], // documentation
-  ["203.0.113.0", 24], // documentation
-  ["224.0.0.0", 4], // multicast
-  ["240.0.0.0", 4], // reserved, broadcast
+type Address = ReturnType<typeof ipaddr.parse>;
+
+/** Blocks that are not public. */
+const SPECIAL = [
+  "0.0.0.0/8", // this network
+  "10.0.0.0/8", // private
+  "100.64.0.0/10", // carrier-grade NAT
+  "127.0.0.0/8", // loopback
+  "169.254.0.0/16", // link-local, and the clouds' metadata service
+  "172.16.0.0/12", // private
+  "192.0.0.0/24", // protocol assignments
+  "192.0.2.0/24", // documentation
+  "192.88.99.0/24", // 6to4 relays
+  "192.168.0.0/16", // private
+  "198.18.0.0/15", // benchmarking
+  "198.51.100.0/24", // documentation
+  "203.0.113.0/24", // documentation
+  "224.0.0.0/4", // multicast
+  "240.0.0.0/4", // reserved, broadcast
+  "2001::/23", // Teredo and other protocol assignments
+  "2001:db8::/32", // documentation
+  "3fff::/20", // documentation
 ];
 
-/** Tells whether `address`, an IPv4 or IPv6 address as text, is publicly routable (builtin.V1, builtin.V2). */
-export function isPublicAddress(address: string): boolean {
-  const v4 = parseIpv4(address);
-  if (v4 !== null) return isPublicIpv4(v4);
-  const v6 = parseIpv6(address);
-  return v6 !== null && isPublicIpv6(v6);
+/** IPv6 blocks that embed an IPv4 address, and the byte at which it starts. */
+const EMBEDDING = [
+  ["::ffff:0:0/96", 12], // mapped
+  ["::ffff:0:0:0/96", 12], // translated
+  ["64:ff9b::/96", 12], // NAT64
+  ["2002::/16", 2], // 6to4
+] as const;
+
+/** All globally assigned IPv6 addresses; local, link-local and multicast ones are outside. */
+const GLOBAL_IPV6 = "2000::/3";
+
+/** Tells whether `text`, an IPv4 or IPv6 address, is publicly routable (builtin.V1, builtin.V2). */
+export function isPublicAddress(text: string): boolean {
+  const address = parse(text);
+  if (address === null) return false;
+  const at = EMBEDDING.find(([block]) => isInBlock(text, block))?.[1];
+  if (at !== undefined) return isPublicAddress(address.toByteArray().slice(at, at + 4).join("."));
+  if (address.kind() === "ipv6" && !isInBlock(text, GLOBAL_IPV6)) return false;
+  return !SPECIAL.some((block) => isInBlock(text, block));
 }
 
 /** Tells whether `text` is an IP address rather than a name. It must come without a URL's brackets. */
 export function isAddress(text: string): boolean {
-  return parseIpv4(text) !== null || parseIpv6(text) !== null;
+  return parse(text) !== null;
 }
 
-function isPublicIpv4(address: number): boolean {
-  return !IPV4_SPECIAL.some(([block, bits]) => {
-    const shift = 32 - bits;
-    return (address >>> shift) === ((parseIpv4(block) ?? 0) >>> shift);
-  });
+/** Tells whether `text` is an address in `block`, such as `10.0.0.0/8`; false if either is unreadable. */
+export function isInBlock(text: string, block: string): boolean {
+  const address = parse(text);
+  if (address === null || !ipaddr.isValidCIDR(block)) return false;
+  const [first, bits] = ipaddr.parseCIDR(block);
+  return address.kind() === first.kind() && address.match(first, bits);
 }
 
-function isPublicIpv6(groups: readonly number[]): boolean {
-  const [g0 = 0, g1 = 0, g2 = 0, g3 = 0, g4 = 0, g5 = 0, g6 = 0, g7 = 0] = groups;
-  const last = joined(g6, g7);
-  // Mapped (::ffff:a.b.c.d), compatible (::a.b.c.d, :: and ::1 among them) and translated (::ffff:0:a.b.c.d).
-  if ([g0, g1, g2, g3].every((group) => group === 0)) {
-    if (g4 === 0 && (g5 === 0xffff || g5 === 0)) return g5 === 0xffff && isPublicIpv4(last);
-    return g4 === 0xffff && g5 === 0 && isPublicIpv4(last);
+/** Stricter than the library: no octal, hexadecimal or shortened IPv4, no zone, no long groups (builtin.V2). */
+function parse(text: string): Address | null {
+  const last = text.slice(text.lastIndexOf(":") + 1);
+  if (/%|\w{5}/.test(text)) return null;
+  if ((last === text || last.includes(".")) && !ipaddr.IPv4.isValidFourPartDecimal(last)) {
+    return null;
   }
-  if (g0 === 0x64 && g1 === 0xff9b) { // NAT64; the local-use prefix 64:ff9b:1::/48 is never public
-    return g2 === 0 && g3 === 0 && g4 === 0 && g5 === 0 && isPublicIpv4(last);
-  }
-  if (g0 === 0x2002) return isPublicIpv4(joined(g1, g2)); // 6to4
-  if (g0 === 0x2001 && g1 < 0x200) return false; // Teredo and other protocol assignments
-  if (g0 === 0x2001 && g1 === 0xdb8) return false; // documentation
-  if (g0 === 0x3fff && g1 < 0x1000) return false; // documentation
-  // All globally assigned addresses are in 2000::/3; local, link-local and multicast ones are outside.
-  return (g0 & 0xe000) === 0x2000;
-}
-
-function joined(high: number, low: number): number {
-  return ((high << 16) | low) >>> 0;
-}
-
-/** A dotted quad as a number; octal, hexadecimal and shortened forms are not addresses here (builtin.V2). */
-function parseIpv4(text: string): number | null {
-  const parts = text.split(".");
-  if (parts.length !== 4) return null;
-  let address = 0;
-  for (const part of parts) {
-    if (!/^(0|[1-9]\d{0,2})$/.test(part) || Number(part) > 255) return null;
-    address = address * 256 + Number(part);
-  }
-  return address;
-}
-
-/** The eight groups of an IPv6 address; a zone (`%eth0`) makes it unreadable. */
-function parseIpv6(text: string): number[] | null {
-  let source = text;
-  const dotted = /^(.*:)(\d+\.\d+\.\d+\.\d+)$/.exec(text);
-  if (dotted) {
-    const v4 = parseIpv4(dotted[2] ?? "");
-    if (v4 === null) return null;
-    source = `${dotted[1]}${(v4 >>> 16).toString(16)}:${(v4 & 0xffff).toString(16)}`;
-  }
-  const halves = source.split("::");
-  if (halves.length > 2 || !source.includes(":")) return null;
-  const [head = [], tail = []] = halves.map((half) => half === "" ? [] : half.split(":"));
-  const missing = 8 - head.length - tail.length;
-  if (halves.length === 2 ? missing < 1 : missing !== 0) return null;
-  const groups = [...head, ...new Array<string>(missing).fill("0"), ...tail];
-  if (!groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group))) return null;
-  return groups.map((group) => parseInt(group, 16));
+  // The library would read the compatible form ::a.b.c.d as the mapped one.
+  const exact = text === `::${last}` && last.includes(".") ? `::0:${last}` : text;
+  return ipaddr.isValid(exact) ? ipaddr.parse(exact) : null;
 }

@@ -1,0 +1,5 @@
+/**
+ * The parser of IP addresses.
+ * @module
+ */
+export { default as ipaddr } from "ipaddr.js";
