@@ -5,6 +5,7 @@
  * of them, started again, and every job accounted for. Takes about ten seconds; leaves nothing behind.
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 const JOBS_BEFORE_THE_CRASH = 1_000;
 const folder = await Deno.makeTempDir({ prefix: "orrery-demo-" });
@@ -24,7 +25,7 @@ interface Job {
 
 /** Starts a node on the demo's store and waits for its ready line. */
 async function start(): Promise<DemoNode> {
-  const main = new URL("../main.ts", import.meta.url).pathname;
+  const main = fileURLToPath(new URL("../main.ts", import.meta.url));
   const process = new Deno.Command(Deno.execPath(), {
     args: [
       "run",

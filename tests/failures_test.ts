@@ -106,6 +106,19 @@ Deno.test("jobs that failed on an earlier version are counted at once, and then 
   assert.equal((await client.failures.list()).failures[0]?.jobId, "old");
 });
 
+Deno.test("jobs that an earlier version put into another group move to their own", async () => {
+  const { client, world, time } = start();
+  const { index, ...draft } = failedDraft("old", "default");
+  const labels = index.labels.map((label) => label.replace(/~\w{10}/, "~0123456789"));
+  const made = world.system.create({ ...draft, index: { ...index, labels } });
+  await time.pass("1s");
+  await made;
+  const ids = async () => (await client.failures.list()).failures.map(({ id }) => id);
+  assert.deepEqual(await ids(), ["default~0123456789"]);
+  await time.pass("1s");
+  assert.deepEqual(await ids(), [(await client.job("old").get()).failure]);
+});
+
 Deno.test("a team sees, counts and dismisses only its own failures", async () => {
   const system = new FakeSystem(START_MS).host(jobBehaviour());
   for (const team of ["red", "blue"]) system.insert(failedDraft(team, team));

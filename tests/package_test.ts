@@ -70,7 +70,8 @@ Deno.test({
     "the packed package runs jobs, the command line, the client and tests where it is installed",
   ignore: !isInstalled("npm"),
   async fn(test) {
-    const dir = await Deno.makeTempDir({ prefix: "orrery-package-" });
+    // A space and an accent, which a URL that is taken for a path would have encoded.
+    const dir = await Deno.makeTempDir({ prefix: "orrery-package- café" });
     try {
       await run(ROOT, "npm", "pack", "--pack-destination", dir);
       const [tarball = ""] = Array.from(Deno.readDirSync(dir), ({ name }) => name);
@@ -98,6 +99,19 @@ Deno.test({
       });
       await test.step("its backup is shrunk, with the permissions that the program has", async () => {
         assert.match(await run(dir, orrery, "vacuum", "backup.db"), /2 jobs .* down from/);
+      });
+      await test.step("the libzmq that it brings is found", async () => {
+        const code = `import { addonPaths } from "./node_modules/orrery/dist/runtime/transport/zmq/library.js";
+          console.log(Deno.statSync(addonPaths()[0]).isFile);`;
+        const args = ["eval", "--no-config", "--node-modules-dir=manual", code];
+        assert.equal(await run(dir, Deno.execPath(), ...args), "true\n");
+      });
+      await test.step("it starts with OTLP compression, and explains Plug'n'Play", async () => {
+        const otel = ["OTEL_DENO=true", "OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:1"];
+        const gzip = ["", "TRACES_"].map((part) => `OTEL_EXPORTER_OTLP_${part}COMPRESSION=gzip`);
+        assert.match(await run(dir, "env", ...otel, ...gzip, orrery, "--help"), /submit/);
+        const asYarn = 'process.versions.pnp = "3"; require(process.argv[1])';
+        await assert.rejects(run(dir, "node", "-e", asYarn, orrery), /nodeLinker node-modules/);
       });
       await test.step("init writes a test that passes", async () => {
         await run(dir, orrery, "init");

@@ -33,6 +33,13 @@ export const oidc = z.strictObject({
     secretVariable().nullable().default(null),
     { description: "Instead of the file: an environment variable." },
   ),
+  clientAuthMethod: field(
+    z.enum(["client_secret_basic", "client_secret_post"]).nullable().default(null),
+    {
+      description:
+        "How the secret is sent to the token endpoint; null: `client_secret_basic` if the provider offers it and is not Google.",
+    },
+  ),
   scopes: field(z.array(text(200)).max(50).default(["openid", "profile", "email"]), {
     description:
       "Requested scopes; `openid` is always included. Some providers need `groups` for groups, and `offline_access` for sessions that outlast an access token.",

@@ -105,7 +105,16 @@ function endText({ error }: JobState, failed: readonly AttemptRecord[]): string 
 
 function errorText({ name, message, stack = "" }: ErrorReport): string {
   const frames = stack.split("\n").filter((line) => /^\s+at /.test(line)).slice(0, FRAMES_SHOWN);
-  return [`${name}: ${message}`, ...frames].join("\n").replaceAll("file://", "");
+  return [`${name}: ${message}`, ...frames].join("\n").replaceAll(/file:\/\/\S+/g, pathOf);
+}
+
+/** A file's URL as a path that a terminal can open: `My Projects`, not `My%20Projects`. */
+function pathOf(url: string): string {
+  try {
+    return decodeURIComponent(url.slice("file://".length));
+  } catch {
+    return url; // An error's message may hold any text.
+  }
 }
 
 function tookText(attempt: AttemptRecord | undefined): string {

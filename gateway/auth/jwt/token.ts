@@ -72,11 +72,12 @@ export function looksLikeJwt(token: string): boolean {
 
 /** What `jose` is to hold a token to (auth.T1, auth.T2). */
 export function verifyOptions(
-  { issuer, audience, algorithms, leewayMs }: JwtRules,
+  { issuer, algorithms, leewayMs }: JwtRules,
   nowMs: number,
 ): JWTVerifyOptions {
   return {
-    ...{ issuer, audience, requiredClaims: ["exp"] },
+    issuer,
+    requiredClaims: ["exp"],
     // One algorithm under two names (RFC 9864).
     algorithms: algorithms.flatMap((one) => one === "EdDSA" ? [one, "Ed25519"] : [one]),
     clockTolerance: leewayMs / 1_000,
@@ -104,6 +105,7 @@ export function principalOf(
   nowMs: number,
 ): Principal {
   const { sub, exp, iat = 0 } = claims;
+  if (!audiencesOf(claims).includes(rules.audience)) throw new InvalidToken(CLAIM_REFUSALS.aud);
   if (typeof sub !== "string" || !SUBJECT.test(sub)) {
     throw new InvalidToken("the token names no subject");
   }
@@ -113,6 +115,11 @@ export function principalOf(
   const namespaces = namespacesOf(claims, rules.namespacesClaim);
   const scopes = scopesOf(claims[rules.scopesClaim], rules.scopePrefix);
   return { name: `jwt:${sub}`, scopes, namespaces, untilMs, rate: rules.rate };
+}
+
+/** Cognito's access tokens have no `aud`: they name their client instead. */
+function audiencesOf({ aud, token_use, client_id }: Readonly<Record<string, unknown>>): unknown[] {
+  return aud === undefined && token_use === "access" ? [client_id] : [aud].flat();
 }
 
 /** What is none of our scopes is somebody else's. */

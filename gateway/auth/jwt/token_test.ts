@@ -175,3 +175,12 @@ Deno.test("a token must name a namespace where they are configured; other groups
   const many = Array.from({ length: 300 }, (_, at) => `team-${at}`);
   assert.deepEqual(await namespacesOf(many), many);
 });
+
+Deno.test("Cognito's access tokens name the audience in client_id, and only they may", async () => {
+  const access = { aud: undefined, token_use: "access", client_id: "orrery" };
+  assert.equal(await whyNot(access), null);
+  const changes = [{ client_id: "other" }, { aud: "other" }, { token_use: undefined }];
+  for (const change of changes) {
+    assert.match(await whyNot({ ...access, ...change }) ?? "", /for someone else/);
+  }
+});

@@ -14,12 +14,14 @@ import { PROVIDER_ANSWER_S, PROVIDER_ASKS_MAX, PROVIDER_FRESH_MS } from "../../l
 import type { openid } from "./deps.ts";
 import { CALLBACK_PATH } from "./paths.ts";
 import { claimAt, type Claims } from "./person.ts";
-import { ProviderError, providerErrorOf } from "./provider_error.ts";
+import { ProviderError, providerErrorOf, refusalError } from "./provider_error.ts";
 
 /** What the provider is, and what this program is to it. */
 export interface OidcClientOptions {
   readonly issuer: string;
   readonly clientId: string;
+  /** How the client's secret is sent; null: as the provider offers. */
+  readonly clientAuthMethod: "client_secret_basic" | "client_secret_post" | null;
   /** Where browsers find this program, without a slash at its end. */
   readonly publicUrl: string;
   readonly scopes: readonly string[];
@@ -62,11 +64,14 @@ const CLOCKS_APART_S = 30;
 const ACCESS_S = 3_600;
 /** Characters of an id token that still fits into an address. */
 const HINT_CHARS_MAX = 4_000;
+/** It offers Basic authentication, but doesn't decode what is sent by it. */
+const GOOGLE = "accounts.google.com";
 
 type Library = typeof openid;
 interface DiscoveredProvider {
   readonly library: Library;
   readonly client: openid.Configuration;
+  readonly secret: string | null;
 }
 
 /** An identity provider. */
@@ -119,7 +124,7 @@ export class OidcClient {
       });
       const tokens = this.#tokensOf(answer);
       return { claims: await this.#withGroups(found, answer.claims() ?? {}, tokens), tokens };
-    });
+    }, [new URLSearchParams(search).get("code")]);
   }
 
   /** What is to be said of `subject` now. Without a refresh token it may lack his groups: then nobody can tell. */
@@ -127,7 +132,7 @@ export class OidcClient {
     return this.#ask(async (found) => {
       const { library, client } = found;
       if (tokens.refresh === null) {
-        const claims = await library.fetchUserInfo(client, tokens.access, subject);
+        const claims = await this.#userInfo(found, tokens.access, subject);
         return { claims, tokens };
       }
       const answer = await library.refreshTokenGrant(client, tokens.refresh);
@@ -138,9 +143,9 @@ export class OidcClient {
       try {
         return { claims: await this.#withGroups(found, claims, next), tokens: next };
       } catch (error) {
-        throw Object.assign(this.#explained(error, library), { tokens: next });
+        throw Object.assign(await this.#explained(error, found, [next.access]), { tokens: next });
       }
-    });
+    }, [tokens.access, tokens.refresh]);
   }
 
   /** Where somebody signs out at the provider, too; null: it has no such place. */
@@ -149,6 +154,8 @@ export class OidcClient {
       if (client.serverMetadata().end_session_endpoint === undefined) return null;
       return library.buildEndSessionUrl(client, {
         post_logout_redirect_uri: `${this.rules.publicUrl}/`,
+        // Cognito's name for it. Other providers ignore parameters that they don't know.
+        logout_uri: `${this.rules.publicUrl}/`,
         ...(id !== null && id.length <= HINT_CHARS_MAX && { id_token_hint: id }),
       }).href;
     });
@@ -165,25 +172,37 @@ export class OidcClient {
   }
 
   /** Groups that are not in the id token are asked for: providers differ in where they tell them. */
-  async #withGroups(
-    { library, client }: DiscoveredProvider,
-    claims: Claims,
-    { access }: Tokens,
-  ): Promise<Claims> {
+  async #withGroups(found: DiscoveredProvider, claims: Claims, { access }: Tokens): Promise<Claims> {
     const isTold = claimAt(claims, this.rules.groupsClaim) !== undefined;
-    if (isTold || client.serverMetadata().userinfo_endpoint === undefined) return claims;
-    return {
-      ...claims,
-      ...await library.fetchUserInfo(client, access, String(claims["sub"])),
-    };
+    if (isTold || found.client.serverMetadata().userinfo_endpoint === undefined) return claims;
+    return { ...claims, ...await this.#userInfo(found, access, String(claims["sub"])) };
   }
 
-  #explained(error: unknown, library: Library): ProviderError {
-    return providerErrorOf(error, { host: this.host, library });
+  /** A 401 of this endpoint is always about the person's token, with or without a proper challenge. */
+  async #userInfo(found: DiscoveredProvider, access: string, subject: string): Promise<Claims> {
+    try {
+      return await found.library.fetchUserInfo(found.client, access, subject);
+    } catch (error) {
+      const { cause, response = cause } = error as { cause?: unknown; response?: unknown };
+      const explained = await this.#explained(error, found, [access]);
+      if (!(response instanceof Response && response.status === 401)) throw explained;
+      const { description } = explained;
+      throw Object.assign(refusalError("invalid_token", this.host, error), { description });
+    }
   }
 
+  #explained(
+    error: unknown,
+    { library, secret }: Omit<DiscoveredProvider, "client">,
+    tokens: readonly (string | null)[] = [],
+  ): Promise<ProviderError> {
+    return providerErrorOf(error, { host: this.host, library, secrets: [secret, ...tokens] });
+  }
+
+  /** `tokens`: those that `ask` sends, which no error may show. */
   async #ask<Result>(
     ask: (found: DiscoveredProvider) => Result | Promise<Result>,
+    tokens: readonly (string | null)[] = [],
   ): Promise<Result> {
     if (this.#asking >= PROVIDER_ASKS_MAX) { // (auth.O2)
       throw new ProviderError("away", "Too many people sign in at this moment. Try again.");
@@ -194,7 +213,7 @@ export class OidcClient {
       try {
         return await ask(found);
       } catch (error) {
-        throw this.#explained(error, found.library);
+        throw await this.#explained(error, found, tokens);
       }
     } finally {
       this.#asking--;
@@ -210,7 +229,7 @@ export class OidcClient {
   }
 
   async #discover(): Promise<DiscoveredProvider> {
-    const { issuer, clientId } = this.rules;
+    const { issuer, clientId, clientAuthMethod } = this.rules;
     const { openid: library } = await import("./deps.ts");
     try {
       const secret = await this.deps.secret().catch((cause) => {
@@ -220,21 +239,29 @@ export class OidcClient {
       const authenticate: openid.ClientAuth = (server, client, body, headers) => {
         // What a provider that says nothing takes, by the specification.
         const { token_endpoint_auth_methods_supported: taken = ["client_secret_basic"] } = server;
-        const way = secret === null
-          ? library.None()
-          : taken.includes("client_secret_basic")
-          ? library.ClientSecretBasic(secret)
-          : library.ClientSecretPost(secret);
-        way(server, client, body, headers);
+        const isBasic = clientAuthMethod === null
+          ? taken.includes("client_secret_basic") && this.host !== GOOGLE
+          : clientAuthMethod === "client_secret_basic";
+        if (secret === null) library.None()(server, client, body, headers);
+        else if (isBasic) headers.set("authorization", basicAuthorization(clientId, secret));
+        else library.ClientSecretPost(secret)(server, client, body, headers);
       };
       const metadata = { [library.clockTolerance]: CLOCKS_APART_S };
       const options = { execute, timeout: PROVIDER_ANSWER_S };
       const client = await library.discovery(
         ...[new URL(issuer), clientId, metadata, authenticate, options] as const,
       );
-      return { library, client };
+      return { library, client, secret };
     } catch (error) {
-      throw this.#explained(error, library);
+      throw await this.#explained(error, { library, secret: null });
     }
   }
+}
+
+/**
+ * RFC 6749 §2.3.1. The library also encodes `-`, `.`, `_` and `~`, which fails at providers that don't decode; left as
+ * they are, they mean the same to all.
+ */
+function basicAuthorization(clientId: string, secret: string): string {
+  return `Basic ${btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(secret)}`)}`;
 }

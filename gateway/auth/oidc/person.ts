@@ -31,9 +31,11 @@ const TOO_MANY =
 /** Reads claims; `groupsClaim`: a claim's name, or a path into objects. (auth.P1) */
 export function personOf(claims: Claims, groupsClaim: string): Person {
   const { sub, preferred_username: login, email, email_verified: verified } = claims;
-  const names = [login, verified === true ? email : undefined, sub];
+  // Cognito's userinfo has it as text.
+  const isVerified = verified === true || verified === "true";
+  const names = [login, isVerified ? email : undefined, sub];
   const name = names.find((one) => typeof one === "string" && one.trim() !== "");
-  const isUnproved = groupsClaim === "email" && verified !== true;
+  const isUnproved = groupsClaim === "email" && !isVerified;
   const found: readonly unknown[] = isUnproved ? [] : [claimAt(claims, groupsClaim)].flat();
   const groups = found.filter((one): one is string => typeof one === "string" && one !== "");
   return {

@@ -20,7 +20,7 @@ Deno.test("groups are found where providers have them", () => {
 });
 
 Deno.test("a mail address that nobody verified names nobody, and is no group (auth.P1)", () => {
-  for (const verified of [undefined, false, "true"]) {
+  for (const verified of [undefined, false, "false"]) {
     const claims = { sub: "7", email: "boss@example.com", email_verified: verified };
     const { name, groups, missing } = personOf(claims, "email");
     assert.deepEqual([name, groups], ["7", []]);

@@ -12,10 +12,25 @@ import type { Tokens } from "./oidc_client_driver.ts";
 
 type Library = typeof openid;
 
+/** Error codes that are about the person: only a new sign-in can help. The others are about this client. */
+const ABOUT_THE_PERSON: readonly string[] = [
+  "invalid_grant",
+  "invalid_token",
+  "access_denied",
+  "interaction_required",
+  "login_required",
+  "consent_required",
+  "account_selection_required",
+];
+const OUTAGES: readonly string[] = ["server_error", "temporarily_unavailable"];
+const DESCRIPTION_CHARS_MAX = 1_000;
+
 /** Who was asked, and by which library, whose errors are told apart. */
 interface Asked {
   readonly host: string;
   readonly library: Library;
+  /** What the request carried, which a provider may repeat in its answer. */
+  readonly secrets: readonly (string | null)[];
 }
 
 /** Why it did not. `refused`: the person may not; `away`: it can't be asked, or not by this program. */
@@ -25,25 +40,29 @@ export class ProviderError extends Error {
   /** The provider's tokens, if it gave new ones before it failed: the old ones may be spent. */
   tokens: Tokens | undefined;
 
+  /** The provider's `error` and `error_description`, for the log. */
+  description: string | undefined;
+
   constructor(readonly kind: "refused" | "away", message: string, cause?: unknown) {
     super(message, { cause });
   }
 }
 
 /** What a failure means to people (auth.O1). */
-export function providerErrorOf(error: unknown, { host, library }: Asked): ProviderError {
+export async function providerErrorOf(error: unknown, { host, library, secrets }: Asked): Promise<ProviderError> {
   if (error instanceof ProviderError) return error;
   if (error instanceof library.AuthorizationResponseError) {
     const why = [error.error, error.error_description].filter(Boolean).join(": ");
     return new ProviderError("refused", `${host} did not sign you in: ${why}.`, error);
   }
-  const refusal = refusalIn(error, library);
-  if (refusal === "invalid_grant" || refusal === "invalid_token") {
-    return new ProviderError("refused", `${host} takes this sign-in no more.`, error);
-  }
+  const refusal = await refusalIn(error, library);
   if (refusal !== undefined) {
-    const about = `${host} does not accept this Orrery as its client: ${refusal}.`;
-    return new ProviderError("away", about, error);
+    const text = secrets.reduce<string>(
+      (text, secret) => secret ? text.replaceAll(secret, "[redacted]") : text,
+      [refusal.code, refusal.description].filter(Boolean).join(": "),
+    );
+    const description = text.slice(0, DESCRIPTION_CHARS_MAX);
+    return Object.assign(refusalError(refusal.code, host, error), { description });
   }
   const { code, cause, message } = error as { code?: string; cause?: unknown; message?: string };
   const body = (cause as { readonly body?: { readonly issuer?: unknown } } | undefined)?.body;
@@ -58,12 +77,30 @@ export function providerErrorOf(error: unknown, { host, library }: Asked): Provi
   return new ProviderError("away", about, error);
 }
 
-/** The error code of an endpoint that refused: in its answer's body, or in the challenge that came with a 401. */
-function refusalIn(error: unknown, library: Library): string | undefined {
-  if (error instanceof library.ResponseBodyError) return error.error;
+/** The error for an endpoint's error code. */
+export function refusalError(code: string, host: string, cause: unknown): ProviderError {
+  if (ABOUT_THE_PERSON.includes(code)) {
+    return new ProviderError("refused", `${host} takes this sign-in no more.`, cause);
+  }
+  const about = OUTAGES.includes(code)
+    ? `${host} is not available now: ${code}.`
+    : `${host} does not accept this Orrery as its client: ${code}.`;
+  return new ProviderError("away", about, cause);
+}
+
+/** Why an endpoint refused: from its answer's body, or from the challenge that came with a 401. */
+async function refusalIn(
+  error: unknown,
+  library: Library,
+): Promise<{ readonly code: string; readonly description: unknown } | undefined> {
+  if (error instanceof library.ResponseBodyError) {
+    return { code: error.error, description: error.error_description };
+  }
   if (!(error instanceof library.WWWAuthenticateChallengeError)) return undefined;
-  const codes = error.cause.map(({ parameters }) => parameters.error);
+  const said = error.cause.find(({ parameters }) => parameters.error)?.parameters ??
+    await error.response.json().catch(() => null);
   const isAboutToken = error.cause.some(({ scheme }) => scheme === "bearer");
-  return codes.find((one) => one !== undefined) ??
-    (isAboutToken ? "invalid_token" : "invalid_client");
+  const usual = isAboutToken ? "invalid_token" : "invalid_client";
+  const code = typeof said?.error === "string" ? said.error : usual;
+  return { code, description: said?.error_description };
 }

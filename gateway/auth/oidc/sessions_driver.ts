@@ -170,13 +170,14 @@ export class Sessions {
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
       if (error.kind === "refused") {
-        log("info", `a session ended: ${error.message}`, about);
+        log("info", `a session ended: ${error.message}`, { ...about, why: error.description });
         await this.#finish(id, "the identity provider ended the session");
         return OVER;
       }
       const nowMs = clock.wallMs();
       log("warn", `a session could not be checked: ${error.message}`, {
         event: "session.unchecked",
+        why: error.description,
       });
       const isTrusted = nowMs < confirmedAtMs + SESSION_UNCONFIRMED_MS;
       const { tokens } = error;

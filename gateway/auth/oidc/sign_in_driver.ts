@@ -109,10 +109,11 @@ export class SignIn {
   /** Tells the log of a failure of the provider, and what it means; throws any other. */
   failed(error: unknown): SignInFailure {
     if (!(error instanceof ProviderError)) throw error;
-    const { kind, message } = error;
+    const { kind, message, description } = error;
     const isOurs = kind === "away";
     this.deps.log(isOurs ? "error" : "info", `a sign-in failed: ${message}`, {
-      ...{ event: "sign-in.failed", why: reasonsOf(error.cause) },
+      event: "sign-in.failed",
+      why: description ?? reasonsOf(error.cause),
     });
     return { kind: "failed", status: isOurs ? 503 : 403, why: message };
   }

@@ -11,6 +11,7 @@
  * before.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { Fault } from "../../fault.ts";
 
 /** The functions, by their C layout. `poll` and `zmq_ctx_term` run on a thread of their own. */
@@ -97,7 +98,7 @@ export function addonPaths(): readonly string[] {
       .map(({ name }) => ({ name, abi: Number(/^([a-z]+)-(\d+)-Release$/.exec(name)?.[2] ?? 0) }))
       .filter(({ name, abi }) => abi > 0 && name.startsWith(libc))
       .sort((a, b) => b.abi - a.abi)
-      .map(({ name }) => new URL(`${name}/addon.node`, folder).pathname);
+      .map(({ name }) => fileURLToPath(new URL(`${name}/addon.node`, folder)));
   } catch (error) {
     if (error instanceof Deno.errors.NotCapable) throw lackOf(error);
     return [];
