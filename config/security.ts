@@ -53,7 +53,9 @@ const jwt = z.strictObject({
     },
   ),
   issuer: field(z.string().min(1).max(2_000), { description: "The required `iss`." }),
-  audience: field(z.string().min(1).max(2_000), { description: "The required `aud`, or the `client_id` of Cognito's access tokens." }),
+  audience: field(z.string().min(1).max(2_000), {
+    description: "The required `aud`, or the `client_id` of Cognito's access tokens.",
+  }),
   algorithms: field(
     z.array(z.enum(["RS256", "ES256", "EdDSA"])).min(1).default(["RS256", "ES256", "EdDSA"]),
     { description: "Accepted signature algorithms." },

@@ -101,7 +101,8 @@ Deno.test({
         assert.match(await run(dir, orrery, "vacuum", "backup.db"), /2 jobs .* down from/);
       });
       await test.step("the libzmq that it brings is found", async () => {
-        const code = `import { addonPaths } from "./node_modules/orrery/dist/runtime/transport/zmq/library.js";
+        const code =
+          `import { addonPaths } from "./node_modules/orrery/dist/runtime/transport/zmq/library.js";
           console.log(Deno.statSync(addonPaths()[0]).isFile);`;
         const args = ["eval", "--no-config", "--node-modules-dir=manual", code];
         assert.equal(await run(dir, Deno.execPath(), ...args), "true\n");

@@ -172,7 +172,11 @@ export class OidcClient {
   }
 
   /** Groups that are not in the id token are asked for: providers differ in where they tell them. */
-  async #withGroups(found: DiscoveredProvider, claims: Claims, { access }: Tokens): Promise<Claims> {
+  async #withGroups(
+    found: DiscoveredProvider,
+    claims: Claims,
+    { access }: Tokens,
+  ): Promise<Claims> {
     const isTold = claimAt(claims, this.rules.groupsClaim) !== undefined;
     if (isTold || found.client.serverMetadata().userinfo_endpoint === undefined) return claims;
     return { ...claims, ...await this.#userInfo(found, access, String(claims["sub"])) };

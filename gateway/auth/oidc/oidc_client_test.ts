@@ -59,7 +59,14 @@ function standIn(options: Partial<OidcClientOptions> = {}) {
     assert.ok(error instanceof ProviderError);
     return error;
   };
-  return { client, answers, methods, signIn, failure, [Symbol.asyncDispose]: () => server.shutdown() };
+  return {
+    client,
+    answers,
+    methods,
+    signIn,
+    failure,
+    [Symbol.asyncDispose]: () => server.shutdown(),
+  };
 }
 
 function refusal(error: string, status = 400, headers = {}): Response {

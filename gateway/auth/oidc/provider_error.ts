@@ -49,7 +49,10 @@ export class ProviderError extends Error {
 }
 
 /** What a failure means to people (auth.O1). */
-export async function providerErrorOf(error: unknown, { host, library, secrets }: Asked): Promise<ProviderError> {
+export async function providerErrorOf(
+  error: unknown,
+  { host, library, secrets }: Asked,
+): Promise<ProviderError> {
   if (error instanceof ProviderError) return error;
   if (error instanceof library.AuthorizationResponseError) {
     const why = [error.error, error.error_description].filter(Boolean).join(": ");
