@@ -55,7 +55,9 @@ function dropOtlpCompression(env) {
 
 // Yarn's Plug'n'Play keeps packages in zip files, which only its own patched Node.js can read.
 if (process.versions.pnp) {
-  console.error("orrery: Yarn's Plug'n'Play is not supported, because Deno can't read its packages.");
+  console.error(
+    "orrery: Yarn's Plug'n'Play is not supported, because Deno can't read its packages.",
+  );
   console.error("Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
   process.exit(EXIT_FAILED);
 }
@@ -70,7 +72,9 @@ dropOtlpCompression(process.env);
 const deno = findDeno();
 const args = argumentsOf(process.argv.slice(2));
 // Node.js 22.15 and later can become another program, so that nobody stands between it and who started it.
-if (process.execve && process.platform !== "win32") process.execve(deno, [deno, ...args], process.env);
+if (process.execve && process.platform !== "win32") {
+  process.execve(deno, [deno, ...args], process.env);
+}
 
 // A node looks after who started it when it knows that somebody did.
 const env = { INIT_CWD: process.cwd(), ...process.env };

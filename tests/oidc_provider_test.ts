@@ -19,6 +19,7 @@ function clientOf(
   secret: string | null = CLIENT.secret,
 ): OidcClient {
   const rules: OidcClientOptions = {
+    clientAuthMethod: null,
     ...{ issuer: url, clientId: CLIENT.id, publicUrl: HERE, groupsClaim: "groups" },
     ...{ scopes: ["profile", "groups"], parameters: {}, ...more },
   };

@@ -41,8 +41,10 @@ export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem
   if (!Array.isArray(parsed.value)) return NO_ARRAY;
   const someTooDeep = scan.depth > JSON_DEPTH_MAX + 1;
   const chars = Math.ceil(text.length / parsed.value.length);
-  return parsed.value.values()
-    .map((value) => someTooDeep && isDeeper(value, JSON_DEPTH_MAX) ? TOO_DEEP : { value, chars });
+  return lazily(
+    parsed.value,
+    (value) => someTooDeep && isDeeper(value, JSON_DEPTH_MAX) ? TOO_DEEP : { value, chars },
+  );
 }
 
 function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
@@ -56,9 +58,14 @@ function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
     const parsed = parseScanned(item, scanJson(item), JSON.parse);
     if (parsed instanceof Problem && parsed.kind === "not-json") return parsed;
   }
-  return items.values().map((item) => {
+  return lazily(items, (item) => {
     const scan = scanJson(item);
     const parsed = scan.depth > JSON_DEPTH_MAX ? TOO_DEEP : parseScanned(item, scan);
     return parsed instanceof Problem ? parsed : { ...parsed, chars: item.length };
   });
+}
+
+/** Node.js 20, where the test node runs, has no `map` on iterators. */
+function* lazily<Item, Read>(items: readonly Item[], read: (item: Item) => Read): Iterable<Read> {
+  for (const item of items) yield read(item);
 }
