@@ -9,7 +9,12 @@ import { RedisCalls } from "../../runtime/store/redis/link/calls.ts";
 import { clientFor, connectAll } from "../../runtime/store/redis/link/connection.ts";
 import { credentialOptions } from "../../runtime/store/redis/link/credentials.ts";
 import { faultOf } from "../../runtime/store/redis/link/faults.ts";
-import { checkServer, hasStore, primariesOf } from "../../runtime/store/redis/link/store_check.ts";
+import {
+  checkScripts,
+  checkServer,
+  hasStore,
+  primariesOf,
+} from "../../runtime/store/redis/link/store_check.ts";
 import { error, type Findings, mebibytes, NO_STORE, ok, reasonOf, warning } from "./finding.ts";
 
 /** Jobs start by the node's clock, so this much early or late, ms. */
@@ -32,8 +37,7 @@ export async function* checkRedis({ store, shards }: Config, wallMs: () => numbe
       yield* checkSettings(server, store);
       yield* checkClock(server, wallMs);
     }
-    // Fails if the user's ACL allows no scripts on the store's keys.
-    await client.eval("return 1", 1, "{o0}");
+    await checkScripts(client);
     const exists = await hasStore(client, { shards, groups: store.groups });
     yield exists ? ok("store", "Redis has one that fits") : NO_STORE;
   } catch (thrown) {
@@ -53,12 +57,15 @@ async function* checkSettings(server: Redis, { durability }: Config["store"]): F
     yield error("store", reasonOf(thrown));
   }
   for (const message of warnings) yield warning("store", message);
-  const [used, most] = [number("used_memory"), number("maxmemory")];
+  // Upstash keeps its data on disk, and reports their size and its limit under other names.
+  const [used, most, limit] = number("max_data_size") > 0
+    ? [number("total_data_size"), number("max_data_size"), "the database's size limit"]
+    : [number("used_memory"), number("maxmemory"), "maxmemory"];
   if (most > 0 && used > MEMORY_SHARE_MAX * most) {
     yield warning(
       "store",
       `Redis uses ${mebibytes(used)} of ${mebibytes(most)}, and takes no jobs when it is full: ` +
-        "raise maxmemory, or shorten retention",
+        `raise ${limit}, or shorten retention`,
     );
   }
   if (/^(aof_last_write|rdb_last_bgsave)_status:err/m.test(info)) {

@@ -15,14 +15,17 @@ import INDEX_WRITE from "./lua/index_write.lua" with { type: "text" };
 import JOURNAL from "./lua/journal.lua" with { type: "text" };
 import LABELS from "./lua/labels.lua" with { type: "text" };
 import LANE from "./lua/lane.lua" with { type: "text" };
+import LIBRARIES from "./lua/libraries.lua" with { type: "text" };
 import LOAD from "./lua/load.lua" with { type: "text" };
 import NAMES from "./lua/names.lua" with { type: "text" };
-import PRELUDE from "./lua/prelude.lua" with { type: "text" };
+import LAYOUT from "./lua/prelude.lua" with { type: "text" };
+import PROBE from "./lua/probe.lua" with { type: "text" };
 import SESSIONS from "./lua/sessions.lua" with { type: "text" };
 import SWEEP from "./lua/sweep.lua" with { type: "text" };
 import TIMES from "./lua/times.lua" with { type: "text" };
 import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
 
+const PRELUDE = LIBRARIES + LAYOUT;
 /** Functions that keep the index, for scripts that change actors. */
 const INDEXING = TIMES + INDEX + TIMES_WRITE + INDEX_WRITE + CREATED;
 
@@ -39,6 +42,7 @@ export const SCRIPTS = {
   sweep: PRELUDE + INDEXING + SWEEP,
   journal: PRELUDE + JOURNAL,
   sessions: PRELUDE + SESSIONS,
+  probe: PRELUDE + PROBE,
 } as const;
 
 /** The name of a script. */

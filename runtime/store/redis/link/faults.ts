@@ -37,6 +37,11 @@ const TEXTS: readonly (readonly [RegExp, FaultCode])[] = [
   [/max number of clients|cluster is down|stale replica|non local key/, "unavailable"],
   [/killed by user/, "unavailable"],
   [/can't run this command|ACL failure|AUTH|unknown command|DB index/i, "mismatch"],
+  // Upstash. A request or a record that is too large is the fault of one write, and stays `corrupt`.
+  [/DB capacity quota exceeded/, "full"],
+  [/max (daily )?requests? limit exceeded|max concurrent connections|rate-limited/, "unavailable"],
+  // Dragonfly.
+  [/undeclared key/, "mismatch"],
 ];
 
 /**
@@ -45,11 +50,17 @@ const TEXTS: readonly (readonly [RegExp, FaultCode])[] = [
  */
 const UNSENT = /isn't writeable|isn't ready|^connect E|^getaddrinfo /;
 
-/** What to do about errors of TLS. They are tried again: a server may be about to get its new certificate. */
+/** What to do about some errors. Those of TLS are tried again: a server may be about to get its new certificate. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/fatal alert: (\w*Certificate|UnknownCA|DecryptError)/, "it needs another store.tls.certFile"],
   [/altnames/, "store.tls.serverName names what its certificate is for"],
   [/self.signed|unable to (verify|get)|UnknownIssuer/, "store.tls.caFile names its authority"],
+  [/DB capacity quota exceeded/, "raise the database's size limit in the Upstash console"],
+  [
+    /requests? limit exceeded|rate-limited/,
+    "raise the database's plan or budget in the Upstash console",
+  ],
+  [/undeclared key/, "start Dragonfly with --default_lua_flags=allow-undeclared-keys"],
 ];
 
 function withRemedy(message: string): string {

@@ -5,10 +5,15 @@
  */
 import { Cluster, type Redis } from "../../../deps.ts";
 import { Fault } from "../../../fault.ts";
+import { SCRIPTS } from "../scripts.ts";
 import type { RedisClient } from "./connection.ts";
+import { faultOf } from "./faults.ts";
 
 /** The oldest server with all that the scripts use (ZADD LT and GT). */
 const VERSION_LEAST = [6, 2] as const;
+
+/** Despite its name, it also evicts keys without an expiry. */
+const UPSTASH_POLICY = "optimistic-volatile";
 
 /** The key of the store's parameters: in no group, because the groups' prefixes depend on them. */
 const PARAMETERS_KEY = "{o0}birth";
@@ -32,7 +37,16 @@ export async function checkStore(
   },
 ): Promise<void> {
   for (const server of primariesOf(redis)) await checkServer(server, warn);
+  await checkScripts(redis);
   await checkParameters(redis, { shards, groups });
+}
+
+/** Rejects if the user may not run the store's scripts, or the server can't. */
+export async function checkScripts(redis: RedisClient): Promise<void> {
+  if (await redis.eval(SCRIPTS.probe, 1, "{o0}") === 1) return;
+  throw refusal(
+    "this server's Lua packs values differently from Redis, and would damage jobs: use Redis or Valkey",
+  );
 }
 
 /** Checks that the store is this cluster's, or creates it; true when this call created it. */
@@ -66,6 +80,7 @@ export function primariesOf(redis: RedisClient): Redis[] {
 
 /** Rejects with a `Fault` if the server is unfit for jobs. */
 export async function checkServer(redis: Redis, warn: (message: string) => void): Promise<void> {
+  await checkDatabase(redis);
   const server = await redis.info("server");
   const version = /redis_version:(\d+)\.(\d+)/.exec(server);
   const [major, minor] = [Number(version?.[1]), Number(version?.[2])];
@@ -84,9 +99,27 @@ export async function checkServer(redis: Redis, warn: (message: string) => void)
   }
   const policy = /maxmemory_policy:(\S+)/.exec(await redis.info("memory"))?.[1];
   // `volatile-…` only evicts keys with an expiry, which this store never sets.
-  if (policy?.startsWith("allkeys-")) {
+  if (policy !== undefined && policy !== "noeviction" && !policy.startsWith("volatile-")) {
+    const remedy = policy === UPSTASH_POLICY
+      ? "turn off Eviction in the Upstash console"
+      : "set maxmemory-policy noeviction";
+    throw refusal(`Redis may evict jobs (maxmemory-policy ${policy}): ${remedy}`);
+  }
+}
+
+/** When the server refuses the address's database, the client goes on in database 0, which may be another cluster's. */
+async function checkDatabase(redis: Redis): Promise<void> {
+  const { db } = redis.options;
+  if (!db) return;
+  try {
+    await redis.select(db);
+  } catch (error) {
+    const fault = faultOf("store.open", error, { writes: false });
+    if (fault.retryable) throw fault;
     throw refusal(
-      `Redis may evict jobs (maxmemory-policy ${policy}): set maxmemory-policy noeviction`,
+      `this server has no database ${db} (${
+        (error as Error).message
+      }): to use database 0, remove /${db} from store.url`,
     );
   }
 }

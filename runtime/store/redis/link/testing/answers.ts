@@ -1,5 +1,6 @@
 /**
- * Answers: error texts of Redis 6.2, 7.0, 7.2 and 8 and of its client, with the fault that each means for a write. A
+ * Answers: error texts of Redis 6.2, 7.0, 7.2 and 8, of Upstash, of Dragonfly and of the client,
+ * with the fault that each means for a write. A
  * text that was misunderstood belongs here first.
  *
  * Sources: the servers' own texts; 7.0's were recorded.
@@ -58,6 +59,17 @@ export const SERVER_ANSWERS: readonly RedisAnswer[] = [
     means: "unavailable",
   },
   { text: "ERR max number of clients reached", means: "unavailable" },
+  { text: "ERR DB capacity quota exceeded", means: "full" },
+  { text: "ERR max requests limit exceeded. Limit: 500000, Usage: 500000", means: "unavailable" },
+  { text: "ERR max daily request limit exceeded", means: "unavailable" },
+  { text: "ERR max concurrent connections exceeded", means: "unavailable" },
+  { text: "ERR Your database has been temporarily rate-limited", means: "unavailable" },
+  { text: "ERR max request size exceeded", means: "corrupt" },
+  {
+    text: "ERR Error running script (call to 0123): @user_script:2: script tried accessing " +
+      "undeclared key, key: {o0}seq",
+    means: "mismatch",
+  },
   {
     text: "ERR Error running script (call to f_0123): @user_script:12: @user_script: 12: " +
       "Lua script attempted to access a non local key in a cluster node",
