@@ -57,7 +57,8 @@ export function decideRetry(policy: RetryPolicy, failure: Failure, chance: numbe
 
 /**
  * The delay after the `failures`-th failure in a row: whole ms, at least 0, at most `policy.maxMs`,
- * within ± `policy.jitter` of the nominal delay. `chance` 0.5 is the nominal delay itself.
+ * within ± `policy.jitter` of the nominal delay. Near the maximum, delays are spread evenly over the range below it:
+ * cutting them off there would retry half of all jobs at the same moment.
  */
 export function backoffMs(
   policy: RetryPolicy,
@@ -66,8 +67,9 @@ export function backoffMs(
   // base 0 first: 0 × factor^n is NaN once the power overflows.
   const growth = policy.backoff === "fixed" ? 1 : policy.factor ** (failures - 1);
   const nominal = policy.baseMs === 0 ? 0 : Math.min(policy.baseMs * growth, policy.maxMs);
-  const spread = nominal * (1 + policy.jitter * (2 * chance - 1));
-  return Math.round(Math.min(Math.max(0, spread), policy.maxMs));
+  const shortestMs = nominal * (1 - policy.jitter);
+  const longestMs = Math.min(nominal * (1 + policy.jitter), policy.maxMs);
+  return Math.round(shortestMs + chance * (longestMs - shortestMs));
 }
 
 /** Rules as given by a job or a handler; durations in any form. */

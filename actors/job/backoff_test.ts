@@ -47,8 +47,17 @@ Deno.test("backoffMs() stays at the base when the backoff is fixed", () => {
 Deno.test("backoffMs() stops at the maximum, however often the job failed", () => {
   const policy = policyOf({ baseMs: 1_000, factor: 100, maxMs: 60_000 });
   for (const failures of [3, 50, 400]) {
-    assert.equal(backoffMs(policy, { failures, chance: 0.999 }), 60_000);
+    assert.equal(backoffMs(policy, { failures, chance: 0.999_999 }), 60_000);
   }
+});
+
+Deno.test("backoffMs() spreads delays at and near the maximum evenly below it", () => {
+  const delays = (failures: number) => {
+    const policy = policyOf({ baseMs: 27_500, maxMs: 60_000, jitter: 0.2 });
+    return [0, 0.25, 0.5, 0.75].map((chance) => backoffMs(policy, { failures, chance }));
+  };
+  assert.deepEqual(delays(2), [44_000, 48_000, 52_000, 56_000]);
+  assert.deepEqual(delays(5), [48_000, 51_000, 54_000, 57_000]);
 });
 
 Deno.test("backoffMs() spreads the delay by the jitter to both sides", () => {
@@ -157,7 +166,8 @@ Deno.test("a job without rules of its own follows its handler's, even if it was 
   assert.equal(carries?.body, stored.body);
   const patient = failedUnder(runningUnder(RETRY_DEFAULT), { attempts: 9, base: "1h" }).state;
   assert.deepEqual([patient.state, patient.maxAttempts], ["retrying", 9]);
-  assert.equal(patient.runAtMs, contextOf().nowMs + 3_600_000);
+  // An hour is also the maximum, so the middle of the jitter lies below it.
+  assert.equal(patient.runAtMs, contextOf().nowMs + 0.9 * 3_600_000);
   const changed = failedUnder(runningUnder(handlerPolicy({ attempts: 9 })), ONCE).state;
   assert.equal(
     changed.state,
