@@ -10,7 +10,7 @@
  * returned.
  * limiter.RW2. While starts are claimed as fast as they are granted, `limit` come in a span, less 0.5 % at most.
  * limiter.RW3. In any shorter span there are at most its even share and one burst. limiter.RW4. A window has a bounded
- * size.
+ * size. limiter.RW5. The pace delays a start by at most one interval of the present rate after the last start.
  * Source: generic cell rate algorithm (ITU-T I.371) for the pace, a sliding log for the span.
  * @module
  */
@@ -57,7 +57,9 @@ export function grantStarts(
   const slackMs = (burstOf(rate) - 1) * paceMs;
   const log = [...prune(window.starts, nowMs - rate.perMs)];
   const granted: Starts[] = [];
-  let evenMs = window.evenMs;
+  // The window may stem from a slower rate (limiter.RW5).
+  const lastMs = window.starts.at(-1)?.[0] ?? nowMs - rate.perMs;
+  let evenMs = Math.min(window.evenMs, lastMs + slackMs + paceMs);
   let left = count;
   for (;;) {
     const atMs = Math.max(nowMs, Math.ceil(evenMs - slackMs), freeAtMs(log, rate));

@@ -113,3 +113,11 @@ Deno.test("whatever is claimed and returned, no span has too many starts (limite
     assert.ok(most(used, rate.perMs) <= rate.limit, `${most(used, rate.perMs)}`);
   }));
 });
+
+Deno.test("grantStarts() drops the pace of a slower rate from a stored window (limiter.RW5)", () => {
+  const stored = { starts: [[1_000, 2]], evenMs: 3_601_000 } as const;
+  const asked = { nowMs: 5_000, untilMs: 5_000, count: 3 };
+  assert.deepEqual(grantStarts(stored, { limit: 2, perMs: 3_600_000 }, asked).starts, []);
+  const raised = grantStarts(stored, { limit: 36_000, perMs: 3_600_000 }, asked);
+  assert.deepEqual(raised.starts, [[5_000, 3]]);
+});

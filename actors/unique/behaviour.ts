@@ -50,8 +50,13 @@ export type UniqueKeyMessage =
     readonly spec: JobSpec;
   }
   | { readonly kind: "wake" }
-  /** The answer to `look`. */
-  | { readonly kind: "looked"; readonly jobId: string; readonly over: boolean }
+  /** The answer to `look`; `startedAtMs`: the job's first start, if it is known. */
+  | {
+    readonly kind: "looked";
+    readonly jobId: string;
+    readonly over: boolean;
+    readonly startedAtMs?: number;
+  }
   /** A job with the key has ended. */
   | { readonly kind: "job-over"; readonly jobId: string }
   /** The answer to `free`. */
@@ -201,11 +206,12 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
 /** An unneeded key (checks come after `keptToMs`) expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
-  { jobId, over }: Extract<UniqueKeyMessage, { readonly kind: "looked" }>,
+  { jobId, over, startedAtMs = -Infinity }: Extract<UniqueKeyMessage, { readonly kind: "looked" }>,
   nowMs: number,
 ): UniqueKeyStep {
   const { holder } = state;
-  const isFree = over && holder?.jobId === jobId;
+  const isFree = over && holder?.jobId === jobId &&
+    (holder.everyMs === undefined || nowMs >= startedAtMs + holder.everyMs);
   return {
     state: isFree ? { holder, lookAtMs: null, forgottenAtMs: nowMs } : state,
     reply: DONE,

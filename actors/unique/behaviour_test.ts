@@ -132,7 +132,11 @@ Deno.test("look reports whether the job has ended, and nothing when the store do
   for (const n of [1, 2, 3, 9]) perform({ kind: "look", jobId: `hash@${n}` });
   await Promise.resolve();
   await Promise.resolve();
-  assert.deepEqual(sent, ["looked hash@1 false", "looked hash@2 true", "looked hash@3 true"]);
+  assert.deepEqual(sent, [
+    `looked hash@1 false ${NOW_MS}`,
+    `looked hash@2 true ${NOW_MS - 10}`,
+    "looked hash@3 true",
+  ]);
 });
 
 Deno.test("watch makes a job report its end, and reports at once one that has ended or is missing", () => {

@@ -8,12 +8,12 @@
  *             most, and then also while it is completed. Held: refused, kept, replaced before it has started, or, by
  *             `queue-one`, made into the one job that follows: it waits, and all that come meanwhile take its place.
  *   debounce  before its job has started, every submission takes its place and puts it off by `wait` again.
- *   throttle  the first runs at once and begins a period of `every`; the next one is for the period's end, and
- *             later ones take its place. So does each that follows begin a period.
+ *   throttle  the first runs at once, and its start begins a period of `every`; the next one is for the period's end.
+ *             Until a job has started, however late that is, later submissions take its place.
  *
  * Invariants: unique.Q1. At most one job of a unique key holds it, and at most one waits for it. unique.Q2. Of
- * submissions that a debounce or a throttle takes together, the last one's spec is what runs. unique.Q3. The due times
- * of two jobs of a throttle lie `every` apart.
+ * submissions that a debounce or a throttle takes together, the last one's spec is what runs. unique.Q3. A throttle
+ * has at most one job that has not started, and it is due `every` after the start of the one before, or later.
  * Not here: simultaneous submissions (behaviour.ts), reads and writes
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
@@ -21,6 +21,9 @@
 import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
+
+/** How long the first job of a throttle is given to start before a later submission replaces it, ms. */
+export const THROTTLE_START_WAIT_MS = 500;
 
 /** The key that a submission shares, and the rule for it. Keys of different modes are independent. */
 export type DedupRule =
@@ -51,12 +54,14 @@ export interface KeyHolder {
   readonly keptToMs: number;
   /** The previous job of the key, until whose end it waits; absent: there was none, or it had ended. */
   readonly after?: string;
+  /** A throttle's period, ms: the key is remembered for so long after its job's start. */
+  readonly everyMs?: number;
 }
 
 /** The relevant fields of the holder's job. */
 export type HolderJob = Pick<
   JobState,
-  "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs"
+  "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
 >;
 
 /** A key as read. `job` is null when it is missing, and so had ended; both are null for a new key. */
@@ -71,6 +76,8 @@ export type DedupDecision =
   | { readonly kind: "admit"; readonly holder: Omit<KeyHolder, "jobId"> }
   /** The holder's job, which has not started, gets its spec. */
   | { readonly kind: "merge"; readonly dueAtMs: number }
+  /** The holder's job is about to start, with its own spec: decide again in a moment. */
+  | { readonly kind: "wait" }
   /** Nothing: the holder's job covers it. */
   | { readonly kind: "keep" }
   | { readonly kind: "refuse"; readonly why: string };
@@ -147,14 +154,23 @@ function throttle(
 ): DedupDecision {
   const admitted = (dueAtMs: number): DedupDecision => ({
     kind: "admit",
-    holder: { dueAtMs, untilMs: null, keptToMs: dueAtMs + everyMs },
+    holder: { dueAtMs, untilMs: null, keptToMs: dueAtMs + everyMs, everyMs },
   });
   if (holder === null) return admitted(nowMs);
-  const isAhead = nowMs < holder.dueAtMs;
-  if (isAhead && job !== null && isUntouched(job)) {
-    return { kind: "merge", dueAtMs: holder.dueAtMs };
+  const { dueAtMs } = holder;
+  if (job !== null && isUntouched(job)) {
+    const isFirst = dueAtMs <= job.createdAtMs;
+    const mayStart = isFirst && Math.abs(nowMs - dueAtMs) < THROTTLE_START_WAIT_MS;
+    return mayStart ? { kind: "wait" } : { kind: "merge", dueAtMs };
   }
-  // It was cancelled before its time: another job may use that.
-  if (isAhead && (job === null || job.startedAtMs === null)) return admitted(holder.dueAtMs);
-  return admitted(Math.max(nowMs, holder.dueAtMs + everyMs));
+  // It ended without a start: another job may use its turn.
+  const neverStarted = job === null ? nowMs < dueAtMs : job.startedAtMs === null;
+  if (neverStarted) return admitted(Math.max(nowMs, dueAtMs));
+  const startMs = Math.max(dueAtMs, (job && firstStartMs(job)) ?? dueAtMs);
+  return admitted(Math.max(nowMs, startMs + everyMs));
+}
+
+/** When the job's first attempt started, ms; null: none has. */
+export function firstStartMs({ attempts, startedAtMs }: HolderJob): number | null {
+  return attempts[0]?.startedAtMs ?? startedAtMs;
 }

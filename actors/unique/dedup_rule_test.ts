@@ -6,6 +6,7 @@ import {
   type DedupRule,
   type HolderJob,
   type KeyHolder,
+  THROTTLE_START_WAIT_MS,
 } from "./dedup_rule.ts";
 
 const HOUR_MS = 3_600_000;
@@ -121,7 +122,7 @@ Deno.test("throttle: the first runs at once, the next at the period's end, later
   const dueAt = (found: DedupDecision) =>
     found.kind === "admit" ? found.holder.dueAtMs - NOW_MS : -1;
   assert.equal(dueAt(verdict(gate, null, { holder: null })), 0);
-  for (const first of [jobIn("pending"), RUNNING, COMPLETED, null]) {
+  for (const first of [RUNNING, COMPLETED, null]) {
     assert.equal(dueAt(verdict(gate, first, { afterMs: 1 })), 60_000);
   }
   const holder = holderOf({ dueAtMs: NOW_MS + 60_000 });
@@ -129,8 +130,18 @@ Deno.test("throttle: the first runs at once, the next at the period's end, later
     kind: "merge",
     dueAtMs: NOW_MS + 60_000,
   });
-  assert.equal(dueAt(verdict(gate, SCHEDULED, { holder, afterMs: 60_001 })), 120_000);
   assert.equal(dueAt(verdict(gate, COMPLETED, { holder, afterMs: 120_001 })), 120_001);
+});
+
+Deno.test("throttle: a job that has not started is replaced, and periods count from starts (unique.Q3)", () => {
+  const gate: DedupRule = { mode: "throttle", key: "k", everyMs: 60_000 };
+  assert.deepEqual(verdict(gate, SCHEDULED, { afterMs: 1 }), { kind: "wait" });
+  for (const afterMs of [THROTTLE_START_WAIT_MS, HOUR_MS]) {
+    assert.deepEqual(verdict(gate, SCHEDULED, { afterMs }), { kind: "merge", dueAtMs: NOW_MS });
+  }
+  const late = jobIn("running", { startedAtMs: NOW_MS + HOUR_MS });
+  const next = verdict(gate, late, { afterMs: HOUR_MS + 1 });
+  assert.equal(next.kind === "admit" && next.holder.dueAtMs, NOW_MS + HOUR_MS + 60_000);
 });
 
 Deno.test("throttle: a cancelled job frees its period, one that a user ran early does not", () => {

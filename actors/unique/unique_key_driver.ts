@@ -9,9 +9,10 @@ import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import { isOver } from "../job/codec.ts";
+import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
+import { firstStartMs } from "./dedup_rule.ts";
 
 export interface UniqueKeyDriverOptions {
   /** The committed snapshot of an actor. */
@@ -33,10 +34,11 @@ export function performUniqueKeys(
     const job = actorId(jobId);
     switch (effect.kind) {
       case "look":
-        return void read(job).then(
-          (found) => send(id, { kind: "looked", jobId, over: isOver(found) }),
-          () => {},
-        );
+        return void read(job).then((found) => {
+          const startedAtMs = found && firstStartMs(decodeJob(found));
+          const started = typeof startedAtMs === "number" && { startedAtMs };
+          send(id, { kind: "looked", jobId, over: isOver(found), ...started });
+        }).catch(() => {});
       case "watch":
         return sendToJob(job, { kind: "observe", observer: id }, (settled) => {
           // A job that refuses has ended, and so has a missing one. The others will report their end.

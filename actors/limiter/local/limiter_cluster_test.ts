@@ -12,7 +12,7 @@ import type { InstanceId } from "../../../runtime/ids.ts";
 import { SESSION_RENEW_MS, SESSION_TTL_MS } from "../../../runtime/limits.ts";
 import { limiterBehaviour } from "../behaviour.ts";
 import { limiterId } from "../ids.ts";
-import { UNLIMITED } from "../limits.ts";
+import { type RunLimits, UNLIMITED } from "../limits.ts";
 import type { SharedLimits } from "./local_permits.ts";
 import { PermitsDriver } from "./permits_driver.ts";
 
@@ -215,3 +215,34 @@ Deno.test("a rate is respected and used up by three nodes, one of which is kille
   assert.ok(Math.abs(before / 600 - 1) <= 0.02, `${before} of 600 in 15 s`);
   assert.ok(Math.abs(after / 600 - 1) <= 0.02, `${after} of 600 in 15 s, after a kill`);
 });
+
+for (const whose of ["queue", "perKey", "keys"] as const) {
+  Deno.test(`changed limits (${whose}) hold on three nodes within 2 s under a backlog`, async () => {
+    const { workers, watch } = await setup({});
+    let version = 1;
+    /** Sets the limits; returns the most attempts at once and the starts of the second after the next two. */
+    const under = async (given: Partial<RunLimits>) => {
+      const limits = { ...UNLIMITED, ...given };
+      const part = { queue: limits, perKey: { perKey: limits }, keys: { keys: { acme: limits } } };
+      const all = { queue: "q", version: ++version, ...UNLIMITED, perKey: UNLIMITED };
+      for (const worker of workers) {
+        worker.permits.limit(LINE, { ...all, ...part[whose] });
+        Object.assign(worker, { lane: whose === "queue" ? LINE : `${LINE}/acme`, backlog: 1_000 });
+      }
+      await watch(2_000);
+      for (const { starts } of workers) starts.length = 0;
+      const { most } = await watch(1_000);
+      return { most, starts: workers.flatMap(({ starts }) => starts).length };
+    };
+    for (const concurrency of [2, 12, 1, 6]) {
+      assert.equal((await under({ concurrency })).most, concurrency);
+    }
+    const hourly = (limit: number) => ({ limit, perMs: 3_600_000 });
+    assert.equal((await under({ concurrency: 6, rate: hourly(2) })).starts, 0);
+    for (const perSecond of [20, 5]) {
+      const { starts } = await under({ rate: hourly(perSecond * 3_600) });
+      assert.ok(Math.abs(starts - perSecond) <= 1, `${starts} starts instead of ${perSecond}`);
+    }
+    assert.equal((await under({ concurrency: 3 })).most, 3);
+  });
+}

@@ -44,6 +44,8 @@ const TRIES_MAX = 50;
 /** How long a submission waits, in pauses, for the owner of a shard that moves, or whose node died, ms. */
 const BUSY_MS_MAX = 5_000;
 const BUSY_PAUSE_MS = 100;
+/** How often a submission looks whether the first job of its throttle has started, ms. */
+const STARTING_PAUSE_MS = 20;
 
 /** How each gate calls it when a job gets another spec. */
 const MERGED = { unique: "replaced", debounce: "debounced", throttle: "throttled" } as const;
@@ -79,10 +81,11 @@ export async function submitDeduplicated(
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
     const outcome = await trySubmit(deps, gated);
     if (outcome === "outrun") tries++;
-    else if (outcome !== "busy") return outcome;
+    else if (outcome !== "busy" && outcome !== "starting") return outcome;
     else {
-      await new Promise<void>((resume) => deps.clock.after(BUSY_PAUSE_MS, resume));
-      waitedMs += BUSY_PAUSE_MS;
+      const pauseMs = outcome === "busy" ? BUSY_PAUSE_MS : STARTING_PAUSE_MS;
+      await new Promise<void>((resume) => deps.clock.after(pauseMs, resume));
+      waitedMs += pauseMs;
     }
   }
   throw new Fault("job.submit", "overloaded", { message: `${gate.mode} key: too many at once` });
@@ -94,15 +97,19 @@ export function sharedKeyHash({ mode, key }: DedupRule): string {
     sha256(key, "base64url");
 }
 
-/** A job that is over may hold its key: it must not be swept before. */
+/** A job that is over may hold its key, or tell when its period began: it must not be swept before. */
 function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
-  if (gate.mode !== "unique" || gate.windowMs === null) return spec;
-  const completedMs = Math.max(spec.retention.completedMs, gate.windowMs);
+  if (gate.mode === "debounce") return spec;
+  const keptMs = gate.mode === "throttle" ? gate.everyMs : gate.windowMs ?? 0;
+  const completedMs = Math.max(spec.retention.completedMs, keptMs);
   return { ...spec, retention: { ...spec.retention, completedMs } };
 }
 
-/** What a look leads to. `outrun`: another one was faster; `busy`: nobody took it; look again. */
-type SubmitAttempt = SubmitOutcome | "outrun" | "busy";
+/**
+ * What a look leads to. `outrun`: another one was faster; `busy`: nobody took it; `starting`: the holder's job
+ * is about to start. Each means: look again.
+ */
+type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting";
 
 /** One look and what follows from it. */
 async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<SubmitAttempt> {
@@ -116,6 +123,12 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
       return await admit(deps, gated, { found, verdict });
     case "merge":
       return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
+    case "wait":
+      // Nothing starts in a paused queue.
+      if (job !== null && found.holder !== null && deps.queues.isPaused(job.spec.queue)) {
+        return await merge(deps, gated, { found, dueAtMs: found.holder.dueAtMs });
+      }
+      return "starting";
     case "keep": {
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
       return record ? { kind: "kept", record } : "outrun";
@@ -204,7 +217,15 @@ async function merge(
 ): Promise<SubmitAttempt> {
   if (found.holder === null) return "outrun";
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, actorId(found.holder.jobId));
-  const asked = { ...spec, runAtMs: dueAtMs };
+  // An overdue job of a throttle keeps its place in the queue, but `expires` counts from this submission.
+  const nowMs = clock.wallMs();
+  const isOverdue = gate.mode === "throttle" && dueAtMs < nowMs;
+  const { expiry } = spec;
+  const asked = {
+    ...spec,
+    runAtMs: dueAtMs,
+    ...(isOverdue && expiry && "afterMs" in expiry && { expiry: { atMs: nowMs + expiry.afterMs } }),
+  };
   const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
