@@ -27,8 +27,6 @@ export interface Harness {
   readonly steps: { jobId: string; name: string; result: string }[];
   readonly checkpoints: string[];
   readonly logs: string[];
-  /** What the hosts printed, as the node's log gets it. */
-  readonly printed: string[];
   readonly progress: number[];
   /** Outcomes for tokens that had ended or were never ordered: must stay empty (executor.E1). */
   readonly strays: string[];
@@ -54,7 +52,6 @@ export async function withExecutor(
     steps: [] as Harness["steps"],
     checkpoints: [] as string[],
     logs: [] as string[],
-    printed: [] as string[],
     progress: [] as number[],
     strays: [] as string[],
   };
@@ -82,7 +79,6 @@ export async function withExecutor(
       permissionsCap: null,
       inlineAllowed: [],
       workers: 1,
-      dedicatedWorkers: 32,
       heapMiB: 192,
       commandAllow: [],
       httpAllowPrivate: false,
@@ -91,12 +87,7 @@ export async function withExecutor(
       ...options,
     },
     reports,
-    {
-      clock: systemClock,
-      log: (_level, message, { event }) => {
-        if (event === "handlers.output") seen.printed.push(message);
-      },
-    },
+    { clock: systemClock, log: () => {} },
   );
   let sequence = 0;
   try {
@@ -107,15 +98,11 @@ export async function withExecutor(
       ...seen,
       run(name, payload, order = {}) {
         const token = order.key?.token ?? `token-${++sequence}`;
-        const key = { jobId: `job-${sequence}`, attempt: 1, token };
-        const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: 60_000 };
         return new Promise((resolve) => {
-          // Like a job, it starts again when it was sent back because its worker was not up yet.
-          const start = () => {
-            waiting.set(token, (outcome) => "noWorker" in outcome ? start() : resolve(outcome));
-            executor.run(orderOf({ ...sent, ...order }));
-          };
-          start();
+          waiting.set(token, resolve);
+          const key = { jobId: `job-${sequence}`, attempt: 1, token };
+          const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: 60_000 };
+          executor.run(orderOf({ ...sent, ...order }));
         });
       },
     });

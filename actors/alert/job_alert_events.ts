@@ -29,7 +29,8 @@ export function alertEventsOf(
     const schedule = spec.scheduleId;
     const node = after.running?.node ?? after.attempts.at(-1)?.node;
     events.push({
-      id: `${id}/${version}/${kind}/${status}`,
+      // A later job may have the same id, and reach the same version.
+      id: `${id}/${after.createdAtMs}/${version}/${kind}/${status}`,
       kind,
       status,
       ...(LASTING.has(kind) && status === "firing" && { lasts: true as const }),

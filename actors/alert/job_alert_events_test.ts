@@ -97,7 +97,7 @@ Deno.test("an event says what, where and why on one line, and its id is its own 
   const after: JobState = { ...before, state: "failed", running: null, counted: 3, error };
   const [event] = alertEventsOf(jobEventOf({ id: "order-7", version: 9, before, after }));
   assert.deepEqual(event, {
-    id: "order-7/9/job.failed/firing",
+    id: `order-7/${after.createdAtMs}/9/job.failed/firing`,
     kind: "job.failed",
     status: "firing",
     subject: "order-7",

@@ -74,7 +74,7 @@ Deno.test("a submitted job knows whose it is, may go where that may, and is part
 Deno.test("a deadline comes with a submitted job that has a service level", () => {
   const sla = { startWithinMs: 5, finishWithinMs: null };
   const { carries } = end([{ ...one, job: { ...job, sla } }]);
-  assert.deepEqual(carries?.inserts?.map(({ id }) => id), ["job-1/~1@deadline", "job-1/~1"]);
+  assert.match(`${carries?.inserts?.map(({ id }) => id)}`, /^job-1\/~1@deadline-\w+,job-1\/~1$/);
 });
 
 Deno.test("what lies in another shard is made by a relay that knows all of it, and is kept long enough (continuation.RL1)", () => {

@@ -10,9 +10,11 @@
  *   deadline.DL1. Every moment is told to the job at least once after it passed, whichever nodes fail meanwhile
  *       (outbox.OB2).
  *   deadline.DL2. It is inserted before its job; one whose job never came, or is gone, ends by itself (outbox.OB4).
+ *   deadline.DL3. Its id depends on its moments and its creation: a job's id may be used again while the deadline of the
+ *       earlier job is still there.
  * @module
  */
-import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import { expiresAtMs } from "../job/deadlines/expiry.ts";
@@ -24,7 +26,7 @@ import { WHEN_PASSED } from "../outbox/timing.ts";
 
 /** How deadlines are stored. */
 export const DEADLINES: Outbox = { kind: "deadline", title: "a deadline", timing: WHEN_PASSED };
-/** Ids of deadlines end in this, or in this, a dash and a version; jobs' own ids must not. */
+/** Ids of deadlines end in this, a dash and a hash, or up to 0.2.0 also in this alone; jobs' own ids must not. */
 const DEADLINE_MARK = "@deadline";
 const DEADLINE_ID = /@deadline(-[0-9a-z]*)?$/;
 
@@ -48,25 +50,21 @@ export function isDeadlineId(id: string): boolean {
 }
 
 /**
- * What is inserted before a job with service levels or an expiry (deadline.DL2), or with its version `version` when it
- * gets another spec; undefined for one without: it costs nothing more.
+ * What is inserted before a job with service levels or an expiry (deadline.DL2), or with the change that gives it
+ * another spec; undefined for one without: it costs nothing more.
  */
 export function draftOfDeadline(
   spec: Pick<JobSpec, "sla" | "runAtMs" | "expiry">,
-  { id, nowMs, version }: {
-    readonly id: ActorId;
-    readonly nowMs: number;
-    readonly version?: number;
-  },
+  { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec)].filter((ms) =>
     ms !== null
   );
   if (moments.length === 0) return undefined;
-  const mark = version === undefined ? "" : `-${version.toString(36)}`;
+  const hash = (fnv1a(`${nowMs} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
   return draftOfEntry(DEADLINES, {
-    id: actorId(`${id}${DEADLINE_MARK}${mark}`),
+    id: actorId(`${id}${DEADLINE_MARK}-${hash}`),
     content: null,
     nowMs,
     momentsMs: [...new Set(moments)].sort((one, other) => one - other),

@@ -10,12 +10,18 @@ const spec = specOf({ sla: { startWithinMs: 10, finishWithinMs: 50, succeedWithi
 Deno.test("draftOfDeadline() is for jobs with a service level, and comes before them (deadline.DL2)", () => {
   assert.equal(draftOfDeadline(specOf(), { id, nowMs: NOW_MS }), undefined);
   const ids = (of: typeof spec) => draftsOfJob(of, { id, nowMs: NOW_MS }).map(({ id }) => id);
-  assert.deepEqual(ids(spec), ["order-7@deadline", "order-7"]);
+  assert.match(ids(spec).join(), /^order-7@deadline-\w+,order-7$/);
   assert.deepEqual(ids(specOf()), ["order-7"]);
 });
 
-Deno.test("a deadline holds each moment once, the earliest first, and one of a later spec its version", () => {
-  const draft = draftOfDeadline(spec, { id, nowMs: NOW_MS, version: 40 });
-  assert.deepEqual([draft?.id, draft?.body], ["order-7@deadline-14", "null"]);
+Deno.test("a deadline holds each moment once, the earliest first", () => {
+  const draft = draftOfDeadline(spec, { id, nowMs: NOW_MS });
+  assert.equal(draft?.body, "null");
   assert.deepEqual(JSON.parse(draft?.head ?? ""), [[NOW_MS + 10, NOW_MS + 50], null]);
+});
+
+Deno.test("a later job of the same id, or another spec, gets a deadline of its own (deadline.DL3)", () => {
+  const sooner = specOf({ sla: { startWithinMs: 1, finishWithinMs: null } });
+  const ids = [[spec, NOW_MS], [spec, NOW_MS + 1], [sooner, NOW_MS]] as const;
+  assert.equal(new Set(ids.map(([of, nowMs]) => draftOfDeadline(of, { id, nowMs })?.id)).size, 3);
 });

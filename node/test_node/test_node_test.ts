@@ -115,3 +115,16 @@ Deno.test("schedules are searched through the API", async () => {
   const { schedules } = await client.schedules.list({ search: "NIGHT" });
   assert.deepEqual(schedules.map(({ id }) => id), ["nightly"]);
 });
+
+Deno.test("a job that reuses the id of a purged one expires at its own time", async () => {
+  const node = createTestNode({ handlers: [] });
+  const first = await node.client.submit("noop", null, { id: "again", expires: "1h" });
+  await first.result();
+  await first.purge();
+  await node.pass("1m");
+  await node.client.queues.put("held", { paused: true });
+  const options = { id: "again", queue: "held", expires: "1s" };
+  const second = await node.client.submit("noop", null, options);
+  await node.pass("2s");
+  assert.equal((await second.get()).error?.name, "JobExpired");
+});

@@ -7,13 +7,18 @@ import type { HandlerContext, SubmitOptions } from "orrery";
 interface Payload {
   readonly jobs: readonly [name: string, payload?: unknown, options?: SubmitOptions][];
   readonly first?: "fail" | "hang" | "postpone";
+  /** Each job is submitted in a step. */
+  readonly inSteps?: boolean;
 }
 
 export default {
   name: "parent",
-  async run(ctx: HandlerContext, { jobs, first }: Payload) {
+  async run(ctx: HandlerContext, { jobs, first, inSteps }: Payload) {
     const ids: string[] = [];
-    for (const job of jobs) ids.push(await ctx.submit(...job));
+    for (const job of jobs) {
+      const submit = () => ctx.submit(...job);
+      ids.push(await (inSteps ? ctx.step("submit", submit) : submit()));
+    }
     if (ctx.lastCheckpoint !== null || first === undefined) return ids;
     await ctx.checkpoint(ids);
     await ctx.progress(40);

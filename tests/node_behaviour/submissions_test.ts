@@ -105,7 +105,7 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
 nodeSuite("a postponed job", { handlers: ["parent", "parent_inline"] }, {
   "is scheduled again, and runs on with what it kept, no attempt spent": async ({ client }) => {
     for (const name of names) {
-      const payload = { jobs: [["noop"]], first: "postpone" };
+      const payload = { jobs: [["noop"]], first: "postpone", inSteps: true };
       const { id } = await client.submit({ name, payload, retry: { attempts: 1 } });
       const waiting = await end(client, id, "scheduled");
       assert.deepEqual([waiting.attempt, waiting.progress, waiting.error], [0, 40, null]);
@@ -117,6 +117,8 @@ nodeSuite("a postponed job", { handlers: ["parent", "parent_inline"] }, {
         [[1, "interrupted", "Postponed"], [1, "ok", undefined]],
       );
       assert.equal(done.submitted.length, 1);
+      assert.deepEqual(done.result, done.submitted, "the step's submission was kept");
+      await end(client, done.submitted[0]!);
     }
   },
 });

@@ -14,7 +14,6 @@ function attempt(exclusive = false): HostedAttempt {
     order,
     place: null,
     offeredAtMs: 0,
-    beginByMs: Infinity,
     startedAtMs: null,
     stopping: null,
     suspected: null,

@@ -120,7 +120,7 @@ Deno.test("supersede() adds the deadlines of the new spec, whatever those of the
   const context = contextOf({ nextVersion: 7 });
   const { carries } = supersede(jobIn("scheduled"), spec, context);
   const [deadline] = carries?.inserts ?? [];
-  assert.equal(deadline?.id, "job-1@deadline-7");
+  assert.match(deadline?.id ?? "", /^job-1@deadline-\w+$/);
   assert.ok(deadline.index.wakeAtMs! > NOW_MS + 65_000);
   const plain = supersede(jobIn("scheduled", { spec }), specOf(), context);
   assert.equal(plain.carries?.inserts, undefined);

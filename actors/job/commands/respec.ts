@@ -18,8 +18,7 @@ export function withBody(step: JobStep): JobStep {
 
 /** The same, with a deadline actor for the new spec: the previous one reports times that no longer apply. */
 export function withTimes(step: JobStep, context: ReducerContext): JobStep {
-  const { id, nowMs, nextVersion: version } = context;
-  const deadline = draftOfDeadline(step.state.spec, { id, nowMs, version });
+  const deadline = draftOfDeadline(step.state.spec, context);
   const carried = withBody(step);
   return deadline === undefined ? carried : withInserts(carried, [deadline]);
 }

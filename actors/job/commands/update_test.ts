@@ -113,7 +113,7 @@ Deno.test("update() of one bound of the delays moves the other where they would 
 Deno.test("update() adds deadlines for the new times, and removes an expiry", () => {
   const spec = specOf({ expiry: { afterMs: 10 } });
   const later = update(jobIn("pending", { spec }), { runAtMs: LATER_MS }, context);
-  assert.deepEqual(later.carries?.inserts?.map(({ id }) => id), ["job-1@deadline-7"]);
+  assert.match(`${later.carries?.inserts?.map(({ id }) => id)}`, /^job-1@deadline-\w+$/);
   const lasting = update(jobIn("pending", { spec }), { expiry: null }, context);
   assert.equal(lasting.state.spec.expiry, undefined);
   assert.equal(lasting.carries?.inserts, undefined);

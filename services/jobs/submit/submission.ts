@@ -66,7 +66,8 @@ export function idempotentJobId(key: string): ActorId {
 async function submitGenerated(deps: SubmissionDeps, spec: JobSpec): Promise<SubmitOutcome> {
   for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
     const job = newJob(spec, deps.clock.wallMs());
-    const record = await insert(deps, job, deps.ids.next(job.createdAtMs));
+    const id = deps.ids.next(job.createdAtMs);
+    const record = await insert(deps, job, { id, mayExist: false });
     if (record !== undefined) return { kind: "accepted", record };
   }
   throw new Fault("job.submit", "unavailable", { message: "no generated id was free" });
@@ -77,7 +78,7 @@ async function submitOwn(deps: SubmissionDeps, spec: JobSpec, id: string): Promi
   if (!isActorId(id) || whyReserved(id) !== null) return { kind: "taken", id };
   const why = whyOfKeys(id, namespaces) ?? await whyClaimed(deps.system, id, namespaces);
   if (why !== null) return { kind: "taken", id, why };
-  const record = await insert(deps, newJob(spec, deps.clock.wallMs()), id);
+  const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
   if (record !== undefined) return { kind: "accepted", record };
   const isOwn = namespaces === undefined ||
     ownJob(await deps.system.read(id), { namespaces }) !== undefined;
@@ -92,7 +93,7 @@ async function submitIdempotent(
   const id = idempotentJobId(naming.key);
   const whose = spec.namespaces === undefined ? {} : { namespaces: spec.namespaces };
   for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
-    const record = await insert(deps, newJob(spec, deps.clock.wallMs()), id);
+    const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
     if (record !== undefined) return { kind: "accepted", record };
     const snapshot = await deps.system.read(id);
     // Its retention ran out in between: the key is free again.
@@ -117,10 +118,14 @@ async function submitIdempotent(
 async function insert(
   deps: SubmissionDeps,
   job: JobState,
-  id: ActorId,
+  { id, mayExist }: { readonly id: ActorId; readonly mayExist: boolean },
 ): Promise<JobRecord | undefined> {
   const deadline = draftOfDeadline(job.spec, { id, nowMs: job.createdAtMs });
-  if (deadline !== undefined) await deps.system.create(deadline); // (deadline.DL2)
+  if (deadline !== undefined) {
+    // Otherwise every repetition of a request would leave a deadline behind.
+    if (mayExist && await deps.system.read(id) !== undefined) return undefined;
+    await deps.system.create(deadline); // (deadline.DL2)
+  }
   const outcome = await deps.system.create(draftOfState(job, id));
   if (outcome.kind === "exists") return undefined;
   const { snapshot } = outcome;
