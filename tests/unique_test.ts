@@ -82,7 +82,8 @@ nodeSuite("a shared key", { inline: ["ledger"] }, {
     await client.reach(first.id, "completed");
     const last = await client.reach(others[0]!.id, "completed");
     assert.deepEqual(last.payload, { n: 4 });
-    assert.equal(Date.parse(last.runAt) - Date.parse(first.runAt), 5_000);
+    const { startedAt } = await client.job(first.id);
+    assert.equal(Date.parse(last.runAt) - Date.parse(startedAt ?? ""), 5_000);
   },
 
   "is replaced in place, and each bulk item is by itself": async ({ client }) => {

@@ -5,8 +5,9 @@ import { createTestNode } from "../../testing.ts";
 /** A node whose jobs note their payloads and start times. */
 function setup() {
   const starts: { payload: unknown; atMs: number }[] = [];
-  const run = (_: unknown, payload: unknown) => starts.push({ payload, atMs: node.now.getTime() });
-  const node: ReturnType<typeof createTestNode> = createTestNode({
+  const run = (_: unknown, payload: unknown): number =>
+    starts.push({ payload, atMs: node.now.getTime() });
+  const node = createTestNode({
     handlers: [defineJob({ name: "note", run })],
   });
   return { node, client: node.client, starts, payloads: () => starts.map((one) => one.payload) };

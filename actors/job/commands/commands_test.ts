@@ -121,7 +121,7 @@ Deno.test("supersede() adds the deadlines of the new spec, whatever those of the
   const { carries } = supersede(jobIn("scheduled"), spec, context);
   const [deadline] = carries?.inserts ?? [];
   assert.match(deadline?.id ?? "", /^job-1@deadline-\w+$/);
-  assert.ok(deadline.index.wakeAtMs! > NOW_MS + 65_000);
+  assert.ok(deadline?.index.wakeAtMs! > NOW_MS + 65_000);
   const plain = supersede(jobIn("scheduled", { spec }), specOf(), context);
   assert.equal(plain.carries?.inserts, undefined);
 });
