@@ -2,12 +2,14 @@
  * ProcessWorld: this process as the world of a command: its streams, files, environment and clocks.
  * @module
  */
-import { TextError, TextReader } from "../../runtime/files/text.ts";
+import { isWorkbook, TextError, TextReader } from "../../runtime/files/text.ts";
 import { readTextFileSync } from "../../runtime/files/text_file_driver.ts";
 import { waitMs } from "../client/requester.ts";
-import type { FolderFile, TextInput, TextPiece, World } from "./world.ts";
+import type { FileInput, FolderFile, TextPiece, World } from "./world.ts";
 
 const CLEAR_LINE = "\r\x1b[K";
+/** A workbook is read as a whole. */
+const WORKBOOK_BYTES_MAX = 128 * 1024 * 1024;
 
 function readText(path: string): string {
   try {
@@ -29,16 +31,37 @@ function textOfInput(): string {
 }
 
 /** A file is read twice, so that nothing is done with the first half of one whose second half is no text. */
-async function openText(path: string): Promise<TextInput> {
-  if (path === "-") return { bytes: null, pieces: piecesOf(Deno.stdin.readable) };
+async function openFile(path: string): Promise<FileInput> {
+  if (path === "-") return await inputOf(Deno.stdin.readable);
   const { size, isFile } = await Deno.stat(path);
-  const open = async () => piecesOf((await Deno.open(path)).readable);
-  if (!isFile) return { bytes: null, pieces: await open() };
-  for await (const _ of await open());
-  return { bytes: size, pieces: await open() };
+  const open = async () => await inputOf((await Deno.open(path)).readable);
+  const input = await open();
+  if (!isFile || "workbook" in input) return input;
+  for await (const _ of input.pieces);
+  return { ...await open(), bytes: size };
 }
 
-async function* piecesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<TextPiece> {
+async function inputOf(stream: ReadableStream<Uint8Array>): Promise<FileInput> {
+  const chunks = stream.values();
+  const { value: first = new Uint8Array(0) } = await chunks.next();
+  const all = (async function* () {
+    yield first;
+    yield* chunks;
+  })();
+  if (!isWorkbook(first)) return { bytes: null, pieces: piecesOf(all) };
+  const parts: Uint8Array<ArrayBuffer>[] = [];
+  let bytes = 0;
+  for await (const chunk of all) {
+    bytes += chunk.length;
+    if (bytes > WORKBOOK_BYTES_MAX) {
+      throw new TextError("is a workbook or an archive of over 128 MiB: save the sheet as CSV");
+    }
+    parts.push(chunk.slice());
+  }
+  return { bytes, workbook: await new Blob(parts).bytes() };
+}
+
+async function* piecesOf(stream: AsyncIterable<Uint8Array>): AsyncGenerator<TextPiece> {
   const reader = new TextReader();
   let bytesRead = 0;
   for await (const chunk of stream) {
@@ -78,7 +101,7 @@ export const PROCESS_WORLD: World = {
   env: (name) => Deno.env.get(name)?.trim(),
   fetch,
   readText,
-  openText,
+  openFile,
   filesIn,
   wallMs: Date.now,
   nowMs: () => performance.now(),

@@ -18,6 +18,9 @@ export interface TextInput {
   readonly pieces: AsyncIterable<TextPiece>;
 }
 
+/** A text, or the whole of a file that may be a workbook. */
+export type FileInput = TextInput | { readonly bytes: number; readonly workbook: Uint8Array };
+
 /** A file of a folder. */
 export interface FolderFile {
   readonly path: string;
@@ -36,8 +39,8 @@ export interface World {
   readonly env: (name: string) => string | undefined;
   readonly fetch: typeof fetch;
   readonly readText: ReadText;
-  /** `-` is stdin. Rejects when it cannot be read; a file that is no text is refused as a whole. */
-  readonly openText: (path: string) => Promise<TextInput>;
+  /** `-` is stdin. Rejects when it cannot be read; a file that is neither text nor a workbook is refused as a whole. */
+  readonly openFile: (path: string) => Promise<FileInput>;
   /** The files of a folder, without hidden ones, sorted; undefined when the path is no folder. */
   readonly filesIn: (path: string) => readonly FolderFile[] | undefined;
   readonly wallMs: () => number;

@@ -21,6 +21,7 @@ const title = z.string().min(1).max(1_000);
 export const jobFileSchema = z.strictObject({
   content,
   name: userDefinedName.optional().meta({ description: "The handler of all rows." }),
+  sheet: title.optional().meta({ description: "Of a workbook that has several tables." }),
   timezone: title.optional().meta({ description: "Of times that have no zone." }),
   decimal: z.enum([".", ","], "must be . or ,").optional(),
   texts: z.array(title).max(1_000).optional()
@@ -50,6 +51,8 @@ export const jobFileResponseSchema = z.strictObject({
     .meta({ description: "The valid ones, as `POST /jobs` takes them." }),
   errors: z.array(z.strictObject({ line: z.int(), why: z.string() })),
   warnings: z.array(z.string()),
+  sheets: z.array(z.string()).optional()
+    .meta({ description: "Of a workbook: its sheets that hold anything." }),
 }).meta({ id: "JobFileRead" });
 
 /** The body of `POST /files/calendar`. */

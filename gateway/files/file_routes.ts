@@ -41,7 +41,7 @@ export function fileRoutes(clock: Clock): Route[] {
   return [
     route({
       ...{ method: "POST", path: "/files/jobs", access, id: "readJobFile", tag: "jobs" },
-      summary: "Read a CSV, JSON or YAML file of jobs, and submit nothing",
+      summary: "Read a CSV, Excel, JSON or YAML file of jobs, and submit nothing",
       body: { schema: jobFileSchema, bytesMax },
       responses: { 200: { description: "What it holds", schema: jobFileResponseSchema } },
       handle: ({ body }) => read({ kind: "jobs", ...body }),

@@ -5,11 +5,12 @@
 import { readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
+import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
 import { FileError, orFileError } from "../cli/import/file_error.ts";
-import { jobsOf } from "../cli/import/job_file.ts";
-import type { JobTable, TableOptions } from "../cli/import/job_table.ts";
+import { type FileOptions, jobsOf } from "../cli/import/job_file.ts";
+import type { JobTable } from "../cli/import/job_table.ts";
 import { rehearsal } from "../cli/runs/rehearsal.ts";
+import type { FileInput } from "../cli/world.ts";
 import { writeJson } from "../client/json_text.ts";
 import {
   FILE_LINES_MAX,
@@ -23,6 +24,9 @@ import {
 const JOBS_CHARS_MAX = 32 * 1024 * 1024;
 /** Its parser takes up to 800 bytes for each. */
 const YAML_CHARS_MAX = 256 * 1024;
+/** Of a workbook: as much as 50,000 rows of a dozen columns take. */
+const UNPACKED_BYTES_MAX = 32 * 1024 * 1024;
+const TOO_MANY = `has more than ${FILE_LINES_MAX} lines or jobs: ${LARGER_FILES}`;
 const WARNINGS_MAX = 20;
 const WHY_CHARS_MAX = 300;
 
@@ -32,7 +36,7 @@ type JobFileRead = z.output<typeof jobFileResponseSchema>;
 export async function readFile(request: FileRequest): Promise<FileOutcome> {
   try {
     const bytes = orFileError("is not base64", () => Uint8Array.fromBase64(request.content));
-    if (request.kind === "jobs") return { json: await readJobs(textOf(bytes), request) };
+    if (request.kind === "jobs") return { json: await readJobs(bytes, request) };
     const read = readCalendar(request.fileName, plainly(() => textOf(bytes)));
     return read.ok ? { json: JSON.stringify({ dates: read.dates }) } : { problem: read.problem };
   } catch (error) {
@@ -42,26 +46,25 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
 }
 
 /** A {@link JobFileRead} as JSON. Jobs are kept as text, which takes a fraction of the memory of their objects. */
-async function readJobs(text: string, options: TableOptions): Promise<string> {
+async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">): Promise<string> {
   const tooLarge = new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
-  const tooMany = new FileError(`has more than ${FILE_LINES_MAX} lines or jobs: ${LARGER_FILES}`);
-  // One more for a header.
-  if (text.trimEnd().split(LINE_END, FILE_LINES_MAX + 2).length > FILE_LINES_MAX + 1) throw tooMany;
+  const input = inputOf(bytes);
   const read: Omit<JobFileRead, "jobs"> = { columns: [], errors: [], warnings: [] };
   const jobs: string[] = [];
-  const table = ({ columns, warnings, titleChars }: Omit<JobTable, "rows">) => {
+  const table = ({ columns, warnings, titleChars, sheets }: Omit<JobTable, "rows">) => {
     if (titleChars > JOBS_CHARS_MAX) throw tooLarge;
     read.columns = [...columns];
     read.warnings = [...warnings];
+    if (sheets !== undefined) read.sheets = [...sheets];
   };
   const check = await rehearsal();
-  const input = { bytes: null, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) };
+  const limits = { yamlCharsMax: YAML_CHARS_MAX, unpackedBytesMax: UNPACKED_BYTES_MAX };
   const seen = new Map<string, number>();
   let chars = 0;
   for await (
-    const { line, job } of jobsOf(input, { ...options, table, yamlCharsMax: YAML_CHARS_MAX })
+    const { line, job } of jobsOf(input, { ...options, ...limits, table })
   ) {
-    if (jobs.length + read.errors.length === FILE_LINES_MAX) throw tooMany;
+    if (jobs.length + read.errors.length === FILE_LINES_MAX) throw new FileError(TOO_MANY);
     const json = writeJson(job);
     chars += json.length;
     if (chars > JOBS_CHARS_MAX) throw tooLarge;
@@ -75,6 +78,16 @@ async function readJobs(text: string, options: TableOptions): Promise<string> {
     read.warnings.push(...warnings.map((warning) => `line ${line}: ${warning}`));
   }
   return `{"jobs":[${jobs.join()}],${writeJson(read).slice(1)}`;
+}
+
+function inputOf(bytes: Uint8Array): FileInput {
+  if (isWorkbook(bytes)) return { bytes: bytes.length, workbook: bytes };
+  const text = textOf(bytes);
+  // One more for a header.
+  if (text.trimEnd().split(LINE_END, FILE_LINES_MAX + 2).length > FILE_LINES_MAX + 1) {
+    throw new FileError(TOO_MANY);
+  }
+  return { bytes: bytes.length, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) };
 }
 
 /** Equal jobs are counted in `seen`, and differ by that. */

@@ -35,7 +35,8 @@ Deno.test("readFile() says why a file can't be read", async () => {
   const cases: [string, RegExp, Record<string, string>?][] = [
     [btoa("- name: echo\n".repeat(21_000)), /is YAML of over/],
     ["%%%", /not base64/],
-    [btoa("PK\x03\x04 a workbook"), /save the sheet as CSV/],
+    [btoa("PK\x03\x04 a workbook"), /damaged or incomplete workbook/],
+    ["", /is empty/],
     [btoa("name\n".repeat(50_002)), /more than 50000 lines/],
     [btoa("name\necho"), /no column tenant/, { tenant: "queue" }],
     [btoa("name,a\necho,1"), /qeue is no field/, { a: "qeue" }],

@@ -37,6 +37,9 @@ const UNSEEN = /[\s\p{Cc}\xad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/u;
 export const LINE_END = /\r\n|\r|\n/;
 
 const UTF_32 = "is UTF-32: save it as UTF-8";
+const ZIP = [0x50, 0x4b, 3, 4];
+/** The container of old Office files, and of those with a password. */
+const COMPOUND_FILE = [0xd0, 0xcf, 0x11, 0xe0];
 /** How files of other formats begin, and the advice for each. */
 const OTHERS: readonly (readonly [head: readonly number[], what: string])[] = [
   [[0xff, 0xfe, 0, 0], UTF_32],
@@ -44,10 +47,10 @@ const OTHERS: readonly (readonly [head: readonly number[], what: string])[] = [
   [[0x1f, 0x8b], "is compressed with gzip: unpack it first"],
   [[0x28, 0xb5, 0x2f, 0xfd], "is compressed with zstd: unpack it first"],
   [
-    [0x50, 0x4b, 3, 4],
+    ZIP,
     "is a ZIP archive or an Excel workbook: unpack it, or save the sheet as CSV",
   ],
-  [[0xd0, 0xcf, 0x11, 0xe0], "is an old Excel workbook: save the sheet as CSV"],
+  [COMPOUND_FILE, "is an old Excel workbook: save the sheet as CSV"],
   [[0x25, 0x50, 0x44, 0x46, 0x2d], "is a PDF, not text"],
 ];
 
@@ -113,6 +116,11 @@ export function trimmed(text: string): string {
   while (from < to && UNSEEN.test(text.charAt(from))) from++;
   while (to > from && UNSEEN.test(text.charAt(to - 1))) to--;
   return text.slice(from, to);
+}
+
+/** Tells whether a file that begins with the bytes `head` may be a workbook; it is no text then. */
+export function isWorkbook(head: Uint8Array): boolean {
+  return [ZIP, COMPOUND_FILE].some((start) => start.every((byte, at) => head[at] === byte));
 }
 
 /** Decodes a whole file (runtime.E1). Throws {@link TextError}. */

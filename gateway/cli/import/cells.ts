@@ -15,6 +15,8 @@ import { parseExact, type WrittenNumber } from "../../../runtime/json/numbers.ts
 export interface Cell {
   readonly line: number;
   readonly text: string;
+  /** A workbook stores it as a number, so its decimal mark is a point. */
+  readonly isNumber?: boolean;
 }
 
 /** What separates the whole from its part. */
@@ -103,7 +105,7 @@ export interface TableMark {
 }
 
 /** Finds the decimal mark of a table's numbers. Throws {@link FileError} where they contradict one another, or could be either. */
-export function decimalMarkOf(cells: readonly Cell[], separator: string): TableMark {
+export function decimalMarkOf(cells: readonly Cell[], separator?: string): TableMark {
   const proof: Partial<Record<DecimalMark, Cell>> = {};
   let unclear: Cell | undefined;
   for (const cell of cells) {

@@ -1,5 +1,5 @@
 /**
- * JobFile: the jobs of a file: one JSON object a line, one array, objects over several lines, YAML, or a table.
+ * JobFile: the jobs of a file: one JSON object a line, one array, objects over several lines, YAML, CSV or a workbook.
  *
  * Intuition: a file of one object a line may be larger than memory, so it is read as its jobs are taken. The others are
  * whole only with their last line. Which one it is, its first line tells.
@@ -10,11 +10,12 @@
  */
 import { LINE_END } from "../../../runtime/files/text.ts";
 import { parseAsWritten } from "../../../runtime/json/numbers.ts";
-import type { TextInput } from "../world.ts";
+import type { FileInput, TextInput } from "../world.ts";
 import { itemsOfPage, jobRequestOf } from "./exported.ts";
 import { FileError, NoHeaderError } from "./file_error.ts";
-import { type JobTable, readJobTable, type TableOptions } from "./job_table.ts";
-import { refuseCrontab, refuseOtherYaml } from "./other_formats.ts";
+import { type JobTable, jobTableOf, readJobTable, type TableOptions } from "./job_table.ts";
+import { refuseCrontab, refuseMarkup, refuseOtherYaml } from "./other_formats.ts";
+import type { WorkbookOptions } from "./workbook/workbook.ts";
 import { readYaml } from "./yaml.ts";
 
 /** A job as the file says it, or what is wrong with it. */
@@ -27,7 +28,7 @@ export interface FileJob {
 }
 
 /** How a file is read. */
-export interface FileOptions extends TableOptions {
+export interface FileOptions extends TableOptions, WorkbookOptions {
   /** Absent: YAML may be as long as any other text. */
   readonly yamlCharsMax?: number;
   /** Told how a table was taken before its first job. */
@@ -54,7 +55,23 @@ const WHOLE_CHARS_MAX = 256 * 1024 * 1024;
 const YAML = /^(?:\s*(?:#.*)?\n)*(?:---|- +\w+:|(?:name|id|queue|payload):)(?:\s|$)/;
 
 /** The file's jobs (cli.F1). Rejects with a {@link FileError} when it cannot be understood. */
-export async function* jobsOf(input: TextInput, options: FileOptions): AsyncGenerator<FileJob> {
+export function jobsOf(input: FileInput, options: FileOptions): AsyncGenerator<FileJob> {
+  return "workbook" in input ? workbookJobs(input.workbook, options) : textJobs(input, options);
+}
+
+async function* workbookJobs(file: Uint8Array, options: FileOptions): AsyncGenerator<FileJob> {
+  const { readWorkbook } = await import("./workbook/workbook.ts");
+  const table = await readWorkbook(file, options);
+  const items = tableItems(jobTableOf(table, options), options);
+  const chars = table.rows.reduce((sum, { cells }) => sum + cells.join().length, 0) / items.length;
+  let taken = 0;
+  for (const item of items) {
+    yield { ...item, chars, bytesRead: file.length * ++taken / items.length };
+  }
+}
+
+async function* textJobs(input: TextInput, options: FileOptions): AsyncGenerator<FileJob> {
+  if (options.sheet !== undefined) throw new FileError("is no workbook, so --sheet doesn't apply");
   let whole: string[] | null = [];
   let chars = 0;
   let bytesRead = 0;
@@ -105,6 +122,7 @@ const FENCE = /^(\s*)```\w*([^\S\n]*\n[^]*\n)```\s*$/;
 async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
   const text = whole.replace(FENCE, "$1$2");
   refuseOtherYaml(text);
+  refuseMarkup(text);
   switch (text.trimStart().charAt(0)) {
     case "":
       return [];
@@ -121,10 +139,7 @@ async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
     return found.map((value, at) => itemOf(value, at + 1));
   }
   try {
-    const table = await readJobTable(text, options);
-    if (table.rows.length === 0) throw new FileError("has no rows below its header");
-    options.table(table);
-    return { length: table.rows.length, [Symbol.iterator]: () => tableItems(table) };
+    return tableItems(await readJobTable(text, options), options);
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     // Above an array, or the first job, there may be a comment.
@@ -136,10 +151,17 @@ async function itemsOf(whole: string, options: FileOptions): Promise<Items> {
   }
 }
 
-function* tableItems({ rows }: JobTable): Generator<Item> {
-  for (const { line, job } of rows) {
-    yield typeof job === "string" ? { line, job } : itemOf(job, line);
-  }
+function tableItems(table: JobTable, options: FileOptions): Items {
+  if (table.rows.length === 0) throw new FileError("has no rows below its header");
+  options.table(table);
+  return {
+    length: table.rows.length,
+    *[Symbol.iterator]() {
+      for (const { line, job } of table.rows) {
+        yield typeof job === "string" ? { line, job } : itemOf(job, line);
+      }
+    },
+  };
 }
 
 function arrayItems(text: string): readonly Item[] {

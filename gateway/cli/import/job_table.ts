@@ -3,25 +3,22 @@
  *
  * Invariants: cli.T1. Each filled row below the header is a job or a problem. cli.T2. A cell that is empty is no field.
  *
- * Not here: which rows there are (csv_rows.ts), which field a column is (columns.ts), what its cells mean (cells.ts).
+ * Not here: which rows there are (csv_rows.ts, workbook/), which field a column is (columns.ts), what its cells mean (cells.ts).
  * @module
  */
 import { isWrittenNumber, parseAsWritten } from "../../../runtime/json/numbers.ts";
 import { type Cell, type DecimalMark, decimalMarkOf, isTrue, numberOf, typeOf } from "./cells.ts";
 import { type Column, columnsOf, type FieldForm } from "./columns.ts";
 import { FileError, orFileError } from "./file_error.ts";
-import { readTable, type Row, type Table } from "./csv_rows.ts";
+import { readTable } from "./csv_rows.ts";
+import type { Naming, Row, Table } from "./table.ts";
 import { dateOrderOf, timeOf, type TimeTerms } from "./times.ts";
 
 /** What is said about a table beside its text. */
-export interface TableOptions {
-  /** The handler of all its jobs; a column `name` is the payload's then. */
-  readonly name?: string | undefined;
+export interface TableOptions extends Naming {
   readonly decimal?: DecimalMark | undefined;
   /** Columns that are text whatever they hold. */
   readonly texts?: readonly string[] | undefined;
-  /** The fields of columns whose titles don't say them; `-`: none. */
-  readonly fields?: Readonly<Record<string, string>> | undefined;
   /** Whose clock times without a zone are of. */
   readonly timezone?: string | undefined;
 }
@@ -47,6 +44,8 @@ export interface JobTable {
   readonly titleChars: number;
   /** What may be meant otherwise than it was taken. */
   readonly warnings: readonly string[];
+  /** The sheets of a workbook that hold anything. */
+  readonly sheets?: readonly string[];
 }
 
 /** A column with its filled cells. */
@@ -56,21 +55,29 @@ const SUM = /^(grand |sub)?-?(total|totals|sum|summe|gesamt|gesamtsumme|somme|su
 
 /** Reads the text of a table (cli.T1). Rejects with a {@link FileError}. */
 export async function readJobTable(text: string, options: TableOptions): Promise<JobTable> {
-  const table = await readTable(text, options.name !== undefined);
+  return jobTableOf(await readTable(text, options), options);
+}
+
+/** The jobs of a table (cli.T1). Throws {@link FileError}. */
+export function jobTableOf(table: Table, options: TableOptions): JobTable {
   const { taken, leftOut } = columnsOf(
     table.header.cells,
     options.name !== undefined,
     options.fields,
   );
   refuseUntitled(table);
-  const typed = typedColumns(taken, table.rows, options.texts ?? []);
+  const sum = sumBelow(table.rows, taken);
+  const jobRows = sum === undefined ? table.rows : table.rows.slice(0, -1);
+  refuseFaults(jobRows, taken);
+  const typed = typedColumns(taken, jobRows, options.texts ?? []);
   const allOf = (form: FieldForm) =>
     typed.filter((column) => column.form === form).flatMap(({ cells }) => cells);
-  const numbers = options.decimal === undefined ? allOf("number") : [];
+  const numbers = options.decimal === undefined
+    ? allOf("number").filter(({ isNumber }) => !isNumber)
+    : [];
   const { mark = options.decimal, guessed } = decimalMarkOf(numbers, table.separator);
   const { timezone } = options;
   const terms = { name: options.name, mark, timezone, order: dateOrderOf(allOf("time")) };
-  const sum = sumBelow(table.rows, typed);
   return {
     columns: [
       ...typed.map((column) => ({
@@ -95,7 +102,9 @@ export async function readJobTable(text: string, options: TableOptions): Promise
       }];
     }),
     titleChars: typed.reduce((sum, { path, cells }) => sum + path.join().length * cells.length, 0),
+    ...(table.sheets !== undefined && { sheets: table.sheets }),
     warnings: [
+      ...table.warnings ?? [],
       ...(guessed === undefined ? [] : [
         `line ${guessed.line}: ${guessed.text} is taken for a fraction: --decimal comma makes it a thousand`,
       ]),
@@ -115,7 +124,16 @@ function sumBelow(rows: readonly Row[], columns: readonly Column[]) {
   return { row, word, hasGap };
 }
 
-function refuseUntitled({ header, rows }: Table): void {
+function refuseFaults(rows: readonly Row[], columns: readonly Column[]): void {
+  for (const { line, faults = [] } of rows) {
+    for (const { at, why } of faults) {
+      const column = columns.find((column) => column.at === at);
+      if (column !== undefined) throw new FileError(`line ${line}: ${column.title} ${why}`);
+    }
+  }
+}
+
+function refuseUntitled({ header, rows, separator }: Table): void {
   const isUntitled = (cell: string, at: number) => cell !== "" && !header.cells[at];
   const row = rows.find(({ cells }) => cells.some(isUntitled));
   if (row === undefined) return;
@@ -124,7 +142,9 @@ function refuseUntitled({ header, rows }: Table): void {
     `line ${row.line}: ${JSON.stringify(row.cells[at])} is in column ${
       at + 1
     }, which has no title: ` +
-      "give it one, or put text that holds the separator in quotes",
+      `give it one, or ${
+        separator === undefined ? "clear the cell" : "put text that holds the separator in quotes"
+      }`,
   );
 }
 
@@ -152,18 +172,23 @@ function typedColumns(
 /** The filled cells of each column, by its place. */
 function filledCells(rows: readonly Row[]): readonly (readonly Cell[] | undefined)[] {
   const columns: Cell[][] = [];
-  for (const { line, cells } of rows) {
-    for (const [at, text] of cells.entries()) {
-      if (text !== "") (columns[at] ??= []).push({ line, text });
+  for (const row of rows) {
+    for (const [at, text] of row.cells.entries()) {
+      if (text !== "") (columns[at] ??= []).push(cellOf(row, at));
     }
   }
   return columns;
 }
 
+function cellOf({ line, cells, numbers }: Row, at: number): Cell {
+  const text = cells[at] ?? "";
+  return numbers?.includes(at) ? { line, text, isNumber: true } : { line, text };
+}
+
 function firstValue(column: Typed, terms: JobTerms) {
-  const text = column.cells[0]?.text;
+  const [cell] = column.cells;
   try {
-    return text === undefined ? {} : { first: valueOf(text, column, terms) };
+    return cell === undefined ? {} : { first: valueOf(cell, column, terms) };
   } catch {
     return {}; // Its row tells why.
   }
@@ -173,14 +198,15 @@ interface JobTerms extends TimeTerms, Pick<TableOptions, "name"> {
   readonly mark: DecimalMark | undefined;
 }
 
-function jobOf({ cells }: Row, columns: readonly Typed[], terms: JobTerms): TableRow["job"] {
+function jobOf(row: Row, columns: readonly Typed[], terms: JobTerms): TableRow["job"] {
   const job = emptyObject();
   if (terms.name !== undefined) job["name"] = terms.name;
   try {
     for (const column of columns) {
-      const text = cells[column.at];
+      const text = row.cells[column.at];
       if (text === undefined) break;
-      if (text !== "") put(job, column, valueOf(text, column, terms)); // (cli.T2)
+      if (text === "") continue; // (cli.T2)
+      put(job, column, valueOf(cellOf(row, column.at), column, terms));
     }
   } catch (error) {
     if (error instanceof FileError) return error.message;
@@ -215,12 +241,12 @@ function put(job: Record<string, unknown>, { title, path }: Column, value: unkno
   }
 }
 
-function valueOf(text: string, { title, form }: Typed, terms: JobTerms): unknown {
+function valueOf({ text, isNumber }: Cell, { title, form }: Typed, terms: JobTerms): unknown {
   switch (form) {
     case "text":
       return text;
     case "number":
-      return numberOf(title, text, terms.mark);
+      return numberOf(title, text, isNumber ? "." : terms.mark);
     case "true or false":
       return isTrue(text);
     case "list":

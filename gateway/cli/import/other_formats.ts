@@ -1,5 +1,5 @@
 /**
- * OtherFormats: recognises the files of other schedulers, so that the message says what a file is and what to do
+ * OtherFormats: recognises the files of other programs, so that the message says what a file is and what to do
  * with it.
  * @module
  */
@@ -17,6 +17,15 @@ const CRON_JOB = /\bkind"?: *["']?CronJob\b/;
 export function refuseCrontab(text: string): void {
   if (CRONTAB.test(text.slice(0, HEAD_CHARS))) {
     throw new FileError("is a crontab: orrery import FILE --source crontab reads it");
+  }
+}
+
+/** Throws {@link FileError} if `text` is XML or HTML, which many programs export under the name .xls. */
+export function refuseMarkup(text: string): void {
+  if (/^\s*<(\?xml|!doctype|html|table)\b/i.test(text)) {
+    throw new FileError(
+      "is XML or HTML: open it in a spreadsheet program, and save it as .xlsx or CSV",
+    );
   }
 }
 

@@ -8,7 +8,7 @@ import { importJobs } from "../runs/import_jobs.ts";
 
 /** The options of each source, beside `--source`, `--dry-run` and `--id-prefix`. */
 const SOURCE_OPTIONS = {
-  "jobs": ["name", "timezone", "decimal", "text", "column", "batch"],
+  "jobs": ["name", "timezone", "decimal", "text", "column", "sheet", "batch"],
   "crontab": ["timezone", "queue", "user", "home"],
   "sidekiq": ["timezone"],
   "bullmq": ["timezone", "queue", "name", "prefix", "force"],
@@ -48,7 +48,7 @@ function sourceOf(operand: string): keyof typeof SOURCE_OPTIONS {
 /** The command. */
 export const IMPORT_COMMAND: ProgramCommand = {
   takes: "FILE|URL",
-  summary: "import jobs from JSON, YAML or CSV, or from cron, Sidekiq, BullMQ or pg-boss",
+  summary: "import jobs from JSON, YAML, CSV, Excel, cron, Sidekiq, BullMQ or pg-boss",
   options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],
   meanings: {
     "dry-run": "say what becomes what, and what can't; import nothing",
@@ -60,6 +60,7 @@ export const IMPORT_COMMAND: ProgramCommand = {
   examples: [
     "import jobs.ndjson --id-prefix nightly-2027-01-01-",
     "import customers.csv --name send-invoice --dry-run",
+    "import orders.xlsx --sheet March --name ship --column Email=payload.email",
     "import redis://localhost:6379 --timezone UTC --dry-run",
     "import postgres://app@localhost/shop",
     "import config/schedule.yml --source sidekiq --timezone UTC",

@@ -86,8 +86,10 @@ async function entriesOf(
 }
 
 async function textOf(path: string, world: World): Promise<string> {
+  const input = await world.openFile(path);
+  if ("workbook" in input) throw new FileError("is a workbook or an archive, not text");
   let whole = "";
-  for await (const { text } of (await world.openText(path)).pieces) {
+  for await (const { text } of input.pieces) {
     whole += text;
     if (whole.length > FILE_CHARS_MAX) {
       throw new FileError(`has more than ${FILE_CHARS_MAX} characters: import it in parts`);

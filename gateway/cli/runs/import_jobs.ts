@@ -21,7 +21,7 @@ import { type FileJob, type FileOptions, jobsOf } from "../import/job_file.ts";
 import type { JobTable, TableOptions } from "../import/job_table.ts";
 import { Progress } from "../progress.ts";
 import { table } from "../table.ts";
-import type { TextInput, World } from "../world.ts";
+import type { FileInput, World } from "../world.ts";
 import { rehearsal } from "./rehearsal.ts";
 
 /** Refused lines that are told one by one, and warnings; the rest are counted. */
@@ -57,13 +57,17 @@ export const importJobs: RunProgram = async (plan, world) => {
   const { operands: [path = "-"], values, json } = plan;
   const batch = readCount("batch", values.batch, { fallback: 500, max: CHUNK_JOBS_MAX });
   const report: ImportReport = { accepted: 0, existing: 0, refused: 0, errors: [] };
-  const options = { ...tableOptions(values), table: tableTeller(report, { json, world }) };
+  const options = {
+    ...tableOptions(values),
+    sheet: values.sheet,
+    table: tableTeller(report, { json, world }),
+  };
   const submit = values["dry-run"] === true ? null : connect(plan, world);
   const progress = new Progress(world);
   const startedMs = world.nowMs();
   const terms = { batch, prefix: values["id-prefix"], report, options };
   try {
-    const input = await world.openText(path);
+    const input = await world.openFile(path);
     for await (const { items, bytesRead } of batches(input, terms)) {
       if (submit === null) await rehearse(report, items);
       else {
@@ -160,7 +164,7 @@ interface BatchTerms {
 
 /** The file's jobs, so many at a time; what is none is counted as refused. */
 async function* batches(
-  input: TextInput,
+  input: FileInput,
   { batch, prefix, report, options }: BatchTerms,
 ): AsyncGenerator<{ readonly items: readonly ImportItem[]; readonly bytesRead: number }> {
   let items: ImportItem[] = [];

@@ -32,7 +32,7 @@ export function fakeWorld({ files = {}, ...parts }: WorldParts = {}): WorldUnder
     env: () => undefined,
     fetch: () => Promise.reject(new TypeError("connection refused")),
     readText,
-    openText: (path) => {
+    openFile: (path) => {
       const text = readText(path);
       return Promise.resolve({ bytes: text.length, pieces: piecesOf(text) });
     },
