@@ -165,7 +165,7 @@ const LISTS = /* GraphQL */ `
   type Drained { id: ID state: String }
   input JobFilter {
     state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-    failure: ID search: String ids: [ID!]
+    concurrencyKey: String failure: ID search: String ids: [ID!]
   }
 `;
 
@@ -175,7 +175,8 @@ const ROOTS = /* GraphQL */ `
     job(id: ID!): Job
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-      failure: ID search: String from: DateTime to: DateTime order: Order limit: Int cursor: String
+      concurrencyKey: String failure: ID search: String
+      from: DateTime to: DateTime order: Order limit: Int cursor: String
     ): JobPage
     history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
     counts(queue: String): Counts

@@ -28,6 +28,7 @@ const filterShape = {
   name: simpleName.optional(),
   queue: simpleName.optional(),
   tag: tagText.optional(),
+  concurrencyKey: tagText.optional(),
   scheduleId: jobId.optional(),
   flowId: jobId.optional(),
   failure: failureId.optional().meta({ description: "Only the jobs of this failure group." }),
@@ -56,7 +57,10 @@ export const jobListQuery = z.strictObject({
 });
 
 /** The query of `GET /jobs/matches`. */
-export const matchesQuery = z.strictObject({ ...filterShape, id: jobId.optional(), cursor });
+export const matchesQuery = z.strictObject({ ...filterShape, id: jobId.optional(),
+  by: z.enum(["concurrencyKey"], "must be concurrencyKey").optional()
+    .meta({ description: "Also count the jobs of each concurrency key." }),
+ cursor });
 
 const actionShape = {
   ...filterShape,
@@ -115,6 +119,6 @@ type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape
 /** The service's terms for the filter in a validated request. */
 export function jobFilter(fields: FilterFields): JobFilter {
   const { state, name, queue, tag, flowId, scheduleId, failure, search } = fields;
-  const { from: fromMs, to: toMs } = fields;
-  return given({ state, name, queue, tag, flowId, scheduleId, failure, search, fromMs, toMs });
+  const { concurrencyKey, from: fromMs, to: toMs } = fields;
+  return given({ state, name, queue, tag, concurrencyKey, flowId, scheduleId, failure, search, fromMs, toMs });
 }

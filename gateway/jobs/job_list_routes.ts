@@ -114,11 +114,18 @@ function matchesRoute(clock: Clock): Route {
       const found = await jobs.matches({
         filter,
         id: query.id,
+        byKey: query.by !== undefined,
         ...(cursor !== null && { cursor }),
       });
       return {
         states: { ...zeros(), ...Object.fromEntries(found.states) },
         total: [...found.states.values()].reduce((sum, count) => sum + count, 0),
+        ...(query.by !== undefined && {
+          keys: found.keys.map(({ states, ...key }) => ({
+            ...key,
+            states: { ...zeros(), ...Object.fromEntries(states) },
+          })),
+        }),
         at,
         cursor: found.cursor === null ? null : sealCursor(found.cursor, terms),
       };

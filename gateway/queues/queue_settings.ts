@@ -12,11 +12,14 @@ const CONCURRENCY_MAX = 100_000;
 /** Most starts in the span of a rate. */
 const RATE_LIMIT_MAX = 1_000_000;
 const SPAN_RULE = "must be second, minute, hour, day, or a duration of 1 s to 1 day";
+const boundedSpan = duration({ minMs: NAMED_SPANS.second, maxMs: NAMED_SPANS.day });
 const span = z.union([
   z.enum(Object.keys(NAMED_SPANS) as (keyof typeof NAMED_SPANS)[]).transform((name) =>
     NAMED_SPANS[name]
   ),
-  duration({ minMs: NAMED_SPANS.second, maxMs: NAMED_SPANS.day }),
+  boundedSpan,
+  // A unit alone is one of it, as in `100/min`.
+  z.string().regex(/^[a-z]+$/, SPAN_RULE).transform((unit): string | number => `1${unit}`).pipe(boundedSpan),
 ], SPAN_RULE);
 
 const rate = z.strictObject({

@@ -118,6 +118,7 @@ export interface JobFilter {
   readonly tag?: string;
   readonly scheduleId?: string;
   readonly flowId?: string;
+  readonly concurrencyKey?: string;
   /** The id of a failure group. */
   readonly failure?: string;
   /** A part of its payload, error, name or tags, in any case. */

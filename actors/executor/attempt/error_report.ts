@@ -9,6 +9,7 @@
 import { redact } from "../../../runtime/telemetry/redact.ts";
 import { ERROR_CHARS_MAX, type ErrorReport } from "../port.ts";
 import { JSON, Object } from "./primordials.ts";
+import { readableMessage } from "./validation_message.ts";
 
 const NAME_CHARS_MAX = 200;
 /** Depth of nested causes. */
@@ -130,11 +131,15 @@ function textsOf(
     return { name: "NonError", message: cut(`${other}${describe(thrown)}`, charsMax) };
   }
   const name = read(thrown, "name");
-  const stack = read(thrown, "stack");
+  const readable = readableMessage(message);
+  const written = read(thrown, "stack");
+  const stack = typeof written === "string" && readable !== message
+    ? written.replace(message, () => readable)
+    : written;
   const told = (text: string) => cut(name === "NotCapable" ? withAdvice(text) : text, charsMax);
   return {
     name: typeof name === "string" && name !== "" ? name.slice(0, NAME_CHARS_MAX) : "Error",
-    message: told(message),
+    message: told(readable),
     ...(typeof stack === "string" &&
       { stack: told(stack.slice(0, STACK_READ_MAX).replace(CALLERS, "")) }),
   };

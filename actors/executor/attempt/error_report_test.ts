@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { z } from "../../../deps.ts";
 import { ERROR_CHARS_MAX } from "../port.ts";
 import { cut, isErrorReport, reportOf } from "./error_report.ts";
 
@@ -163,4 +164,27 @@ Deno.test("reportOf() always returns what isErrorReport() accepts, whatever an e
     { message: "m", ["k".repeat(ERROR_CHARS_MAX + 1)]: 1 },
   ];
   for (const one of thrown) assert.ok(isErrorReport(reportOf(one)));
+});
+
+Deno.test("reportOf() says of a zod error which fields are wrong, in its first line", () => {
+  const order = z.object({ email: z.email(), items: z.array(z.object({ count: z.int().min(1) })) });
+  const thrownBy = (value: unknown): Error => {
+    try {
+      order.parse(value);
+    } catch (error) {
+      return error as Error;
+    }
+    assert.fail("it is valid");
+  };
+  const error = thrownBy({ email: "ann", items: [{ count: 0 }] });
+  const { name, message, stack = "" } = reportOf(error);
+  assert.equal(name, "ZodError");
+  assert.match(message, /^email: Invalid email address; items\[0\]\.count: Too small[^\n]*$/);
+  assert.ok(stack.startsWith(`ZodError: ${message}\n    at `), stack);
+  const wrapped = reportOf(new Error(`bad order: ${error.message}`, { cause: error }));
+  assert.deepEqual([wrapped.message, wrapped.cause?.message], [`bad order: ${message}`, message]);
+  const many = thrownBy({ email: "a@example.com", items: Array(30).fill({}) });
+  assert.match(reportOf(many).message, /; and 20 more$/);
+  const other = JSON.stringify([{ message: "no path" }], null, 2);
+  assert.equal(reportOf(new Error(other)).message, other);
 });

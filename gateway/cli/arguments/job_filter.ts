@@ -10,6 +10,7 @@ export const FILTER = [
   "name",
   "queue",
   "tag",
+  "concurrency-key",
   "schedule",
   "flow",
   "failure",
@@ -21,15 +22,17 @@ export const FILTER = [
 export const FILTER_MEANINGS = {
   queue: "only those of this queue",
   tag: "only those with this tag",
+  "concurrency-key": "only those with this concurrency key",
   timezone: "whose days and clock are meant; default: this machine's",
 } as const;
 
 /** The API's fields, and how times were understood. Throws when one cannot be read. */
 export function jobFilter(values: Values) {
   const { state, name, queue, tag, schedule: scheduleId, flow: flowId, failure, search } = values;
+  const concurrencyKey = values["concurrency-key"];
   const { notes, ...range } = timeRange(values);
   return {
-    filter: { state, name, queue, tag: tag?.at(-1), scheduleId, flowId, failure, search, ...range },
+    filter: { state, name, queue, tag: tag?.at(-1), concurrencyKey, scheduleId, flowId, failure, search, ...range },
     notes: notes.map((note) => `jobs created ${note}`),
   };
 }

@@ -14,6 +14,7 @@
  */
 import type { JobChanges, JobSpec } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
+import { needsComparing } from "../../jobs/find/find_jobs.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
 import type {
   CommandOutcome,
@@ -89,7 +90,7 @@ export class NamespacedJobs implements JobService {
     return await visiblePage(query, {
       read: (step) => this.jobs.list({ ...step, within: this.namespaces }),
       isVisible: (record) => this.#isVisible(record),
-      ...(query.filter.search !== undefined && { readsMax: 1 }),
+      ...(needsComparing(query.filter) && { readsMax: 1 }),
       size: ({ job }) => job.spec.payload.length + job.result.length,
     });
   }

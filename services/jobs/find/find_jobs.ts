@@ -8,7 +8,7 @@
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
-import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { type Indexing, laneWithoutKey, type Snapshot } from "../../../runtime/snapshot.ts";
 import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { queuesWithin, searchOf } from "../search.ts";
@@ -24,35 +24,33 @@ const COMPARED_MAX = 100;
 const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
 
 /**
- * Up to `limit` jobs; fewer, even none, before the end. A search for a text reads heads and bodies even with
- * `indexOnly`. Rejects with `Fault`.
+ * Up to `limit` jobs; fewer, even none, before the end. A search for a text or a concurrency key reads heads and
+ * bodies even with `indexOnly`. Rejects with `Fault`.
  */
 export async function findJobs(
   system: Pick<ActorSystem, "find" | "tallies">,
   { filter, order, limit, cursor, indexOnly, ...whose }: JobListQuery & ReadOptions,
 ): Promise<FoundPage> {
-  const { search } = filter;
-  const text = storedPartOf(search ?? "");
+  const compares = needsComparing(filter);
+  const text = storedPartOf(filter.search ?? filter.concurrencyKey ?? "");
   const query = {
     ...{ kind: JOB_KIND, order, ...searchOf(filter), ...(text !== undefined && { text }) },
-    ...(indexOnly && search === undefined && { indexOnly }),
+    ...(indexOnly && !compares && { indexOnly }),
     ...await queuesWithin(system, JOB_KIND, whose),
   };
   const snapshots: Snapshot[] = [];
   let next: string | null | undefined = cursor;
   let step = COMPARED_MAX;
-  let pages = search === undefined ? PAGES_MAX : TEXT_PAGES_MAX;
+  let pages = compares ? TEXT_PAGES_MAX : PAGES_MAX;
   let bytes = 0;
   while (pages > 0 && bytes < FOUND_BYTES_MAX && snapshots.length < limit && next !== null) {
     const room = limit - snapshots.length;
     const page: FoundPage = await system.find({
       ...query,
-      limit: search === undefined ? room : step,
+      limit: compares ? step : room,
       ...(next !== undefined && { cursor: next }),
     });
-    const found = page.snapshots.filter((one) =>
-      search === undefined || hasText(decodeJob(one), search)
-    );
+    const found = page.snapshots.filter((one) => isAlike(one, filter));
     const surplus = found[room];
     // A cursor stands behind a whole page: one that ends in time is read instead.
     if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
@@ -72,5 +70,20 @@ export function isOfFilter(snapshot: Snapshot, filter: JobFilter): boolean {
   const { kind, createdAtMs, index } = snapshot;
   return kind === JOB_KIND && createdAtMs >= fromMs && createdAtMs < toMs &&
     labels.every((one) => index.labels.includes(one)) &&
-    (filter.search === undefined || hasText(decodeJob(snapshot), filter.search));
+    isAlike(snapshot, filter);
+}
+
+/** Tells whether `filter` has conditions for which the store has no index, so that jobs are read and compared. */
+export function needsComparing({ search, concurrencyKey }: JobFilter): boolean {
+  return search !== undefined || concurrencyKey !== undefined;
+}
+
+function isAlike(snapshot: Snapshot, { search, concurrencyKey }: JobFilter): boolean {
+  return (concurrencyKey === undefined || concurrencyKeyOf(snapshot.index) === concurrencyKey) &&
+    (search === undefined || hasText(decodeJob(snapshot), search));
+}
+
+/** A job's lane ends with its concurrency key, in every state. */
+export function concurrencyKeyOf({ lane }: Indexing): string | undefined {
+  return lane.slice(laneWithoutKey(lane).length + 1) || undefined;
 }
