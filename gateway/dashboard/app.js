@@ -64,7 +64,7 @@ const NAV = [
   ],
   ["/alerts", "Alerts", "M4 11V7a4 4 0 0 1 8 0v4l1 1H3zM7 14h2"],
   ["/webhooks", "Webhooks", "M14 2 2 7l5 2 2 5zM14 2 7 9"],
-  ["/keys", "Keys", "M5 5a3 3 0 1 0 0 6A3 3 0 0 0 5 5M8 8h6v3M11 8v2"],
+  ["/keys", "API keys", "M5 5a3 3 0 1 0 0 6A3 3 0 0 0 5 5M8 8h6v3M11 8v2"],
 ];
 /** What a key must have to be offered a page. */
 const NEEDS = {

@@ -33,7 +33,7 @@ const HELP = [
   ["g f", "Flows"],
   ["g c", "Cluster"],
   ["g a", "Alerts"],
-  ["g k", "Keys"],
+  ["g k", "API keys"],
   ["g d", "Calendars"],
   ["g w", "Webhooks"],
   ["c j", "New job"],

@@ -36,8 +36,8 @@ async function acts({ page, url }: Visit): Promise<void> {
   await page.getByRole("heading", { name: "nightly" }).waitFor();
   await page.goto(`${url}/#/queues`);
   await page.getByRole("button", { name: "Limits of default" }).click();
-  await page.getByLabel("Jobs at once").fill("7");
-  await page.getByLabel("Starts in a span of time").fill("90 per minute");
+  await page.getByLabel("Concurrency", { exact: true }).fill("7");
+  await page.getByLabel("Rate limit", { exact: true }).fill("90 per minute");
   await page.getByRole("button", { name: "Set" }).click();
   await page.getByText("of 90 per minute").waitFor();
   await page.getByText("0 of 7", { exact: true }).waitFor();

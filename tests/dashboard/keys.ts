@@ -71,7 +71,7 @@ export async function signsIn({ page, complaints, url }: Visit): Promise<void> {
   await page.goto(`${url}/#/jobs`);
   await page.getByText("No jobs yet").waitFor();
   assert.equal(await page.getByRole("button", { name: "Cancel matching…" }).isVisible(), false);
-  assert.equal(await page.getByRole("link", { name: "Keys" }).isVisible(), false);
+  assert.equal(await page.getByRole("link", { name: "API keys" }).isVisible(), false);
   await page.getByRole("button", { name: "Sign out" }).click();
   await enter("boss");
   await page.getByText("key boss").waitFor();

@@ -11,9 +11,10 @@ import { Receiver } from "../support/receiver.ts";
 import { LONG } from "../support/test_length.ts";
 
 /** The handler "bill", which the tasks need. */
-export const BILL = `export default { name: "bill", run(_, { customer, iban }) {
-  if (!iban) throw new Error("customer " + customer + " has no IBAN");
+export const BILL = `export default { name: "bill", async run(ctx, { customer, iban }) {
+  if (!await ctx.step("read the account", () => iban ?? null)) throw new Error("customer " + customer + " has no IBAN");
 } };`;
+const WORKBOOK = new URL("../../gateway/cli/import/workbook/testing/xlsxwriter.xlsx", import.meta.url);
 const ROWS = LONG ? 5_000 : 600;
 
 /** Somebody at the page, who goes by what it says. */
@@ -57,12 +58,18 @@ class User {
 
 async function schedulesReport(user: User): Promise<void> {
   await user.follow("Schedules", "New schedule");
+  await user.fill({ Name: "Nightly report" });
+  await picture(user.page, "task-name");
+  await user.press("Use nightly-report");
+  assert.equal(await user.field("Name").inputValue(), "nightly-report");
   await user.fill({ Name: "nightly", Handler: "bill", Payload: '{"customer": 1}', At: "02:30" });
   await user.fill({ "Time zone": "berlin", "Must have succeeded by": "06:00" });
   await user.sees("The clocks go forward");
   await picture(user.page, "task-schedule");
   await user.press("Create the schedule");
   await user.sees("Every day at 02:30");
+  for (const text of [/^Handlerbill$/, /^Missed runsrun once$/, "No runs yet"]) await user.sees(text);
+  await picture(user.page, "task-schedule-saved");
   const { cron, timezone, succeedBy } = await user.stored("/schedule/nightly");
   assert.deepEqual([cron, timezone, succeedBy], ["30 2 * * *", "Europe/Berlin", "06:00"]);
 }
@@ -91,6 +98,22 @@ async function importsSheet(user: User): Promise<void> {
   assert.deepEqual(last?.["payload"], { customer: 7, tenant: "acme", amount: 1.25 });
 }
 
+async function importsWorkbook(user: User): Promise<void> {
+  await user.follow("Jobs", "Import");
+  await user.fill({ Handler: "bill", Queue: "sheet", "Name of this import": "orders" });
+  await user.field("File of jobs").setInputFiles(WORKBOOK.pathname);
+  await user.sees('choose one under "Sheet"');
+  await user.field("Sheet").selectOption("Orders");
+  await user.fill({ "Name of Email in the payload": "email" });
+  await user.sees(/"email": "jm@example.com"/);
+  await user.sees("hidden or filtered rows are imported too");
+  await picture(user.page, "task-workbook");
+  await user.press("Submit 3 jobs");
+  await user.sees("3 jobs submitted");
+  const jobs = JSON.stringify(await user.client.list("tag=orders"));
+  assert.match(jobs, /"email":"jm@example.com","Amount":1234.5,"Zip":"01067"/);
+}
+
 async function mendsJob(user: User): Promise<void> {
   const job = { name: "bill", payload: { customer: 4711 }, retry: { attempts: 1 } };
   const { id } = await user.client.submit(job);
@@ -102,16 +125,24 @@ async function mendsJob(user: User): Promise<void> {
   await user.sees("is not JSON");
   await picture(user.page, "task-mend");
   await user.fill({ Payload: '{"customer": 4711, "iban": "DE89"}' });
+  const warning = user.page.getByText('Completed steps ("read the account") keep the results');
+  await warning.waitFor();
+  await user.page.getByLabel("From the start").check();
+  await warning.waitFor({ state: "detached" });
   await user.press("Run it again");
   await user.client.reach(id, "completed");
 }
 
 async function limitsTenant(user: User): Promise<void> {
   await user.follow("Queues");
-  await user.press("Limit one key of mail");
-  await user.fill({ "Concurrency key": "acme", "Jobs at once": "2" });
+  await user.press("Limit a tenant in mail");
+  await user.fill({ Tenant: "acme", Concurrency: "2", "Rate limit": "100/year" });
   await user.press("Set");
-  await user.sees("Keys with limits of their own");
+  await user.page.waitForSelector('[data-path="rate"] [aria-invalid]');
+  await picture(user.page, "task-limit-dialog");
+  await user.fill({ "Rate limit": "1,000/min" });
+  await user.press("Set");
+  await user.sees("1000 per minute");
   const job = { name: "sleep", queue: "mail", payload: { ms: 600_000 } };
   await user.client.bulk(
     ["acme", "other"].flatMap((key) => [1, 2, 3].map(() => ({ ...job, concurrencyKey: key }))),
@@ -121,7 +152,12 @@ async function limitsTenant(user: User): Promise<void> {
     const isHeld = /key \\"acme\\" of .* at most 2/.test(JSON.stringify(waiting));
     return (waiting.length === 1 && isHeld) || undefined;
   }, { what: "one job that waits for its key" });
+  await user.page.getByRole("row", { name: /other.*mail.*3.*no limit/ }).waitFor();
   await picture(user.page, "task-limit");
+  await user.follow("other");
+  await user.page.waitForSelector('.state-tabs [aria-current] b:text-is("3")');
+  assert.equal(await user.field("Tenant").inputValue(), "other");
+  await picture(user.page, "task-tenant-jobs");
 }
 
 async function tellsSlack(user: User): Promise<void> {
@@ -132,6 +168,16 @@ async function tellsSlack(user: User): Promise<void> {
   await user.sees("The test was delivered to ops");
   await user.client.submit({ name: "bill", payload: { customer: 815 }, retry: { attempts: 1 } });
   await heard(user, "/slack", "customer 815 has no IBAN");
+}
+
+async function seesBrokenChannel(user: User): Promise<void> {
+  await user.press("New channel…");
+  await user.fill({ Name: "gone", "Webhook URL": `${user.receiver.url}/gone` });
+  await user.press("Save");
+  await user.sees(/Last delivery failed.*404/);
+  await user.client.submit({ name: "bill", queue: "late", payload: {}, retry: { attempts: 1 } });
+  await user.sees(/^gone: (failed|retrying)/);
+  await picture(user.page, "task-channel");
 }
 
 async function editsSchedule(user: User): Promise<void> {
@@ -233,9 +279,11 @@ function heard({ receiver }: User, path: string, text: string) {
 const TASKS = {
   "a nightly report that must have succeeded by 06:00 Berlin": schedulesReport,
   [`${ROWS} jobs from a spreadsheet, none twice`]: importsSheet,
+  "a sheet of a workbook is chosen, and a column renamed": importsWorkbook,
   "a customer's failed job is mended and runs": mendsJob,
   "one tenant is held to two at once": limitsTenant,
   "Slack is told of a failure": tellsSlack,
+  "a channel that can't be reached shows its error": seesBrokenChannel,
   ...(LONG && {
     "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
     "a job is made and opened by keyboard": worksByKeyboard,

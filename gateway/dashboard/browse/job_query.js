@@ -16,9 +16,9 @@ export const STATES = [
   "cancelled",
 ];
 const TERM =
-  /(?:^|\s)(state|name|queue|tag|schedule|flow|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
+  /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
 /** Terms that have another name in the address. */
-const RENAMED = { schedule: "scheduleId", flow: "flowId" };
+const RENAMED = { tenant: "concurrencyKey", schedule: "scheduleId", flow: "flowId" };
 const SECONDS = { m: 60, h: 3_600, d: 86_400 };
 const DATE = { wanted: "a date such as 2026-03-31 or 2026-03-31T14:00", read: readDate };
 const VALUES = {

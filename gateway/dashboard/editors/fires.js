@@ -6,7 +6,7 @@
  * @module
  */
 import { call, get, part } from "../api.js";
-import { card, el, empty, show } from "../parts/dom.js";
+import { card, el, empty, link, show } from "../parts/dom.js";
 import { moment } from "../parts/format.js";
 
 const HOUR_MS = 3_600_000;
@@ -46,6 +46,15 @@ export function firesList(times) {
 }
 
 /**
+ * A warning of the API about a schedule.
+ * @param {string} text
+ */
+export function warningNote(text) {
+  const isOfAlerts = /^(succeedBy|alertAfterFailures):/.test(text);
+  return el("p", { class: "note" }, text, isOfAlerts && [" ", link("/alerts", "Open Alerts")]);
+}
+
+/**
  * The card beside the form. `id`: of the schedule that is edited.
  * @param {string | undefined} id
  */
@@ -66,7 +75,7 @@ export function firesPreview(id) {
       show(zone, timing.timezone ?? "UTC");
       show(
         list,
-        warnings.map((text) => el("p", { class: "note" }, text)),
+        warnings.map(warningNote),
         firesList(next.slice(0, SHOWN)),
         later.length > 0 && [el("h2", {}, "Clock changes and excluded dates"), firesList(later)],
       );

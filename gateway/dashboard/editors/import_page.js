@@ -10,10 +10,12 @@ import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey, section, writingPage } from "./editor.js";
-import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
+import { dryRunReport, inPageWords, sheetsIn, submitJobs } from "./import_run.js";
 
 /** Fields that a column can be made; by its title it can be any other, too. */
 const FIELDS = ["id", "runAt", "delay", "queue", "priority", "concurrencyKey", "tags", "payload"];
+const IN_PAYLOAD = "payload.";
+const FIELD_LABELS = { [IN_PAYLOAD]: "Payload field", payload: "Whole payload", "-": "Leave out" };
 const MARKS = [["", "Find out"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
 const TYPING_MS = 400;
 
@@ -41,6 +43,8 @@ class Import {
   #read = null;
   #reading = Promise.resolve();
   #changes = 0;
+  /** The choice of a workbook's sheet, if it has several. */
+  #sheet = el("div", { hidden: true, oninput: () => this.#resetColumns() });
   #options = this.#optionFields();
   #all = fieldRow(
     queueField(this.#names),
@@ -69,9 +73,10 @@ class Import {
       "File",
       fileField("File of jobs", {
         hint:
-          "A sheet saved as CSV, with a row of titles; or JSON or YAML. Up to 50,000 lines and 4 MiB.",
+          "Excel (.xlsx) or CSV with a row of titles, JSON or YAML. Up to 50,000 lines and 4 MiB.",
         chosen: (file) => this.#choose(file),
       }),
+      this.#sheet,
       handlerField(this.#names, 'Of all rows, unless a column "name" has it'),
       folded(
         "Times, numbers and texts",
@@ -91,11 +96,28 @@ class Import {
 
   /** A file of the same name was mended: its columns stay as they were chosen. */
   #choose(file) {
-    const fields = this.#file !== null && this.#file.name === file.name ? this.#file.fields : {};
+    const isSame = this.#file?.name === file.name;
+    const fields = isSame ? this.#file.fields : {};
+    if (!isSame) this.#sheet.hidden = true;
     this.#file = { name: file.name, content: contentOf(file), fields, titles: [] };
     this.#file.content.catch(() => {}); // The dry run tells it.
     show(this.#columns);
     this.#changed();
+  }
+
+  #resetColumns() {
+    Object.assign(this.#file, { fields: {}, titles: [] });
+    show(this.#columns);
+  }
+
+  /** @param {string[]} names */
+  #offerSheets(names) {
+    if (names.length === 0 || (names.length === 1 && this.#sheet.hidden)) return;
+    const chosen = readFields(this.#sheet);
+    const choices = [["", "The one that has a table of jobs"], ...names.map((name) => [name, name])];
+    refresh(this.#sheet, selectField("Sheet", "sheet", { choices }));
+    writeFields(this.#sheet, chosen);
+    this.#sheet.hidden = false;
   }
 
   /** One dry run at a time, and only for the latest change. */
@@ -119,12 +141,17 @@ class Import {
       };
       const [read, handlers] = await Promise.all([post("/files/jobs", body), this.#names.handlers]);
       if (!isLatest()) return;
-      refresh(this.#columns, read.columns.length > 0 && this.#columnsCard(read.columns, file));
+      this.#offerSheets(read.sheets ?? []);
+      // Drawing them again would interrupt whoever types a name.
+      if (!this.#columns.querySelector("input:focus")) {
+        refresh(this.#columns, read.columns.length > 0 && this.#columnsCard(read.columns, file));
+      }
       show(this.#report, dryRunReport(read, handlers));
       this.#offer(read);
     } catch (error) {
       if (!isLatest()) return;
       const [{ path = "", message = "" } = {}] = error.fields ?? [];
+      this.#offerSheets(sheetsIn(message));
       show(
         this.#report,
         el(
@@ -133,7 +160,7 @@ class Import {
           path === "content" ? inPageWords(`The file: ${message}`) : error.message,
         ),
         Object.keys(file.fields).length > 0 &&
-          button("Reset the columns", () => (file.fields = {}, this.#changed())),
+          button("Reset the columns", () => (this.#resetColumns(), this.#changed())),
         path === "" && button("Try again", () => this.#changed()),
       );
     }
@@ -154,25 +181,17 @@ class Import {
     const place = ({ column }) => file.titles.indexOf(column);
     const rows = columns.toSorted((a, b) => place(a) - place(b)).map(
       ({ column, field, type, first }) => {
-        const choices = [
-          ...new Set([`payload.${column.replace(/^payload\./, "")}`, ...FIELDS, field, "-"]),
-        ]
-          .map((one) => [one, one === "-" ? "Leave out" : one]);
-        const onchange = ({ target }) => {
-          file.fields[column] = target.value;
+        const controls = fieldControls({ column, field }, (chosen) => {
+          file.fields[column] = chosen;
           this.#changed();
-        };
-        const choice = select(choices, field, {
-          onchange,
-          tabindex: 0,
-          "aria-label": `Field of ${column}`,
         });
-        return { cells: [column, choice, type, JSON.stringify(first)?.slice(0, 60)] };
+        return { cells: [column, ...controls, type, JSON.stringify(first)?.slice(0, 60)] };
       },
     );
     const heads = [
       { label: "Column", kind: "lead wrap" },
       { label: "Becomes", kind: "full bare" },
+      { label: "Name in the payload", kind: "full" },
       { label: "Read as" },
       { label: "First value", kind: "mono wrap" },
     ];
@@ -185,4 +204,32 @@ class Import {
     this.#fields.disabled = true;
     await submitJobs(this.#read, all, this.#report).finally(() => this.#fields.disabled = false);
   }
+}
+
+/** What a column becomes, and its name if that is a field of the payload. `choose` gets the field as the API takes it. */
+function fieldControls({ column, field }, choose) {
+  const usualName = column.replace(/^payload\./, "");
+  const isInPayload = field.startsWith(IN_PAYLOAD);
+  const kind = isInPayload ? IN_PAYLOAD : field;
+  const changed = () => {
+    name.hidden = choice.value !== IN_PAYLOAD;
+    choose(name.hidden ? choice.value : IN_PAYLOAD + (name.value.trim() || usualName));
+  };
+  const choices = [...new Set([IN_PAYLOAD, ...FIELDS, kind, "-"])]
+    .map((one) => [one, FIELD_LABELS[one] ?? one]);
+  const choice = select(choices, kind, {
+    onchange: changed,
+    tabindex: 0,
+    "aria-label": `Field of ${column}`,
+  });
+  const name = el("input", {
+    value: isInPayload ? field.slice(IN_PAYLOAD.length) : usualName,
+    placeholder: usualName,
+    hidden: !isInPayload,
+    oninput: changed,
+    autocomplete: "off",
+    spellcheck: "false",
+    "aria-label": `Name of ${column} in the payload`,
+  });
+  return [choice, name];
 }

@@ -17,6 +17,7 @@ const ERRORS_SHOWN = 100;
 const OPTIONS = [
   [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
   [/take the column as text with --text .*/, 'name the column under "Text columns"'],
+  [/choose one with --sheet/, 'choose one under "Sheet"'],
   [/--text/, '"Text columns"'],
   [/say --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
   [/--decimal comma/, 'a comma as "Decimal mark"'],
@@ -29,6 +30,16 @@ const OPTIONS = [
  */
 export function inPageWords(message) {
   return OPTIONS.reduce((text, [option, label]) => text.replace(option, label), message);
+}
+
+/**
+ * The sheets that a refusal of a workbook names.
+ * @param {string} message
+ * @returns {string[]}
+ */
+export function sheetsIn(message) {
+  const [, names = ""] = /the sheets ((?:"(?:[^"\\]|\\.)*"(?:, )?)+)/.exec(message) ?? [];
+  return JSON.parse(`[${names}]`);
 }
 
 /**

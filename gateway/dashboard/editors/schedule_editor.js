@@ -17,6 +17,7 @@ import {
 } from "../forms/fields.js";
 import { groupField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
+import { nameField } from "../forms/name_field.js";
 import { field, link, select } from "../parts/dom.js";
 import { LOCAL_ZONE } from "../parts/format.js";
 import { editorPage, section } from "./editor.js";
@@ -99,7 +100,7 @@ async function scheduleForm(id) {
   const deadline = textField("Must have succeeded by", "succeedBy", {
     ...{
       type: "time",
-      hint: ["In that zone. Rules under ", link("/alerts", "Alerts"), " say who is told."],
+      hint: ["In that zone. It needs a rule under ", link("/alerts", "Alerts"), " to notify anyone."],
     },
   });
   const reveal = () => {
@@ -107,7 +108,7 @@ async function scheduleForm(id) {
     job.hidden = deadline.hidden = !flow.hidden;
   };
   const kind = select([["job", "A job"], ["flow", "A flow of jobs"]], "job", { oninput: reveal });
-  const name = textField("Name", "id", { placeholder: "The handler's, unless given" });
+  const name = nameField("id", { placeholder: "Defaults to the handler name" });
   return {
     fields: [
       section(
@@ -140,19 +141,19 @@ function policyField(label, path) {
 function exclusionFields(choices) {
   return folded(
     "Holidays, start and end",
-    choicesField("Not on the dates of", "exclude.calendars", {
+    choicesField("Skip the dates of these calendars", "exclude.calendars", {
       choices,
       hint: [link("/calendars", "Calendars"), " hold dates for many schedules."],
     }),
     fieldRow(
-      listField("Nor on these dates", "exclude.dates", { hint: "Such as 2027-12-24, 2027-12-31." }),
-      policyField("Runs of those dates", "exclude.move"),
+      listField("Skip these dates", "exclude.dates", { hint: "Such as 2027-12-24, 2027-12-31." }),
+      policyField("Runs on skipped dates", "exclude.move"),
     ),
     fieldRow(momentField("Starts", "startAt"), momentField("Ends", "endAt")),
     fieldRow(
       textField("Each day only from", "daily.from", { type: "time" }),
       textField("Each day only until", "daily.to", { type: "time" }),
-      numberField("Runs in all", "count", { min: 1 }),
+      numberField("Maximum number of runs", "count", { min: 1 }),
     ),
   );
 }
@@ -161,8 +162,8 @@ function policyFields() {
   return folded(
     "Overlaps, outages and clock changes",
     fieldRow(
-      policyField("If the last run is not over", "overlap"),
-      policyField("Times missed in an outage", "misfire.policy"),
+      policyField("If the last run is still running", "overlap"),
+      policyField("Missed runs", "misfire.policy"),
     ),
     fieldRow(
       policyField("Times that the clocks skip", "dst.gap"),

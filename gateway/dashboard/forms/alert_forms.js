@@ -18,6 +18,7 @@ import {
   textField,
 } from "./fields.js";
 import { formDialog } from "./form.js";
+import { nameField } from "./name_field.js";
 
 /** Each type of channel: its name, and what it calls its address and its secret. */
 export const CHANNEL_TYPES = {
@@ -83,7 +84,7 @@ export async function editChannel({ channels, rules }, channel) {
     fields: [
       !channel &&
       fieldRow(
-        textField("Name", "name", { required: true, placeholder: "ops" }),
+        nameField("name", { required: true, placeholder: "ops" }),
         selectField("Type", "type", { choices, onchange }),
       ),
       own,
@@ -167,7 +168,7 @@ export async function editRule({ channels, rules }, rule) {
   const names = channels.map(({ name }) => name);
   const saved = await formDialog(rule ? `Edit the rule ${rule.name}` : "New rule", {
     fields: [
-      !rule && textField("Name", "name", { required: true, placeholder: "billing-failures" }),
+      !rule && nameField("name", { required: true, placeholder: "billing-failures" }),
       choicesField("Events", "on", { choices: EVENTS }),
       choicesField("Channels", "channels", { choices: names }),
       fieldRow([["Queues", "queue"], ["Handlers", "name"], ["Schedules", "schedule"]]

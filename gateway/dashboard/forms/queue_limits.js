@@ -1,13 +1,14 @@
 /**
- * QueueLimits: the dialogs in which a queue, or one key of it, is limited.
+ * QueueLimits: the dialogs in which a queue, or one tenant of it, is limited.
  * @module
  */
-import { call, part } from "../api.js";
+import { ApiError, call, part } from "../api.js";
 import { toast } from "../parts/dom.js";
 import { durationText, fieldRow, numberField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
+import { nameField } from "./name_field.js";
 
-const RATE = /^(\d+) *(?:\/|per) *(.+)$/;
+const RATE = /^(\d+|\d{1,3}(?:,\d{3})+) *(?:jobs? *)?(?:\/|per|an? |every) *(.+)$/i;
 const NONE = { concurrency: null, rate: null };
 
 /**
@@ -20,15 +21,15 @@ export function rateText({ limit, per }) {
 
 function parseRate(text) {
   const [, limit, per] = RATE.exec(text) ?? [];
-  if (limit === undefined) throw new Error("must be like 600 per minute, or 5 per 10s");
-  return { limit: Number(limit), per };
+  if (limit === undefined) throw new Error("must be like 100/min, 600 per hour or 5 per 10s");
+  return { limit: Number(limit.replaceAll(",", "")), per };
 }
 
 function limitFields(prefix = "", whose = "") {
   return fieldRow(
-    numberField(`Jobs${whose} at once`, `${prefix}concurrency`, { min: 1, max: 100_000 }),
-    textField(`Starts${whose} in a span of time`, `${prefix}rate`, {
-      hint: "Such as 600 per minute.",
+    numberField(`Concurrency${whose}`, `${prefix}concurrency`, { min: 1, max: 100_000, hint: "Jobs that run at once." }),
+    textField(`Rate limit${whose}`, `${prefix}rate`, {
+      hint: "Jobs started, such as 100/min.",
       parse: parseRate,
       format: rateText,
     }),
@@ -41,17 +42,17 @@ async function put(name, body) {
 }
 
 /**
- * The limits of a queue, and of each of its keys.
+ * The limits of a queue, and of each of its tenants.
  * @param {any} queue null: a new one
  * @param {string[]} [taken] names that a new one can't have
  */
 export function editLimits(queue, taken = []) {
   return formDialog(queue === null ? "New queue" : `Limits of ${queue.name}`, {
-    text: "Limits hold for all nodes together. Empty: no limit.",
+    text: "Limits apply to all nodes together; leave a field empty for no limit. A tenant is a concurrency key of the queue's jobs.",
     fields: [
-      queue === null && textField("Name", "name", { required: true }),
+      queue === null && nameField("name", { required: true }),
       limitFields(),
-      limitFields("perKey.", " of each key"),
+      limitFields("perKey.", " per tenant"),
     ],
     value: queue ?? {},
     confirm: "Set",
@@ -63,28 +64,39 @@ export function editLimits(queue, taken = []) {
 }
 
 /**
- * The limits of one key.
+ * The limits of one tenant.
  * @param {any} queue
- * @param {string} [key] one that has limits already
+ * @param {{key?: string, known?: string[]}} which without `key` it is asked for, and `known` ones are offered
  */
-export function editKeyLimits({ name, keys }, key) {
+export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
   const isNew = key === undefined;
-  return formDialog(isNew ? `Limit one key of ${name}` : `Limits of ${key} in ${name}`, {
-    text:
-      "They go before the limits of each key, and may be lower or higher. Empty: as for each key.",
+  const title = `${isNew ? "Limit a tenant" : `Limits of ${key}`} in queue "${name}"`;
+  return formDialog(title, {
+    text: "Overrides the per-tenant limits. Leave a field empty to keep that limit.",
     fields: [
       isNew &&
-      textField("Concurrency key", "key", {
+      textField("Tenant", "key", {
         required: true,
-        hint: "The concurrencyKey of the jobs: a tenant, say.",
+        suggest: known,
+        hint: "The concurrency key of its jobs.",
       }),
       limitFields(),
     ],
-    value: isNew ? {} : { key, ...keys[key] },
+    value: isNew ? {} : { key, ...(Object.hasOwn(keys, key) && keys[key]) },
     confirm: "Set",
-    submit({ key = "", ...limits }) {
+    async submit({ key = "", ...limits }) {
       if (isNew && Object.keys(limits).length === 0) throw new Error("Give at least one limit.");
-      return put(name, { keys: { [key]: isNew ? limits : { ...NONE, ...limits } } });
+      try {
+        await put(name, { keys: { [key]: isNew ? limits : { ...NONE, ...limits } } });
+      } catch (error) {
+        if (!error.fields?.length) throw error;
+        // The API names the fields as keys.TENANT.rate.per.
+        const errors = error.fields.map(({ path, message }) => ({
+          path: /\.(concurrency|rate)(\.limit|\.per)?$/.exec(path)?.[1] ?? "key",
+          message,
+        }));
+        throw new ApiError(400, { errors });
+      }
     },
   });
 }

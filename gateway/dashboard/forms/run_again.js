@@ -6,6 +6,7 @@ import { get, part, post } from "../api.js";
 import { el, toast } from "../parts/dom.js";
 import { checkField, jsonField } from "./fields.js";
 import { formDialog } from "./form.js";
+import { payloadField } from "./payload_field.js";
 
 /**
  * Opens it, and says how it went.
@@ -24,9 +25,9 @@ export async function editAndRunAgain(id) {
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
       error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
-      jsonField("Payload", "payload", { rows: 8 }),
+      completed ? jsonField("Payload", "payload", { rows: 8 }) : await payloadField(job, { rows: 8, advice: 'Tick "From the start" to run them again.' }),
       !completed &&
-      checkField("From the start:", "fromStart", { hint: "steps that are done run again, too." }),
+      checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
     ],
     value: { payload: job.payload, fromStart: completed },
     confirm: "Run it again",

@@ -28,7 +28,7 @@ const LIMIT = 100;
 const PAST_LIMIT = 10;
 const EVERY_MS = 5_000;
 const SEVERITIES = ["critical", "error", "warning"];
-const TITLES = { firing: "Firing", resolved: "Over" };
+const TITLES = { firing: "Firing", resolved: "Resolved" };
 
 /** @param {import("../app.js").Page} page */
 export function alertsPage(page) {
@@ -112,16 +112,10 @@ function row(alert, load) {
     silence && `silent until ${clock(silence.until)}`,
     silence?.note,
   ].filter(Boolean).join(" · ");
-  const told = Object.entries(alert.channels).map(([name, { told, jobId }]) =>
-    el(
-      "div",
-      {},
-      jobId ? link(`/jobs/${part(jobId)}`, `${name}: sending`) : told ? name : `${name}: not told`,
-    )
-  );
+  const told = Object.entries(alert.channels).map(([name, channel]) => delivery(name, channel));
   const quiet = async () =>
     await askSilence("Silence this alert", {
-      text: `${kind} of ${alert.rule}: nobody is told of it for a while, but that it is over.`,
+      text: `${kind} of ${alert.rule}: no notifications are sent for a while, except when it is resolved.`,
       silence,
       submit: (body) => post(`/alerts/${part(id)}/silence`, body),
     }) && load();
@@ -145,6 +139,17 @@ function row(alert, load) {
   };
 }
 
+/** How far an incident's notification to one channel is. */
+function delivery(name, { state, error, jobId }) {
+  const text = `${name}: ${state}`;
+  return el(
+    "div",
+    {},
+    jobId ? link(`/jobs/${part(jobId)}`, text) : text,
+    error && el("div", { class: "excerpt error", title: error }, error),
+  );
+}
+
 /** The page on which it is mended. */
 function pathOf({ kind, labels: { queue, schedule }, subjects, first, open }) {
   const ofQueue = queue === undefined ? "" : `?queue=${part(queue)}`;
@@ -158,7 +163,7 @@ function pathOf({ kind, labels: { queue, schedule }, subjects, first, open }) {
 async function close(alert, load) {
   const values = await ask("Close this alert?", {
     text:
-      `${alert.kind} of ${alert.rule}: whoever was told of it is told that it is closed. For what nothing else ends, as when a node was removed.`,
+      `${alert.kind} of ${alert.rule}: its channels are notified that it is closed. Use this for an alert that can't resolve itself, such as that of a removed node.`,
     fields: [{ label: "Why (optional)", name: "note", maxlength: 500 }],
     confirm: "Close",
   });

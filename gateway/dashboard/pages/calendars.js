@@ -3,9 +3,10 @@
  * @module
  */
 import { call, get, part, post } from "../api.js";
-import { listField, textField } from "../forms/fields.js";
+import { listField } from "../forms/fields.js";
 import { contentOf, fileField } from "../forms/file_field.js";
 import { formDialog, showRefusal } from "../forms/form.js";
+import { nameField } from "../forms/name_field.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -131,7 +132,7 @@ function editCalendar(calendar) {
   };
   return formDialog(calendar === null ? "New calendar" : `Edit ${calendar.name}`, {
     fields: [
-      calendar === null && textField("Name", "name", { required: true }),
+      calendar === null && nameField("name", { required: true }),
       dates,
       fileField("Add from a file", { hint: ".ics, .csv, .json or .txt", chosen: add }),
     ],

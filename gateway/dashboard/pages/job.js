@@ -35,7 +35,7 @@ const PLACED = [
   ...["id", "name", "state", "payload", "result", "checkpoint", "error", "progress", "waiting"],
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
-  ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure"],
+  ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -116,6 +116,10 @@ function details(job) {
     ],
     ["Handler", link(`/handlers/${part(job.name)}`, job.name)],
     ["Queue", link(`/jobs?queue=${part(job.queue)}`, job.queue)],
+    [
+      "Tenant",
+      job.concurrencyKey && link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
+    ],
     ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],
     ["Time-out", job.timeout && span(job.timeout)],

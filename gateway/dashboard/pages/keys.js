@@ -67,7 +67,7 @@ export function keysPage(page) {
     kind: "primary",
     needs: "admin cluster",
   });
-  show(page.view, page.head("Keys", add), el("div", { class: "stack" }, list, since));
+  show(page.view, page.head("API keys", add), el("div", { class: "stack" }, list, since));
   page.every(EVERY_MS, load);
 }
 

@@ -4,13 +4,12 @@
  */
 import { call, get, part } from "../api.js";
 import { durationText } from "../forms/fields.js";
-import { editKeyLimits, editLimits, rateText } from "../forms/queue_limits.js";
+import { editLimits, editTenantLimits, rateText } from "../forms/queue_limits.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
   badge,
   button,
-  card,
   el,
   empty,
   failure,
@@ -21,6 +20,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
+import { Tenants } from "../parts/tenants.js";
 import { queueActivity } from "../history/queue_activity.js";
 
 const EVERY_MS = 3_000;
@@ -33,16 +33,9 @@ const COLUMNS = [
   { label: "Waiting", kind: "num" },
   { label: "Scheduled", kind: "num" },
   { label: "Failed", kind: "num" },
-  { label: "At once", kind: "full" },
-  { label: "Rate", kind: "full" },
-  { label: "Each key" },
-  { label: "Change", kind: "full bare" },
-];
-const KEY_COLUMNS = [
-  { label: "Key", kind: "lead" },
-  { label: "Queue" },
-  { label: "At once" },
-  { label: "Rate" },
+  { label: "Concurrency", kind: "full" },
+  { label: "Rate limit", kind: "full" },
+  { label: "Per tenant" },
   { label: "Change", kind: "full bare" },
 ];
 
@@ -51,13 +44,16 @@ export function queuesPage(page) {
   const list = el("div", { class: "stack" }, loading());
   let names = [];
   const activity = queueActivity(page, () => load());
+  const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
   show(page.view, page.head("Queues", add), list);
   const load = async () => {
     try {
-      const [{ queues }, counts] = await Promise.all(
-        ["/queues", "/jobs/counts"].map((path) => get(path, {}, page.signal)),
-      );
+      const [{ queues }, counts] = await Promise.all([
+        get("/queues", {}, page.signal),
+        get("/jobs/counts", {}, page.signal),
+        tenants.update(),
+      ]);
       names = queues.map(({ name }) => name);
       if (names.length === 0) {
         return show(list, empty("No queue yet", "A queue appears with its first job or limit."));
@@ -67,18 +63,11 @@ export function queuesPage(page) {
           states: { ...NO_JOBS, ...counts.queues[settings.name] },
           settings,
           activity,
+          tenants,
           load,
         })
       );
-      const keys = queues.flatMap((queue) =>
-        Object.keys(queue.keys ?? {}).map((key) => keyRow(queue, key, load))
-      );
-      refresh(
-        list,
-        table("Queues", COLUMNS, rows),
-        keys.length > 0 &&
-          card("Keys with limits of their own", {}, table("Keys", KEY_COLUMNS, keys)),
-      );
+      refresh(list, table("Queues", COLUMNS, rows), tenants.card(queues));
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
     }
@@ -86,7 +75,7 @@ export function queuesPage(page) {
   page.live(EVERY_MS, load);
 }
 
-function row(name, { states, settings, activity, load }) {
+function row(name, { states, settings, activity, tenants, load }) {
   const at = (state, value) => link(`/jobs?queue=${part(name)}&state=${state}`, count(value));
   return {
     key: name,
@@ -99,30 +88,7 @@ function row(name, { states, settings, activity, load }) {
       at("scheduled", states.scheduled),
       at("failed", states.failed),
       ...limits(settings),
-      el("div", { class: "row commands" }, changes(settings, load)),
-    ],
-  };
-}
-
-function keyRow(queue, key, load) {
-  const { concurrency, rate } = queue.keys[key];
-  const usual = () => el("span", { class: "muted" }, "as for each key");
-  const named = (verb) => ({ "aria-label": `${verb} the limits of ${key} in ${queue.name}` });
-  const remove = () =>
-    call("PUT", `/queue/${part(queue.name)}`, { body: { keys: { [key]: null } } });
-  const buttons = el(
-    "div",
-    { class: "row commands", "data-needs": "admin" },
-    button("Edit…", () => editKeyLimits(queue, key).then(load), named("Edit")),
-    button("Remove", () => act(remove, `${key} is limited like each key`, load), named("Remove")),
-  );
-  return {
-    cells: [
-      key,
-      queue.name,
-      concurrency ?? usual(),
-      rate === null ? usual() : rateText(rate),
-      buttons,
+      el("div", { class: "row commands" }, changes(settings, tenants, load)),
     ],
   };
 }
@@ -149,7 +115,7 @@ function use(used, limit, more = "") {
   return el("div", { class: "use" }, `${count(used)} of ${count(limit)}${more}`, meter);
 }
 
-function changes(settings, load) {
+function changes(settings, tenants, load) {
   const { name, paused } = settings;
   const put = (body, said) => act(() => call("PUT", `/queue/${part(name)}`, { body }), said, load);
   const pause = async () => {
@@ -159,7 +125,7 @@ function changes(settings, load) {
     });
     if (agreed !== null) await put({ paused: true }, `${name} is paused`);
   };
-  const resume = () => put({ paused: false }, `${name} goes on`);
+  const resume = () => put({ paused: false }, `${name} is resumed`);
   const needs = "admin";
   return [
     paused
@@ -169,9 +135,9 @@ function changes(settings, load) {
       needs,
       "aria-label": `Limits of ${name}`,
     }),
-    button("Limit one key…", () => editKeyLimits(settings).then(load), {
+    button("Limit a tenant…", () => editTenantLimits(settings, { known: tenants.namesIn(settings) }).then(load), {
       needs,
-      "aria-label": `Limit one key of ${name}`,
+      "aria-label": `Limit a tenant in ${name}`,
     }),
   ];
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { call, get, part, post } from "../api.js";
-import { firesList } from "../editors/fires.js";
+import { firesList, warningNote } from "../editors/fires.js";
 import { planGraph } from "../editors/flow_editor.js";
 import { ruleText } from "../editors/rule_fields.js";
 import { ask } from "../parts/dialogs.js";
@@ -35,6 +35,19 @@ const EVERY_MS = 5_000;
 const NEXT = 10;
 /** Requests of one page of a search. */
 const READS_MAX = 40;
+const OVERLAPS = {
+  skip: "skip the next run",
+  "queue-one": "one run waits",
+  "queue-all": "all runs wait",
+  allow: "run beside it",
+  "cancel-previous": "cancel it",
+};
+const GAPS = { "run-after": "a skipped time runs after the jump", skip: "a skipped time doesn't run" };
+const REPEATS = {
+  first: "a repeated time runs the first time",
+  last: "a repeated time runs the second time",
+  both: "a repeated time runs twice",
+};
 
 /** @param {import("../app.js").Page} page */
 export function schedulesPage(page) {
@@ -190,6 +203,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
       "div",
       { class: "stack" },
       schedule.pauseNote ? el("p", { class: "note" }, pauseText(schedule.pauseNote)) : null,
+      (schedule.warnings ?? []).map(warningNote),
       error &&
         el("p", { class: "note bad" }, `The last run failed: ${error.message}`.slice(0, 500)),
       card("Details", { aside: jobs }, details(schedule)),
@@ -201,7 +215,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
           ? card("Last runs", {}, runsTable(runs, schedule))
           : card("Graph", {}, planGraph(schedule.flow)),
       ),
-      card("Ledger: what was decided, and why", {}, ledgerTable(occurrences, schedule)),
+      card("Ledger: what happened at each time", {}, ledgerTable(occurrences, schedule)),
       schedule.job
         ? card("Job", {}, code(schedule.job, "Job"))
         : card("Flow", {}, code(schedule.flow, "Flow")),
@@ -215,9 +229,11 @@ function pauseText(note) {
 }
 
 function details(schedule) {
-  const { misfire, dst, exclude, pauseAfterFailures, timezone } = schedule;
+  const { job, misfire, dst, exclude, pauseAfterFailures, timezone } = schedule;
   return facts([
     ["Last run", lastRun(schedule)],
+    ["Handler", job && link(`/handlers/${part(job.name)}`, job.name)],
+    ["Queue", job?.queue],
     ["Rule", ruleText(schedule)],
     ["Time zone", schedule.timezone],
     ["Next", schedule.nextAt && fullMoment(schedule.nextAt, timezone)],
@@ -227,14 +243,14 @@ function details(schedule) {
     ],
     ["Fired", count(schedule.fired)],
     ["Waiting", schedule.waiting > 0 ? count(schedule.waiting) : null],
-    ["Overlap", schedule.overlap],
+    ["If still running", OVERLAPS[schedule.overlap]],
     [
       "Pauses after",
       pauseAfterFailures &&
       `${many(pauseAfterFailures, "failure")} in a row; ${count(schedule.failures)} so far`,
     ],
-    ["Misfire", `${misfire.policy}, at most ${misfire.max}`],
-    ["Clock changes", `gap ${dst.gap}, overlap ${dst.overlap}`],
+    ["Missed runs", missedText(misfire)],
+    ["Clock changes", clockChangesText(dst)],
     ["Jitter", schedule.jitter > 0 ? span(schedule.jitter) : null],
     ["Excluded", [...exclude.calendars, ...exclude.dates].join(", ")],
     ["Starts", schedule.startAt && fullMoment(schedule.startAt, timezone)],
@@ -243,8 +259,19 @@ function details(schedule) {
   ]);
 }
 
+function missedText({ policy, max, window }) {
+  const text = { "fire-once": "run once", skip: "skip", "catch-up": `run each, at most ${max}` };
+  const within = window && policy !== "skip" ? `, if missed by up to ${span(window)}` : "";
+  return text[policy] + within;
+}
+
+function clockChangesText({ gap, overlap }) {
+  const texts = [GAPS[gap], REPEATS[overlap]].filter(Boolean);
+  return texts.length === 0 ? "automatic" : texts.join("; ");
+}
+
 function runsTable(jobs, { timezone }) {
-  if (jobs.length === 0) return empty("No run is kept", "Runs are here as long as their jobs are.");
+  if (jobs.length === 0) return empty("No runs yet", "Runs are listed until their jobs are deleted.");
   const columns = [{ label: "Due", kind: "full bare" }, { label: "State", kind: "bare" }, {
     label: "Took",
     kind: "num",
@@ -263,7 +290,7 @@ function runsTable(jobs, { timezone }) {
 }
 
 function ledgerTable(occurrences, { timezone }) {
-  if (occurrences.length === 0) return empty("Nothing was decided yet");
+  if (occurrences.length === 0) return empty("No entries yet");
   const columns = [{ label: "Time" }, { label: "Decision" }, { label: "Due" }, { label: "Job" }, {
     label: "Node",
   }];
@@ -317,7 +344,7 @@ function switches(schedule, load) {
     editorLink(`/schedules/${part(schedule.id)}/edit`, "Edit"),
     editorLink(`/new/schedule?from=${part(schedule.id)}`, "Duplicate"),
     schedule.state === "paused"
-      ? button("Resume", () => act(() => post(`${path}/resume`), "It goes on", load), {
+      ? button("Resume", () => act(() => post(`${path}/resume`), "Resumed", load), {
         needs: "write",
       })
       : button("Pause…", pause, { needs: "write" }),
@@ -329,7 +356,7 @@ function switches(schedule, load) {
 async function backfill(path, load) {
   const values = await ask("Backfill", {
     text:
-      "Makes the jobs of decided times in this range that have none. Times are your local ones.",
+      "Creates the missing jobs for past times in this range, in your local time.",
     fields: [{ label: "From", name: "from", type: "datetime-local", required: true }, {
       label: "To",
       name: "to",

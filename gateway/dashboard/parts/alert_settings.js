@@ -6,11 +6,11 @@ import { call, part } from "../api.js";
 import { CHANNEL_TYPES, editChannel, editRule, testChannel } from "../forms/alert_forms.js";
 import { ask } from "./dialogs.js";
 import { act, button, card, el, empty, table } from "./dom.js";
-import { span } from "./format.js";
+import { moment, span } from "./format.js";
 
 const ACTIONS = { label: "Actions", kind: "bare full acts" };
 const NAME = { label: "Name", kind: "lead wrap" };
-const CHANNEL_COLUMNS = [NAME, { label: "Type" }, { label: "Sends to", kind: "wrap" }, {
+const CHANNEL_COLUMNS = [NAME, { label: "Type" }, { label: "Sends to", kind: "wrap full" }, {
   label: "Rules",
   kind: "wrap",
 }, ACTIONS];
@@ -45,11 +45,11 @@ export function settingsCards(settings, load) {
     cells: [
       nameOf(one),
       CHANNEL_TYPES[one.type].title,
-      one.to?.join(", ") ?? one.host ?? muted("A secret address"),
+      [one.to?.join(", ") ?? one.host ?? muted("A secret address"), deliveryError(one)],
       rules.filter((rule) => rule.channels.includes(one.name)).map(({ name }) => name).join(", ") ||
       muted("None: it gets no alerts"),
       [
-        button("Test", () => testChannel(one.name), {
+        button("Test", () => testChannel(one.name).then(load), {
           needs: "write",
           "aria-label": `Test ${one.name}`,
         }),
@@ -86,6 +86,13 @@ export function settingsCards(settings, load) {
         : table("Rules", RULE_COLUMNS, ruleRows),
     ),
   ];
+}
+
+/** It stays until a later delivery succeeds. */
+function deliveryError({ lastError }) {
+  if (!lastError) return null;
+  const { at, message } = lastError;
+  return el("p", { class: "note bad" }, "Last delivery failed ", moment(at), ": ", message);
 }
 
 function muted(text) {

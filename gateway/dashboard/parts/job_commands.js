@@ -3,10 +3,11 @@
  * @module
  */
 import { call, part, post } from "../api.js";
-import { fieldRow, jsonField, momentField } from "../forms/fields.js";
+import { fieldRow, momentField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
+import { payloadField } from "../forms/payload_field.js";
 import { ask } from "./dialogs.js";
 import { act, button, editorLink, toast } from "./dom.js";
 import { COMMANDS } from "./job_actions.js";
@@ -74,7 +75,7 @@ async function change(job, load) {
     text: "It is changed if it has not started by then.",
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
-      jsonField("Payload", "payload"),
+      await payloadField(job, { advice: "To run them again, cancel the job and retry it from the start." }),
       optionFields(),
     ],
     value: job,

@@ -17,7 +17,7 @@ const SPANS = {
   own: "From … to …",
 };
 const ORDERS = [["newest", "Newest first"], ["oldest", "Oldest first"]];
-const FILTERS = ["state", "name", "queue", "tag", "scheduleId", "flowId", "from", "to", "search"];
+const FILTERS = ["state", "name", "queue", "tag", "concurrencyKey", "scheduleId", "flowId", "from", "to", "search"];
 /** @type {Record<string, [name: string, shown: (value: string) => string]>} */
 const CHIPS = {
   scheduleId: ["schedule", String],
@@ -53,6 +53,7 @@ export function filterBar(page) {
   const name = text("name", { list: "job-names" });
   const queue = text("queue", { list: "queue-names" });
   const tag = text("tag");
+  const tenant = text("concurrencyKey", { placeholder: "Concurrency key" });
   const own = query.since === undefined && (query.from || query.to);
   const since = select(spansWith(query.since), query.since ?? (own ? "own" : ""));
   const order = select(ORDERS, query.order ?? "newest");
@@ -71,7 +72,7 @@ export function filterBar(page) {
       ? await askTimes(query)
       : { since: since.value };
     if (times === null) return;
-    const typed = { name: name.value.trim(), queue: queue.value.trim(), tag: tag.value.trim() };
+    const typed = { name: name.value.trim(), queue: queue.value.trim(), tag: tag.value.trim(), concurrencyKey: tenant.value.trim() };
     const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state: query.state };
     const next = { ...kept, ...typed, ...times, order: order.value, ...terms };
     page.filter({ ...next, order: next.order === "newest" ? "" : next.order });
@@ -84,6 +85,7 @@ export function filterBar(page) {
     field("Search", search),
     field("Name", name),
     field("Queue", queue),
+    field("Tenant", tenant),
     field("Tag", tag),
     field("Created", since),
     field("Order", order),

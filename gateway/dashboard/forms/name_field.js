@@ -1,0 +1,36 @@
+/**
+ * NameField: the name of something new. For a name that can't be one, such as "Nightly report", it offers one that can.
+ * @module
+ */
+import { button, el, show } from "../parts/dom.js";
+import { textField } from "./fields.js";
+
+/**
+ * @param {string} path
+ * @param {import("./fields.js").Options} [options]
+ */
+export function nameField(path, options = {}) {
+  const offer = el("small", { class: "caution", role: "status" });
+  const oninput = ({ target }) => {
+    const name = suggestedName(target.value.trim());
+    const take = () => {
+      target.value = name;
+      target.dispatchEvent(new Event("input", { bubbles: true }));
+      target.focus();
+    };
+    show(
+      offer,
+      name !== "" && ["A name has no spaces or special characters. ", button(`Use ${name}`, take)],
+    );
+  };
+  const node = textField("Name", path, { ...options, oninput });
+  node.append(offer);
+  return node;
+}
+
+/** Empty if `text` needs none, or nothing is left of it. */
+function suggestedName(text) {
+  if (/^[\w.:~+=-]*$/.test(text)) return "";
+  return text.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase().replaceAll("ß", "ss")
+    .replace(/[^\w.]+/g, "-").replace(/^[_.-]+|[.-]+$/g, "");
+}

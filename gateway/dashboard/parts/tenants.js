@@ -1,0 +1,151 @@
+/**
+ * Tenants: the concurrency keys that have unfinished jobs or limits of their own, for the page Queues.
+ *
+ * The store keeps no counts of keys, so the node counts jobs, some thousands for each request. The card asks once for
+ * each state, and goes through a longer backlog only when it is told to.
+ * @module
+ */
+import { call, get, part } from "../api.js";
+import { editTenantLimits, rateText } from "../forms/queue_limits.js";
+import { paced } from "../history/pace.js";
+import { act, button, card, el, link, table } from "./dom.js";
+import { count, many } from "./format.js";
+
+const STATES = ["running", "pending", "retrying", "scheduled"];
+/** Of those without limits of their own: the ones with the most jobs. */
+const SHOWN_MAX = 50;
+const COLUMNS = [
+  { label: "Tenant", kind: "lead wrap" },
+  { label: "Queue" },
+  { label: "Running", kind: "num" },
+  { label: "Waiting", kind: "num" },
+  { label: "Scheduled", kind: "num" },
+  { label: "Concurrency" },
+  { label: "Rate limit" },
+  { label: "Change", kind: "full bare" },
+];
+
+/** The counts, and their card. */
+export class Tenants {
+  /** @type {any[]} as `GET /jobs/matches` gives them; a tenant may be there several times */
+  #counted = [];
+  /** `cut`: more jobs exist. `all`: they were all counted on request, which is too dear to repeat. */
+  #extent = "whole";
+  #signal;
+  #reload;
+
+  /**
+   * @param {AbortSignal} signal
+   * @param {() => Promise<unknown>} reload draws the page again
+   */
+  constructor(signal, reload) {
+    this.#signal = signal;
+    this.#reload = reload;
+  }
+
+  /** Counts again, unless that has just been done. */
+  update = paced(async () => this.#extent === "all" || await this.#count(false));
+
+  async #count(toEnd) {
+    const counted = [];
+    let isCut = false;
+    for (const state of STATES) {
+      let cursor;
+      do {
+        const query = { state, by: "concurrencyKey", cursor };
+        const page = await get("/jobs/matches", query, this.#signal);
+        counted.push(...page.keys);
+        cursor = page.cursor;
+      } while (toEnd && cursor !== null);
+      isCut ||= cursor !== null;
+    }
+    if (!toEnd && this.#extent === "all") return;
+    this.#counted = counted;
+    this.#extent = toEnd ? "all" : isCut ? "cut" : "whole";
+  }
+
+  /**
+   * The names of a queue's tenants.
+   * @param {any} queue its settings
+   */
+  namesIn(queue) {
+    return this.#of(queue).map(({ key }) => key);
+  }
+
+  #of(queue) {
+    const tenants = new Map();
+    const tenant = (key) => {
+      const none = { running: 0, pending: 0, retrying: 0, scheduled: 0, total: 0 };
+      if (!tenants.has(key)) tenants.set(key, { queue, key, own: undefined, ...none });
+      return tenants.get(key);
+    };
+    for (const [key, limits] of Object.entries(queue.keys ?? {})) tenant(key).own = limits;
+    for (const { queue: name, concurrencyKey, states } of this.#counted) {
+      if (name !== queue.name) continue;
+      const one = tenant(concurrencyKey);
+      for (const state of STATES) {
+        one[state] += states[state];
+        one.total += states[state];
+      }
+    }
+    return [...tenants.values()];
+  }
+
+  /**
+   * False when there is nothing to show.
+   * @param {any[]} queues their settings
+   */
+  card(queues) {
+    const all = queues.flatMap((queue) => this.#of(queue))
+      .sort((one, other) => other.total - one.total || one.key.localeCompare(other.key));
+    const shown = all.filter(({ own }, at) => at < SHOWN_MAX || own !== undefined);
+    if (shown.length === 0 && this.#extent === "whole") return false;
+    const countAll = () => act(() => this.#count(true), "All jobs are counted", this.#reload);
+    const notes = [
+      shown.length < all.length && `${many(all.length - shown.length, "tenant")} with fewer jobs not shown. `,
+      this.#extent === "cut" && ["Only the newest jobs are counted. ", button("Count all", countAll)],
+      this.#extent === "all" && ["These counts are not updated. ", button("Count again", countAll)],
+    ].filter(Boolean);
+    return card(
+      "Tenants",
+      { aside: el("span", {}, notes.length > 0 ? notes : "by the concurrency key of their jobs") },
+      shown.length > 0 && table("Tenants", COLUMNS, shown.map((one) => row(one, this.#reload))),
+    );
+  }
+}
+
+function row({ queue, key, own, running, pending, retrying, scheduled }, reload) {
+  const jobs = `/jobs?queue=${part(queue.name)}&concurrencyKey=${part(key)}`;
+  const at = (state, value) => link(`${jobs}&state=${state}`, count(value));
+  const limit = (name, text) => {
+    if (own?.[name]) return text(own[name]);
+    const usual = queue.perKey[name];
+    return el("span", { class: "muted" }, usual === null ? "no limit" : `${text(usual)} (default)`);
+  };
+  const named = (verb) => ({ "aria-label": `${verb} the limits of ${key} in ${queue.name}` });
+  const remove = () =>
+    call("PUT", `/queue/${part(queue.name)}`, { body: { keys: { [key]: null } } });
+  const buttons = el(
+    "div",
+    { class: "row commands", "data-needs": "admin" },
+    button("Limits…", () => editTenantLimits(queue, { key }).then(reload), named("Edit")),
+    own !== undefined &&
+      button(
+        "Remove limits",
+        () => act(remove, `${key} has the queue's per-tenant limits`, reload),
+        named("Remove"),
+      ),
+  );
+  return {
+    cells: [
+      link(jobs, key),
+      queue.name,
+      at("running", running),
+      at("pending", pending + retrying),
+      at("scheduled", scheduled),
+      limit("concurrency", count),
+      limit("rate", rateText),
+      buttons,
+    ],
+  };
+}
