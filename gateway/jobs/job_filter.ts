@@ -57,10 +57,13 @@ export const jobListQuery = z.strictObject({
 });
 
 /** The query of `GET /jobs/matches`. */
-export const matchesQuery = z.strictObject({ ...filterShape, id: jobId.optional(),
+export const matchesQuery = z.strictObject({
+  ...filterShape,
+  id: jobId.optional(),
   by: z.enum(["concurrencyKey"], "must be concurrencyKey").optional()
     .meta({ description: "Also count the jobs of each concurrency key." }),
- cursor });
+  cursor,
+});
 
 const actionShape = {
   ...filterShape,
@@ -120,5 +123,17 @@ type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape
 export function jobFilter(fields: FilterFields): JobFilter {
   const { state, name, queue, tag, flowId, scheduleId, failure, search } = fields;
   const { concurrencyKey, from: fromMs, to: toMs } = fields;
-  return given({ state, name, queue, tag, concurrencyKey, flowId, scheduleId, failure, search, fromMs, toMs });
+  return given({
+    state,
+    name,
+    queue,
+    tag,
+    concurrencyKey,
+    flowId,
+    scheduleId,
+    failure,
+    search,
+    fromMs,
+    toMs,
+  });
 }

@@ -61,7 +61,9 @@ export const countsResponseSchema = z.strictObject({
 export const matchesResponseSchema = z.strictObject({
   states: stateCounts,
   total: z.int(),
-  keys: z.array(z.strictObject({ queue: z.string(), concurrencyKey: z.string(), states: stateCounts }))
+  keys: z.array(
+    z.strictObject({ queue: z.string(), concurrencyKey: z.string(), states: stateCounts }),
+  )
     .optional().meta({ description: "With `by`: the jobs of each concurrency key in each queue." }),
   at: moment.meta({ description: "Now, or `to` if earlier. As `to`, it leaves out later jobs." }),
   cursor: cursorResponseSchema,

@@ -19,7 +19,9 @@ const span = z.union([
   ),
   boundedSpan,
   // A unit alone is one of it, as in `100/min`.
-  z.string().regex(/^[a-z]+$/, SPAN_RULE).transform((unit): string | number => `1${unit}`).pipe(boundedSpan),
+  z.string().regex(/^[a-z]+$/, SPAN_RULE).transform((unit): string | number => `1${unit}`).pipe(
+    boundedSpan,
+  ),
 ], SPAN_RULE);
 
 const rate = z.strictObject({

@@ -14,7 +14,10 @@ import { LONG } from "../support/test_length.ts";
 export const BILL = `export default { name: "bill", async run(ctx, { customer, iban }) {
   if (!await ctx.step("read the account", () => iban ?? null)) throw new Error("customer " + customer + " has no IBAN");
 } };`;
-const WORKBOOK = new URL("../../gateway/cli/import/workbook/testing/xlsxwriter.xlsx", import.meta.url);
+const WORKBOOK = new URL(
+  "../../gateway/cli/import/workbook/testing/xlsxwriter.xlsx",
+  import.meta.url,
+);
 const ROWS = LONG ? 5_000 : 600;
 
 /** Somebody at the page, who goes by what it says. */
@@ -68,7 +71,9 @@ async function schedulesReport(user: User): Promise<void> {
   await picture(user.page, "task-schedule");
   await user.press("Create the schedule");
   await user.sees("Every day at 02:30");
-  for (const text of [/^Handlerbill$/, /^Missed runsrun once$/, "No runs yet"]) await user.sees(text);
+  for (const text of [/^Handlerbill$/, /^Missed runsrun once$/, "No runs yet"]) {
+    await user.sees(text);
+  }
   await picture(user.page, "task-schedule-saved");
   const { cron, timezone, succeedBy } = await user.stored("/schedule/nightly");
   assert.deepEqual([cron, timezone, succeedBy], ["30 2 * * *", "Europe/Berlin", "06:00"]);
@@ -152,6 +157,7 @@ async function limitsTenant(user: User): Promise<void> {
     const isHeld = /key \\"acme\\" of .* at most 2/.test(JSON.stringify(waiting));
     return (waiting.length === 1 && isHeld) || undefined;
   }, { what: "one job that waits for its key" });
+  await user.follow("Jobs", "Queues");
   await user.page.getByRole("row", { name: /other.*mail.*3.*no limit/ }).waitFor();
   await picture(user.page, "task-limit");
   await user.follow("other");
@@ -171,6 +177,7 @@ async function tellsSlack(user: User): Promise<void> {
 }
 
 async function seesBrokenChannel(user: User): Promise<void> {
+  user.receiver.answer(404);
   await user.press("New channel…");
   await user.fill({ Name: "gone", "Webhook URL": `${user.receiver.url}/gone` });
   await user.press("Save");
@@ -178,6 +185,7 @@ async function seesBrokenChannel(user: User): Promise<void> {
   await user.client.submit({ name: "bill", queue: "late", payload: {}, retry: { attempts: 1 } });
   await user.sees(/^gone: (failed|retrying)/);
   await picture(user.page, "task-channel");
+  user.receiver.answer(200);
 }
 
 async function editsSchedule(user: User): Promise<void> {

@@ -30,7 +30,8 @@ export function readableMessage(message: string): string {
 function issuesOf(json: string): readonly Issue[] | undefined {
   try {
     const issues: Issue[] = JSON.parse(json);
-    const isIssue = ({ path, message }: Issue) => Array.isArray(path) && typeof message === "string";
+    const isIssue = ({ path, message }: Issue) =>
+      Array.isArray(path) && typeof message === "string";
     return issues.every(isIssue) ? issues : undefined;
   } catch {
     return undefined;

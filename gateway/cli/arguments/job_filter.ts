@@ -32,7 +32,18 @@ export function jobFilter(values: Values) {
   const concurrencyKey = values["concurrency-key"];
   const { notes, ...range } = timeRange(values);
   return {
-    filter: { state, name, queue, tag: tag?.at(-1), concurrencyKey, scheduleId, flowId, failure, search, ...range },
+    filter: {
+      state,
+      name,
+      queue,
+      tag: tag?.at(-1),
+      concurrencyKey,
+      scheduleId,
+      flowId,
+      failure,
+      search,
+      ...range,
+    },
     notes: notes.map((note) => `jobs created ${note}`),
   };
 }

@@ -96,9 +96,9 @@ class Import {
 
   /** A file of the same name was mended: its columns stay as they were chosen. */
   #choose(file) {
-    const isSame = this.#file?.name === file.name;
-    const fields = isSame ? this.#file.fields : {};
-    if (!isSame) this.#sheet.hidden = true;
+    const before = this.#file?.name === file.name ? this.#file : null;
+    const fields = before?.fields ?? {};
+    if (before === null) this.#sheet.hidden = true;
     this.#file = { name: file.name, content: contentOf(file), fields, titles: [] };
     this.#file.content.catch(() => {}); // The dry run tells it.
     show(this.#columns);
@@ -106,7 +106,7 @@ class Import {
   }
 
   #resetColumns() {
-    Object.assign(this.#file, { fields: {}, titles: [] });
+    if (this.#file !== null) Object.assign(this.#file, { fields: {}, titles: [] });
     show(this.#columns);
   }
 
@@ -114,7 +114,10 @@ class Import {
   #offerSheets(names) {
     if (names.length === 0 || (names.length === 1 && this.#sheet.hidden)) return;
     const chosen = readFields(this.#sheet);
-    const choices = [["", "The one that has a table of jobs"], ...names.map((name) => [name, name])];
+    const choices = [
+      ["", "The one that has a table of jobs"],
+      ...names.map((name) => [name, name]),
+    ];
     refresh(this.#sheet, selectField("Sheet", "sheet", { choices }));
     writeFields(this.#sheet, chosen);
     this.#sheet.hidden = false;
@@ -191,7 +194,7 @@ class Import {
     const heads = [
       { label: "Column", kind: "lead wrap" },
       { label: "Becomes", kind: "full bare" },
-      { label: "Name in the payload", kind: "full" },
+      { label: "Field name", kind: "full" },
       { label: "Read as" },
       { label: "First value", kind: "mono wrap" },
     ];

@@ -100,7 +100,11 @@ async function scheduleForm(id) {
   const deadline = textField("Must have succeeded by", "succeedBy", {
     ...{
       type: "time",
-      hint: ["In that zone. It needs a rule under ", link("/alerts", "Alerts"), " to notify anyone."],
+      hint: [
+        "In that zone. It needs a rule under ",
+        link("/alerts", "Alerts"),
+        " to notify anyone.",
+      ],
     },
   });
   const reveal = () => {

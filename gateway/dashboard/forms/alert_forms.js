@@ -70,9 +70,10 @@ const EVENTS = [
 /**
  * Creates a channel, with a rule for it if that is wanted, or changes `channel`.
  * @param {Settings} settings
- * @param {any} [channel]
+ * @param {any} channel undefined: a new one
+ * @param {() => unknown} tested called when its test has ended
  */
-export async function editChannel({ channels, rules }, channel) {
+export async function editChannel({ channels, rules }, channel, tested) {
   const { name, type = "slack", from, to, requireTls = true } = channel ?? {};
   const own = el("div", { class: "form" }, channelFields(type, channel));
   const choices = Object.entries(CHANNEL_TYPES).map(([key, { title }]) => [key, title]);
@@ -117,7 +118,7 @@ export async function editChannel({ channels, rules }, channel) {
   });
   if (saved === null) return false;
   toast(`Saved the channel ${saved.name}`);
-  if (saved.withTest) testChannel(saved.name);
+  if (saved.withTest) testChannel(saved.name).then(tested);
   return true;
 }
 

@@ -64,7 +64,9 @@ export function optionFields() {
       durationField("Time-out", "timeout", { hint: "Of an attempt, such as 10m." }),
     ),
     fieldRow(
-      textField("Concurrency key", "concurrencyKey", { hint: "The tenant, for per-tenant limits." }),
+      textField("Concurrency key", "concurrencyKey", {
+        hint: "The tenant, for per-tenant limits.",
+      }),
       listField("Tags", "tags", { hint: "With commas between them." }),
     ),
   ];

@@ -27,7 +27,11 @@ function parseRate(text) {
 
 function limitFields(prefix = "", whose = "") {
   return fieldRow(
-    numberField(`Concurrency${whose}`, `${prefix}concurrency`, { min: 1, max: 100_000, hint: "Jobs that run at once." }),
+    numberField(`Concurrency${whose}`, `${prefix}concurrency`, {
+      min: 1,
+      max: 100_000,
+      hint: "Jobs that run at once.",
+    }),
     textField(`Rate limit${whose}`, `${prefix}rate`, {
       hint: "Jobs started, such as 100/min.",
       parse: parseRate,
@@ -48,7 +52,8 @@ async function put(name, body) {
  */
 export function editLimits(queue, taken = []) {
   return formDialog(queue === null ? "New queue" : `Limits of ${queue.name}`, {
-    text: "Limits apply to all nodes together; leave a field empty for no limit. A tenant is a concurrency key of the queue's jobs.",
+    text:
+      "Limits apply to all nodes together; leave a field empty for no limit. A tenant is a concurrency key of the queue's jobs.",
     fields: [
       queue === null && nameField("name", { required: true }),
       limitFields(),

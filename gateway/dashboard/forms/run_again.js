@@ -25,7 +25,9 @@ export async function editAndRunAgain(id) {
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
       error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
-      completed ? jsonField("Payload", "payload", { rows: 8 }) : await payloadField(job, { rows: 8, advice: 'Tick "From the start" to run them again.' }),
+      completed
+        ? jsonField("Payload", "payload", { rows: 8 })
+        : await payloadField(job, { rows: 8, advice: 'Tick "From the start" to run them again.' }),
       !completed &&
       checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
     ],

@@ -115,7 +115,8 @@ function row(alert, load) {
   const told = Object.entries(alert.channels).map(([name, channel]) => delivery(name, channel));
   const quiet = async () =>
     await askSilence("Silence this alert", {
-      text: `${kind} of ${alert.rule}: no notifications are sent for a while, except when it is resolved.`,
+      text:
+        `${kind} of ${alert.rule}: no notifications are sent for a while, except when it is resolved.`,
       silence,
       submit: (body) => post(`/alerts/${part(id)}/silence`, body),
     }) && load();

@@ -118,7 +118,8 @@ function details(job) {
     ["Queue", link(`/jobs?queue=${part(job.queue)}`, job.queue)],
     [
       "Tenant",
-      job.concurrencyKey && link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
+      job.concurrencyKey &&
+      link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
     ],
     ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],

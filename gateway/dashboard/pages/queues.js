@@ -135,9 +135,13 @@ function changes(settings, tenants, load) {
       needs,
       "aria-label": `Limits of ${name}`,
     }),
-    button("Limit a tenant…", () => editTenantLimits(settings, { known: tenants.namesIn(settings) }).then(load), {
-      needs,
-      "aria-label": `Limit a tenant in ${name}`,
-    }),
+    button(
+      "Limit a tenant…",
+      () => editTenantLimits(settings, { known: tenants.namesIn(settings) }).then(load),
+      {
+        needs,
+        "aria-label": `Limit a tenant in ${name}`,
+      },
+    ),
   ];
 }

@@ -42,7 +42,10 @@ const OVERLAPS = {
   allow: "run beside it",
   "cancel-previous": "cancel it",
 };
-const GAPS = { "run-after": "a skipped time runs after the jump", skip: "a skipped time doesn't run" };
+const GAPS = {
+  "run-after": "a skipped time runs after the jump",
+  skip: "a skipped time doesn't run",
+};
 const REPEATS = {
   first: "a repeated time runs the first time",
   last: "a repeated time runs the second time",
@@ -271,7 +274,9 @@ function clockChangesText({ gap, overlap }) {
 }
 
 function runsTable(jobs, { timezone }) {
-  if (jobs.length === 0) return empty("No runs yet", "Runs are listed until their jobs are deleted.");
+  if (jobs.length === 0) {
+    return empty("No runs yet", "Runs are listed until their jobs are deleted.");
+  }
   const columns = [{ label: "Due", kind: "full bare" }, { label: "State", kind: "bare" }, {
     label: "Took",
     kind: "num",
@@ -355,8 +360,7 @@ function switches(schedule, load) {
 
 async function backfill(path, load) {
   const values = await ask("Backfill", {
-    text:
-      "Creates the missing jobs for past times in this range, in your local time.",
+    text: "Creates the missing jobs for past times in this range, in your local time.",
     fields: [{ label: "From", name: "from", type: "datetime-local", required: true }, {
       label: "To",
       name: "to",

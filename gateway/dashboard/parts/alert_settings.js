@@ -28,7 +28,7 @@ const RULE_COLUMNS = [
 export function settingsCards(settings, load) {
   const { channels, rules } = settings;
   const edit = (what, one) => async () =>
-    await (what === "rule" ? editRule : editChannel)(settings, one) && load();
+    await (what === "rule" ? editRule(settings, one) : editChannel(settings, one, load)) && load();
   const changes = (what, one) =>
     one.source === "api" && [
       button("Edit…", edit(what, one), {
@@ -92,7 +92,7 @@ export function settingsCards(settings, load) {
 function deliveryError({ lastError }) {
   if (!lastError) return null;
   const { at, message } = lastError;
-  return el("p", { class: "note bad" }, "Last delivery failed ", moment(at), ": ", message);
+  return el("p", { class: "note bad" }, "Last delivery failed (", moment(at), "): ", message);
 }
 
 function muted(text) {

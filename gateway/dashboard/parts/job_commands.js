@@ -75,7 +75,9 @@ async function change(job, load) {
     text: "It is changed if it has not started by then.",
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
-      await payloadField(job, { advice: "To run them again, cancel the job and retry it from the start." }),
+      await payloadField(job, {
+        advice: "To run them again, cancel the job and retry it from the start.",
+      }),
       optionFields(),
     ],
     value: job,

@@ -17,7 +17,18 @@ const SPANS = {
   own: "From … to …",
 };
 const ORDERS = [["newest", "Newest first"], ["oldest", "Oldest first"]];
-const FILTERS = ["state", "name", "queue", "tag", "concurrencyKey", "scheduleId", "flowId", "from", "to", "search"];
+const FILTERS = [
+  "state",
+  "name",
+  "queue",
+  "tag",
+  "concurrencyKey",
+  "scheduleId",
+  "flowId",
+  "from",
+  "to",
+  "search",
+];
 /** @type {Record<string, [name: string, shown: (value: string) => string]>} */
 const CHIPS = {
   scheduleId: ["schedule", String],
@@ -72,7 +83,12 @@ export function filterBar(page) {
       ? await askTimes(query)
       : { since: since.value };
     if (times === null) return;
-    const typed = { name: name.value.trim(), queue: queue.value.trim(), tag: tag.value.trim(), concurrencyKey: tenant.value.trim() };
+    const typed = {
+      name: name.value.trim(),
+      queue: queue.value.trim(),
+      tag: tag.value.trim(),
+      concurrencyKey: tenant.value.trim(),
+    };
     const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state: query.state };
     const next = { ...kept, ...typed, ...times, order: order.value, ...terms };
     page.filter({ ...next, order: next.order === "newest" ? "" : next.order });

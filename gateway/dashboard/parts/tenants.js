@@ -102,8 +102,10 @@ export class Tenants {
     if (shown.length === 0 && this.#extent === "whole") return false;
     const countAll = () => act(() => this.#count(true), "All jobs are counted", this.#reload);
     const notes = [
-      shown.length < all.length && `${many(all.length - shown.length, "tenant")} with fewer jobs not shown. `,
-      this.#extent === "cut" && ["Only the newest jobs are counted. ", button("Count all", countAll)],
+      shown.length < all.length &&
+      `${many(all.length - shown.length, "tenant")} with fewer jobs not shown. `,
+      this.#extent === "cut" &&
+      ["Only the newest jobs are counted. ", button("Count all", countAll)],
       this.#extent === "all" && ["These counts are not updated. ", button("Count again", countAll)],
     ].filter(Boolean);
     return card(

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { matchesResponseSchema } from "../../../gateway/jobs/job_responses.ts";
+import { setup } from "../../../gateway/testing/setup.ts";
 import { defineJob } from "../../../mod.ts";
 import { createTestNode } from "../../../testing.ts";
 
-Deno.test("jobs are listed, counted and cancelled by their concurrency key, in any state", async () => {
+Deno.test("jobs are listed and cancelled by their concurrency key, in any state", async () => {
   const { client } = createTestNode({ handlers: [defineJob({ name: "bill", run() {} })] });
   const later = { delay: "1d", queue: "mail" };
   await (await client.submit("bill", null, { id: "done", concurrencyKey: "acme/EU" })).result();
@@ -14,15 +16,23 @@ Deno.test("jobs are listed, counted and cancelled by their concurrency key, in a
   assert.deepEqual(await ids({ concurrencyKey: "acme/EU" }), ["done", "waits"]);
   assert.deepEqual(await ids({ concurrencyKey: "acme/EU", search: '"x"' }), ["waits"]);
   assert.deepEqual(await ids({ concurrencyKey: "acme" }), []);
-  const { keys } = await client.request("GET", "/jobs/matches?by=concurrencyKey") as {
-    keys: { queue: string; concurrencyKey: string; states: Record<string, number> }[];
-  };
-  assert.deepEqual(
-    keys.map(({ queue, concurrencyKey, states }) =>
-      [queue, concurrencyKey, states["scheduled"], states["completed"]].join(" ")
-    ).sort(),
-    ["default acme/EU 0 1", "mail acme/EU 1 0", "mail acme/eu 1 0"],
-  );
-  await client.matching({ concurrencyKey: "acme/EU" }).cancel();
+  await client.matching({ concurrencyKey: "acme/EU" }).apply("cancel");
   assert.deepEqual(await ids({ state: "scheduled" }), ["none", "other"]);
+});
+
+Deno.test("GET /jobs/matches counts the jobs of each concurrency key in each queue", async () => {
+  const { ask } = setup();
+  const job = { name: "bill", queue: "mail", concurrencyKey: "acme/EU" };
+  const others = [{ id: "cancelled" }, { queue: "sms" }, { concurrencyKey: undefined }];
+  await ask("POST /jobs", { body: [job, job, ...others.map((other) => ({ ...job, ...other }))] });
+  await ask("DELETE /job/cancelled");
+  const counted = async (query: string) => {
+    const { keys } = matchesResponseSchema.parse((await ask(`GET /jobs/matches?${query}`)).json);
+    return keys?.map(({ queue, concurrencyKey, states }) =>
+      [queue, concurrencyKey, states.scheduled, states.cancelled].join(" ")
+    ).sort();
+  };
+  assert.deepEqual(await counted("by=concurrencyKey"), ["mail acme/EU 2 1", "sms acme/EU 1 0"]);
+  assert.deepEqual(await counted("by=concurrencyKey&queue=sms"), ["sms acme/EU 1 0"]);
+  assert.equal(await counted("queue=sms"), undefined);
 });
