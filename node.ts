@@ -220,7 +220,7 @@ function assemble(
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, permits } = hostActors({
+  const { system, dispatcher, lanes, permits } = hostActors({
     ...{ clock, store, log, slots, recurrences, quotas, traces, feed, cluster: others },
     claimant: { node: config.node.id as NodeName, boot },
     shards: config.shards,
@@ -248,12 +248,12 @@ function assemble(
   });
   const executor = executorOf({
     ...{ config, boot, clock, log, dispatcher, metrics, traces, submissions },
-    ...{ own: told.watch.handlers, system, slots, retries },
+    ...{ own: told.watch.handlers, lanes, retries },
   });
   applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
   if (others !== undefined) pollSettings(queues, { clock, system });
   metrics?.join({
-    ...{ config, store, system, slots, permits, dispatcher, queues },
+    ...{ config, store, system, slots, permits, dispatcher, lanes, queues },
     ...{ cluster: others?.cluster, alerts: told.watch },
   });
   const parts = { clock, system, queues, executor, others, metrics, keys: guard.keys };
@@ -262,6 +262,7 @@ function assemble(
     ...parts,
     ...told,
     ...{ config, feed, recurrences, refusalOf, quotas, calendars: calendars.cache },
+    lanes,
   });
   const services = traces?.services(made) ?? made;
   return { ...parts, slots, permits, dispatcher, retries, calendars, services, ...told, guard };

@@ -4,6 +4,7 @@
  */
 import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline/behaviour.ts";
 import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
+import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
 import { flowBehaviour } from "../actors/flow/behaviour.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
@@ -93,6 +94,7 @@ export interface ActorsOptions {
 export function hostActors(options: ActorsOptions): {
   readonly system: NodeSystem;
   readonly dispatcher: Dispatcher;
+  readonly lanes: HandlerLanes;
   readonly permits: PermitsDriver;
 } {
   const { clock, store, claimant, shards, log, cluster, recurrences, alerts } = options;
@@ -103,12 +105,20 @@ export function hostActors(options: ActorsOptions): {
     observersOn(() => system),
   ]);
   const dispatcher: Dispatcher = dispatcherOf(options, { events, system: () => system });
+  const lanes: HandlerLanes = new HandlerLanes({
+    clock,
+    chance: Math.random,
+    slots: options.slots,
+    dispatcher,
+    system: () => system,
+    link: cluster?.link,
+  });
   const deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => system.capacityFreed());
   const system: NodeSystem = new NodeSystem({
     ...{ clock, store, claimant, shards, log },
     chance: Math.random,
     admission: new AdmissionByKind({
-      [JOB_KIND]: dispatcher,
+      [JOB_KIND]: lanes,
       [DEADLINES.kind]: deadlines,
       [SCHEDULE_KIND]: new BoundedAdmission(SCHEDULES_AWAKE_MAX),
       [UNIQUE_KEY_KIND]: new BoundedAdmission(GATEKEEPERS_AWAKE_MAX),
@@ -121,7 +131,7 @@ export function hostActors(options: ActorsOptions): {
     storeHealth: (fault) => alerts.storeHealth(fault),
   });
   system.register(
-    jobsOf(options, { dispatcher, events }),
+    jobsOf(options, { dispatcher, lanes, events }),
     (effect, snapshot) => dispatcher.perform(effect, snapshot),
   );
   system.register(queueBehaviour, () => {});
@@ -146,16 +156,21 @@ export function hostActors(options: ActorsOptions): {
     ...{ clock, boot: claimant.boot, slots: options.slots },
     call: (to, call) => cluster?.callForClaims(to, call),
   });
-  return { system, dispatcher, permits };
+  return { system, dispatcher, lanes, permits };
 }
 
 /** The behaviour of this node's jobs. */
 function jobsOf(
   { feed }: ActorsOptions,
-  { dispatcher, events }: { readonly dispatcher: Dispatcher; readonly events: JobEvents },
+  { dispatcher, lanes, events }: {
+    readonly dispatcher: Dispatcher;
+    readonly lanes: HandlerLanes;
+    readonly events: JobEvents;
+  },
 ): ReturnType<typeof jobBehaviour> {
   return jobBehaviour({
-    executorOf: (id) => dispatcher.executorOf(id),
+    executorOf: (id) => lanes.executorOf(id),
+    hasHandler: (name, executor) => lanes.hasHandler(name, executor),
     mayStartProvisionally: (id, lane) =>
       feed?.isFollowed(id) === false &&
       dispatcher.mayStartProvisionally(lane),

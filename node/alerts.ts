@@ -24,6 +24,7 @@ import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import type { InlineRun } from "../actors/executor/inline.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
+import { type DueReader, oldestDue } from "../actors/job/oldest_due_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
 import { outboxBehaviour } from "../actors/outbox/outbox.ts";
 import type { BeginTrace } from "../actors/trace/job_trace.ts";
@@ -34,7 +35,6 @@ import type { Clock } from "../runtime/clock.ts";
 import type { Fault } from "../runtime/fault.ts";
 import type { ActorId, InstanceId, ShardId } from "../runtime/ids.ts";
 import type { Draft } from "../runtime/snapshot.ts";
-import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import type { WakeAdmission } from "../runtime/wakeups/wake_admission.ts";
@@ -62,7 +62,7 @@ export interface NodeAlertsOptions {
   /** The dashboard's address for users; null: none. */
   readonly publicUrl: string | null;
   readonly clock: Clock;
-  readonly store: Pick<Store, "dueBetween">;
+  readonly store: DueReader;
   readonly node: string;
   readonly boot: InstanceId;
   readonly cluster: NodeCluster | undefined;
@@ -249,8 +249,7 @@ export class NodeAlerts {
       members: () => cluster?.cluster.members() ?? alone,
       monitorsQueues: () => this.#watchesForAll,
       tallies: () => system().tallies(JOB_KIND),
-      due: async ({ untilMs, limit }) =>
-        (await store.dueBetween({ fromMs: 0, untilMs, limit })).entries,
+      oldestDue: (query) => oldestDue(store, query),
       raise: (event, only) => this.#driver.raise(event, only),
       countEnds: (counts) => this.#driver.countEnds(counts),
     });

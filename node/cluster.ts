@@ -4,6 +4,7 @@
  * @module
  */
 import type { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
+import { linkOf, type PeerLink } from "../actors/dispatch/peer_handlers_driver.ts";
 import { PeerSelector } from "../actors/dispatch/peer_selector.ts";
 import type {
   AttemptAbort,
@@ -72,6 +73,8 @@ export class NodeCluster {
   readonly cluster: Cluster;
   /** Attempts that run on other nodes. */
   readonly away: RemoteExecutors;
+  /** For jobs whose handler only some nodes have. */
+  readonly link: PeerLink;
   /** Event feeds of other nodes. */
   readonly peers: Peers;
   /** The same for those of them that answer the API. */
@@ -123,6 +126,7 @@ export class NodeCluster {
       // Finds out whether a start was lost there.
       confirm: (at, key) => void this.cluster.calls.askUntilHandled(at, CONFIRM, key),
     };
+    this.link = linkOf(this.cluster);
     const { calls } = this.cluster;
     this.peers = {
       others: () => this.#others(),

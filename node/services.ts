@@ -2,6 +2,7 @@
  * Services of a node: all services behind its API, except that of the node itself.
  * @module
  */
+import type { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
 import type { Executor } from "../actors/executor/port.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
@@ -40,6 +41,7 @@ export interface ServicesOptions {
   readonly calendars: CalendarCache;
   readonly keys: KeyCache;
   readonly executor: Pick<Executor, "handlers" | "status">;
+  readonly lanes: Pick<HandlerLanes, "isMissing">;
   readonly config: Config;
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -78,7 +80,9 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
   // The embedded store has one due index for all shards, and gains nothing by runs.
   const jobIds = store.url.startsWith("redis") ? new IdRuns(ids, shards) : ids;
   const handlers = () => executor.handlers();
-  const missing = () => missingHandlerExplainer(options.config.node.id, () => executor.status());
+  const isMissing = (name: string) => options.lanes.isMissing(name);
+  const missing = () =>
+    missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
   const submitted: JobServiceDeps["submitted"] = metrics &&
     ((outcome) => metrics.jobs.submitted(outcome));
   return {

@@ -71,6 +71,29 @@ export function hasKey(lane: string): boolean {
   return lane.indexOf("/", lane.indexOf("/") + 1) >= 0;
 }
 
+/** Separates a sub-lane's name from its queue's. The names of queues are escaped, so that none contains it. */
+const SUB_LANE = "%40";
+
+/**
+ * A sub-lane of `lane`, e.g. `job/default%40resize/tenant-9`. Its actors share the lane's turn and order, but while
+ * they are refused, the others go on. `name` has no slash.
+ */
+export function subLane(lane: string, name: string): string {
+  const queue = laneWithoutKey(lane);
+  return `${queue}${SUB_LANE}${name}${lane.slice(queue.length)}`;
+}
+
+/** The name of a sub-lane; undefined for any other lane. */
+export function subLaneName(lane: string): string | undefined {
+  return lane.includes(SUB_LANE) ? laneWithoutKey(lane).split(SUB_LANE)[1] : undefined;
+}
+
+/** The lane that a sub-lane belongs to; any other lane is its own. */
+export function baseLane(lane: string): string {
+  const name = subLaneName(lane);
+  return name === undefined ? lane : lane.replace(SUB_LANE + name, "");
+}
+
 /** One commit of an actor. Its id may have belonged to an earlier actor, with versions of its own. */
 export type Revision = Pick<Snapshot, "createdAtMs" | "version">;
 

@@ -393,3 +393,11 @@ function faultsOf(
       }) as const),
   ];
 }
+
+/** When the handler that is missing at first is loaded, ms. */
+export function newcomerLoadedAtMs({ actions, healAtMs }: Plan): number {
+  return Math.min(
+    healAtMs,
+    ...actions.filter(({ kind }) => kind === "newcomer").map(({ atMs }) => atMs),
+  );
+}

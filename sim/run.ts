@@ -273,7 +273,13 @@ class World {
     for (const watch of this.#watches) await watch.atRest?.(world);
   }
 
+  /** Only the first machine ever gets the missing handler, so it runs the others' jobs of that name, too. */
+  #learn(): void {
+    this.#machines[0]?.learn();
+  }
+
   #heal(): void {
+    this.#learn();
     this.#healed = true;
     this.#observe({ kind: "healed" });
     this.#setFaultProfile("fair");
@@ -355,8 +361,7 @@ class World {
         return this.#observe({ kind: "jumped", clock: action.clock, byMs: action.byMs });
       }
       case "newcomer":
-        for (const one of this.#machines) one.learn();
-        return;
+        return this.#learn();
       case "weather":
         this.#setFaultProfile(action.profile);
         this.#time.after(

@@ -20,7 +20,6 @@
  *     crash repeats no more of them than there are slots.
  * @module
  */
-import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { unreachable } from "../../runtime/fault.ts";
@@ -40,13 +39,7 @@ import type {
   KeptStep,
 } from "../executor/port.ts";
 import type { JobEvents } from "../job/events.ts";
-import type {
-  AbortReason,
-  ExecutorPlace,
-  JobEffect,
-  JobMessage,
-  JobReply,
-} from "../job/messages.ts";
+import type { AbortReason, ExecutorPlace, JobEffect, JobMessage } from "../job/messages.ts";
 import {
   AttemptWriter,
   type AttemptWriterOptions,
@@ -123,6 +116,11 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     this.#executor = executor;
   }
 
+  /** Tells whether this node has a handler of that name. */
+  knows(name: string): boolean {
+    return this.#executor?.knows(name) === true;
+  }
+
   /** Ended attempts whose jobs have not handled the end yet: a node that left now would lose them (dispatch.X1). */
   get unacknowledged(): number {
     return this.#unacknowledged.size;
@@ -190,9 +188,16 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   /** Runs an attempt of another node's job; false when there is no room for it (dispatch.X6). */
   accept(dispatch: AttemptDispatch): boolean {
     const { slots } = this.#options;
-    const { token } = dispatch.order.key;
+    const { token, jobId } = dispatch.order.key;
     if (slots.has(token)) return true;
-    if (!slots.hasRoom(dispatch.lane)) return false;
+    // A job that was offered to this node has its slot already.
+    const job = {
+      id: actorId(jobId),
+      lane: dispatch.lane,
+      wakeAtMs: dispatch.order.notBeforeMs,
+      rank: 0,
+    };
+    if (!slots.isReserved(job) && slots.reserve(job) !== "held") return false;
     this.#run(dispatch);
     return true;
   }
@@ -350,7 +355,6 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
       }
       this.#unacknowledged.delete(key.token);
       this.#startSettled(key.token);
-      if (outcome.kind === "unknown-handler") this.#unparkIfLoaded(id, settled);
     });
   }
 
@@ -361,14 +365,6 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     if (lane !== undefined) this.#options.capacityFreed(lane);
   }
 
-  /** Checks again for a handler that was loaded while its job was being parked. */
-  #unparkIfLoaded(id: ActorId, settled: MessageOutcome<JobReply>): void {
-    const name = settled.kind === "handled" && handlerName(settled.snapshot);
-    if (name && this.#executor?.knows(name)) {
-      this.#options.signal(id, { kind: "handler-known" }, () => {});
-    }
-  }
-
   #sendProgress(token: string): void {
     const latest = this.#progress.get(token);
     if (latest === undefined) return;
@@ -377,9 +373,4 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     const message: JobMessage = { kind: "progress", token, percent };
     this.#options.signal(actorId(key.jobId), message, () => {});
   }
-}
-
-function handlerName(snapshot: Snapshot): string | undefined {
-  const label = snapshot.index.labels.find((label) => label.startsWith("name="));
-  return label?.slice("name=".length);
 }

@@ -46,7 +46,6 @@ function setup() {
     append: (_entry: { stream: string; lines: readonly string[] }) => Promise.resolve(true),
     journal: (): Promise<readonly string[]> => Promise.resolve([]),
   };
-  const known = new Set<string>();
   const peers: { node: NodeName; boot: InstanceId }[] = [];
   const refusals: (() => void)[] = [];
   const dispatcher = new Dispatcher({
@@ -83,7 +82,7 @@ function setup() {
     },
     abort: (token, reason) => void events.push(`abort ${token} ${reason}`),
     handlers: () => [],
-    knows: (name) => known.has(name),
+    knows: () => true,
     status: () => ({ handlers: [], problems: [], loading: [] }),
     reload: () => Promise.resolve({ handlers: [], problems: [], loading: [] }),
     close: () => Promise.resolve(),
@@ -107,7 +106,7 @@ function setup() {
   };
   const remote = { peers, refusals };
   return {
-    ...{ clock, slots, sent, events, steps, store, known, dispatcher, job, perform, run, answer },
+    ...{ clock, slots, sent, events, steps, store, dispatcher, job, perform, run, answer },
     away: remote,
   };
 }
@@ -396,13 +395,4 @@ Deno.test("log() appends lines with their time; lines that could not be kept are
   assert.equal(seen[0], "log");
   assert.match(seen[1]!, /^\d{4}-\d\d-\d\dT[\d:.]+Z hello$/);
   assert.deepEqual(events, ["run t1", "job log lines lost"]);
-});
-
-Deno.test("a handler that was loaded while its job was being parked is not missed", () => {
-  const { dispatcher, run, answer, sent, known } = setup();
-  run();
-  dispatcher.ended(KEY, { kind: "unknown-handler" });
-  known.add("noop");
-  answer({ kind: "handled" });
-  assert.deepEqual(sent.map(({ message }) => message), [{ kind: "handler-known" }]);
 });

@@ -118,9 +118,9 @@ export class Slots {
     return "held";
   }
 
-  /** Tells whether one more attempt of this lane could run, apart from its queue's own limits (dispatch.Q1). */
-  hasRoom(lane: string): boolean {
-    return this.#hasRoom(laneWithoutKey(lane));
+  /** Tells whether a slot in that lane is reserved for the actor. */
+  isReserved({ id, lane }: DueEntry): boolean {
+    return this.#reserved.get(id) === lane;
   }
 
   /** Tells whether only the node's slots keep an actor waiting, so that another node's would do. */

@@ -20,7 +20,8 @@ import type { Behaviour, ReducerContext } from "../../runtime/actor/behaviour.ts
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
-import { decodeJob, encodeJob, JOB_KIND } from "./codec.ts";
+import { baseLane } from "../../runtime/snapshot.ts";
+import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, runNow, supersede } from "./commands/commands.ts";
 import { adopted, ended } from "./ending.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
@@ -44,6 +45,8 @@ export interface JobOptions {
   readonly armAheadMs?: number;
   /** The node whose slot is reserved for a job that is being woken; undefined: this one. */
   readonly executorOf?: (id: ActorId) => ExecutorPlace | undefined;
+  /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
+  readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
   /** Tells whether an attempt may run before its start is committed (provisional.ts); absent: none may. */
   readonly mayStartProvisionally?: (id: ActorId, lane: string) => boolean;
   /** Who hears of its changes; absent: nobody. */
@@ -55,6 +58,7 @@ export function jobBehaviour(
   {
     armAheadMs = ARM_AHEAD_MS,
     executorOf = () => undefined,
+    hasHandler = () => true,
     mayStartProvisionally = () => false,
     events,
   }: JobOptions = {},
@@ -64,7 +68,7 @@ export function jobBehaviour(
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const received = receive(job, message, { context, armAheadMs });
+      const received = receive(job, message, { context, armAheadMs, hasHandler });
       if (received.state === job) return received;
       const step = withChangedBy(received, message);
       if (events === undefined) return step;
@@ -77,13 +81,20 @@ export function jobBehaviour(
       wake: (id, lane) => {
         const executor = executorOf(id);
         if (executor !== undefined) return { kind: "start", lane, executor };
-        return mayStartProvisionally(id, lane)
+        return mayStartProvisionally(id, baseLane(lane))
           ? { kind: "start", lane, provisional: true }
           : { kind: "start", lane };
       },
       overdue: () => ({ kind: "overdue" }),
     },
     adopts: { label: "state=running", message: { kind: "adopted" } },
+    // Versions up to 0.2.0 took jobs without a handler out of the due index.
+    reindexes: {
+      among: [LABEL_WAITS_FOR_HANDLER],
+      isOld: (tally) => parseTally(tally)?.state === "pending",
+      isOldIndex: ({ wakeAtMs }) => wakeAtMs === null,
+      message: { kind: "handler-known" },
+    },
   };
 }
 
@@ -98,7 +109,9 @@ function withChangedBy(step: JobStep, message: JobMessage): JobStep {
 function receive(
   job: JobState,
   message: JobMessage,
-  { context, armAheadMs }: { readonly context: ReducerContext; readonly armAheadMs: number },
+  { context, armAheadMs, hasHandler }: Required<Pick<JobOptions, "armAheadMs" | "hasHandler">> & {
+    readonly context: ReducerContext;
+  },
 ): JobStep {
   const { onBehalfOf } = message;
   if (onBehalfOf !== undefined && !isOwn(job, onBehalfOf)) {
@@ -108,7 +121,11 @@ function receive(
   switch (message.kind) {
     case "start":
       if (isExpired(job, Math.max(context.nowMs, job.runAtMs))) return expire(job, context.nowMs);
-      return start(job, context, { ...message, armAheadMs });
+      return start(job, context, {
+        ...message,
+        armAheadMs,
+        hasHandler: hasHandler(job.spec.name, message.executor),
+      });
     case "overdue":
       return overdue(job, context);
     case "ended":
@@ -128,7 +145,7 @@ function receive(
     case "deadline":
       return deadline(job, message, context);
     case "handler-known":
-      return handlerKnown(job, context);
+      return handlerKnown(job);
     case "cancel":
       return cancel(job, context);
     case "retry":

@@ -17,8 +17,10 @@ import type { JobState } from "./state.ts";
 
 export {
   failureIn,
+  HANDLER_LANE_LABELS,
+  handlerOfLane,
   label,
-  LABEL_PARKED,
+  LABEL_WAITS_FOR_HANDLER,
   laneOf,
   parseTally,
   PURGED_EXPIRE_AT_MS,

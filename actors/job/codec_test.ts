@@ -127,7 +127,7 @@ Deno.test("encodeJob() wakes exactly the jobs that wait for a time or a slot", (
     const waits = ["scheduled", "pending", "retrying"].includes(state);
     assert.equal(encodeJob(job).index.wakeAtMs, waits ? job.runAtMs : null, state);
   }
-  assert.equal(encodeJob(jobIn("pending", { waiting: "handler" })).index.wakeAtMs, null);
+  assert.equal(encodeJob(jobIn("pending", { waiting: "key" })).index.wakeAtMs, null);
 });
 
 Deno.test("encodeJob() lets finished jobs expire after the retention of their end", () => {

@@ -11,7 +11,7 @@
  *     lost              pending; failed beyond the bound failed             cancelled
  *     interrupted       pending                          failed, if begun   cancelled
  *     postponed         scheduled                        scheduled          cancelled
- *     unknown-handler   parked                           parked             cancelled
+ *     unknown-handler   pending, in its handler's lane   the same           cancelled
  *
  * Invariants: job.J7. An end under another token than the current one changes nothing (promise.P2).
  * job.J8. An at-most-once job whose handler may have been called is never run again, unless that handler says so
@@ -132,7 +132,7 @@ function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
     case "interrupted":
       return interrupted(ending, outcome);
     case "unknown-handler":
-      return parked(ending);
+      return handlerMissing(ending);
     default:
       return unreachable(outcome);
   }
@@ -254,8 +254,8 @@ function postponed(ending: Ending, askedMs: number): JobStep {
   return transitionTo(ending.job, { ...OVER, ...past, state: "scheduled", runAtMs }, ending);
 }
 
-/** No handler has its name: it waits, without wake-ups, until one is loaded. */
-function parked(ending: Ending): JobStep {
+/** No handler has its name: it waits in its handler's lane until a node has one. */
+function handlerMissing(ending: Ending): JobStep {
   const patch: JobPatch = { ...OVER, ...neverBegan(ending), state: "pending", waiting: "handler" };
   return transitionTo(ending.job, patch, ending);
 }

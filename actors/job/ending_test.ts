@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "../executor/port.ts";
 import { adopted, ended, HISTORY_ERROR_CHARS_MAX } from "./ending.ts";
-import { LABEL_PARKED } from "./codec.ts";
+import { LABEL_WAITS_FOR_HANDLER } from "./codec.ts";
 import { indexingOf } from "./stored/indexing.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "./testing/samples.ts";
 import { ATTEMPTS_KEPT_MAX, type JobState, LOST_ATTEMPTS_MAX } from "./state.ts";
@@ -126,15 +126,15 @@ Deno.test("ended() interrupted before the handler was called reverts the start",
   );
 });
 
-Deno.test("ended() without a handler parks the job where it can be found", () => {
+Deno.test("ended() without a handler leaves the job due in its handler's lane", () => {
   const job = end(UNKNOWN);
   assert.deepEqual(
     [job.state, job.waiting, job.counted, job.attempts, job.startedAtMs],
     ["pending", "handler", 0, [], null],
   );
-  const { wakeAtMs, labels } = indexingOf(job);
-  assert.equal(wakeAtMs, null);
-  assert.ok(labels.includes(LABEL_PARKED));
+  const { wakeAtMs, lane, labels } = indexingOf(job);
+  assert.deepEqual([wakeAtMs, lane], [job.runAtMs, `job/default%40${job.spec.name}`]);
+  assert.ok(labels.includes(LABEL_WAITS_FOR_HANDLER));
 });
 
 Deno.test("ended() of an at-most-once job that did not succeed fails it (job.J8)", () => {

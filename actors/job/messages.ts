@@ -60,7 +60,7 @@ type JobOrder =
   }
   /** One of its deadlines has passed, ms. */
   | { readonly kind: "deadline"; readonly atMs: number }
-  /** A handler with its name was loaded. */
+  /** An earlier version may have taken it out of the due index for lack of its handler. */
   | { readonly kind: "handler-known" }
   /** A user takes a failed job out of the inbox, or puts it back. */
   | Signed & { readonly kind: "dismiss" | "restore" }

@@ -11,9 +11,10 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import { baseLane } from "../../runtime/snapshot.ts";
 import type { AttemptOrder } from "../executor/port.ts";
 import type { SubmissionScope } from "../continuation/submission.ts";
-import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
+import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { fenceOf, mayStartProvisionally } from "./start/provisional.ts";
@@ -33,25 +34,27 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
 
 /**
  * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
- * `armAheadMs`: how far ahead of its time it may be committed.
+ * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
  */
 export function start(
   job: JobState,
   context: ReducerContext,
-  { armAheadMs, executor = context, lane, provisional }: {
+  { armAheadMs, executor = context, lane, provisional, hasHandler = true }: {
     readonly armAheadMs: number;
     readonly executor?: ExecutorPlace;
     readonly lane?: string;
     readonly provisional?: true;
+    readonly hasHandler?: boolean;
   },
 ): JobStep {
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
   if (job.waiting === "key") return refused(job, "another job has its key"); // (job.J18)
   const { queue, concurrencyKey } = job.spec;
-  if (lane !== undefined && lane !== laneOf(queue, concurrencyKey)) {
+  if (lane !== undefined && baseLane(lane) !== laneOf(queue, concurrencyKey)) {
     return refused(job, "it waits in another line now"); // (job.J15)
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
+  if (!hasHandler) return inHandlerLane(job, context.nowMs);
   const running: RunningAttempt = {
     number: job.counted + 1,
     token: context.unique,
@@ -61,7 +64,7 @@ export function start(
     cancelling: false,
   };
   const isProvisional = provisional === true && context.mayBeProvisional === true &&
-    executor === context && mayStartProvisionally(job);
+    executor === context && job.waiting === null && mayStartProvisionally(job);
   const fence = fenceOf(context, isProvisional);
   const step = transitionTo(
     job,
@@ -129,9 +132,14 @@ export function overdue(job: JobState, context: ReducerContext): JobStep {
   return due ? transitionTo(job, { state: "pending" }, { nowMs: context.nowMs }) : unchanged(job);
 }
 
-/** `handler-known`: a parked job is due again, now. */
-export function handlerKnown(job: JobState, context: ReducerContext): JobStep {
+/** Moves a due job to its handler's lane, where it keeps its due time and holds up no other job. */
+function inHandlerLane(job: JobState, nowMs: number): JobStep {
+  if (job.waiting === "handler") return unchanged(job);
+  return transitionTo(job, { state: "pending", waiting: "handler" }, { nowMs });
+}
+
+/** `handler-known`: commits a job that waits for its handler as it is, which puts it into that handler's lane. */
+export function handlerKnown(job: JobState): JobStep {
   if (job.waiting !== "handler") return unchanged(job);
-  const runAtMs = Math.max(job.runAtMs, context.nowMs);
-  return transitionTo(job, { waiting: null, runAtMs }, { nowMs: context.nowMs });
+  return { state: { ...job }, reply: DONE, effects: [] };
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { indexingOf } from "./stored/indexing.ts";
 import { handlerKnown, overdue, start } from "./start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
 
@@ -108,8 +109,21 @@ Deno.test("overdue() shows a due job as pending and keeps its due time", () => {
   }
 });
 
-Deno.test("handlerKnown() makes a parked job due now", () => {
+Deno.test("start() without the handler moves the job to its handler's lane, once, with its due time", () => {
+  const job = jobIn("retrying", { runAtMs: NOW_MS - 60_000 });
+  const lacking = { armAheadMs: 0, hasHandler: false };
+  const { state, effects } = start(job, context, lacking);
+  assert.deepEqual(state, { ...job, state: "pending", waiting: "handler" });
+  assert.deepEqual(effects.map(({ kind }) => kind), ["changed"]);
+  const { lane, wakeAtMs } = indexingOf(state);
+  assert.deepEqual([lane, wakeAtMs], [`job/default%40${job.spec.name}`, NOW_MS - 60_000]);
+  assert.equal(start(state, context, { ...lacking, lane }).state, state);
+  assert.equal(start(state, context, { armAheadMs: 0, lane }).state.state, "running");
+});
+
+Deno.test("handlerKnown() commits a job that waits for its handler without changing it", () => {
   const job = jobIn("pending", { waiting: "handler", runAtMs: NOW_MS - 60_000 });
-  const { state } = handlerKnown(job, context);
-  assert.deepEqual([state.waiting, state.runAtMs], [null, NOW_MS]);
+  const { state } = handlerKnown(job);
+  assert.notEqual(state, job);
+  assert.deepEqual(state, job);
 });

@@ -48,7 +48,10 @@ export interface JobState {
   readonly startedAtMs: number | null;
   readonly finishedAtMs: number | null;
   readonly running: RunningAttempt | null;
-  /** Why it is not woken although it may be due: its handler is missing, or its key is held; null: neither. */
+  /**
+   * `handler`: it was woken for a node without its handler, and waits in that handler's lane. `key`: it is not woken
+   * while another job holds its key.
+   */
   readonly waiting: "handler" | "key" | null;
   readonly progress: number | null;
   /** JSON text; `null` when there is none. */

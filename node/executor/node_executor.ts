@@ -3,7 +3,7 @@
  * @module
  */
 import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { Slots } from "../../actors/dispatch/slots.ts";
+import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
 import { createExecutor } from "../../actors/executor/executor.ts";
 import type { InlineRun } from "../../actors/executor/inline.ts";
 import type { AttemptOrder, Executor } from "../../actors/executor/port.ts";
@@ -11,7 +11,6 @@ import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
-import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { MakeExecutor, NodeTraces } from "../traces/node_traces.ts";
@@ -32,8 +31,7 @@ export interface NodeExecutorOptions {
   readonly submissions: ReturnType<typeof submissionsOf>;
   /** The program's own handlers, besides that of submissions. */
   readonly own: ReadonlyMap<string, InlineRun>;
-  readonly system: NodeSystem;
-  readonly slots: Slots;
+  readonly lanes: HandlerLanes;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
 }
@@ -52,7 +50,7 @@ export function executorOf(
     submissions.began(order);
     metrics?.attempts.began(order);
   };
-  const loaded = () => useHandlers(executor.handlers(), { ...jobs, clock });
+  const loaded = () => useHandlers(executor.handlers(), jobs);
   const reports = metrics?.attempts.before(dispatcher) ?? dispatcher;
   const make: MakeExecutor = (to, spans) =>
     createExecutor(options, to, { clock, log, began, loaded, spans, readSubmission });

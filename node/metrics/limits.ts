@@ -14,8 +14,8 @@ export const OTHER = "other";
 export const READING_EVERY_MS = 1_000;
 /** A scrape waits at most this long for the store, ms: metrics that could not be read are left out. */
 export const READING_WAIT_MS = 2_000;
-/** Due jobs that are read to find each queue's oldest one. */
-export const OLDEST_LOOK_MAX = 256;
+/** Pairs of a handler and a queue whose waiting jobs are counted. */
+export const HANDLER_LANES_COUNTED_MAX = 500;
 
 /** Interval of measurements of the event loop's delay, ms. */
 export const LOOP_LOOK_MS = 250;

@@ -2,6 +2,7 @@
  * Metrics: all metrics of a node, and their export: pulled by Prometheus, or pushed through OpenTelemetry.
  * @module
  */
+import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
 import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { Config } from "../../config/schema.ts";
@@ -36,6 +37,7 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly slots: Pick<Slots, "total" | "running" | "taken" | "laneOf" | "takenIn">;
   readonly config: Pick<Config, "shards">;
   readonly store: Store;
+  readonly lanes: Pick<HandlerLanes, "isMissing">;
   readonly queues: Pick<QueueSettingsCache, "isPaused" | "settings">;
   readonly permits: Pick<PermitsDriver, "held">;
 }
@@ -106,6 +108,7 @@ export class Metrics {
       store,
       registry,
       isPaused: (queue) => queues.isPaused(queue),
+      isMissing: (handler) => parts.lanes.isMissing(handler),
     });
     return [
       ...readings.metrics(),

@@ -30,6 +30,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     Object.assign(memory, { sweep: () => Promise.reject(away) }),
   );
   metrics.join({
+    lanes: { isMissing: () => false },
     config: { shards: SHARDS },
     store,
     slots,

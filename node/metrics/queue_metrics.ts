@@ -8,20 +8,23 @@
  * `READING_WAIT_MS`; metrics that could not be read are absent, never outdated.
  * @module
  */
-import { JOB_KIND, laneOf, parseTally, queueOfLane } from "../../actors/job/codec.ts";
+import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
+import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
 import { withZeros } from "./job_metrics.ts";
 import type { JobSeriesRegistry } from "./job_series.ts";
-import { OLDEST_LOOK_MAX, READING_EVERY_MS, READING_WAIT_MS } from "./limits.ts";
+import { HANDLER_LANES_COUNTED_MAX, READING_EVERY_MS, READING_WAIT_MS } from "./limits.ts";
 
 export interface QueueMetricsOptions {
   readonly clock: Clock;
-  readonly store: Pick<Store, "tallies" | "dueBetween" | "dueInLane">;
+  readonly store: DueReader & Pick<Store, "tallies" | "labelCounts">;
   readonly registry: JobSeriesRegistry;
   readonly isPaused: (queue: string) => boolean;
+  /** Tells whether no live node has this handler. */
+  readonly isMissing: (handler: string) => boolean;
 }
 
 /** The store's numbers at one moment, by the queues' labels. */
@@ -29,6 +32,8 @@ interface Reading {
   readonly counts: ReadonlyMap<string, ReadonlyMap<JobStateName, number>>;
   /** When the oldest due job of each queue was due, ms; queues without one are left out. */
   readonly oldestMs: ReadonlyMap<string, number>;
+  /** Due jobs whose handler no node has; queues without one are left out. */
+  readonly withoutHandler: ReadonlyMap<string, number>;
   readonly atMs: number;
 }
 
@@ -54,7 +59,7 @@ export class QueueMetrics {
       {
         kind: "gauge",
         name: "orrery_queue_depth",
-        help: "Due jobs of the whole cluster that wait for a slot.",
+        help: "Due jobs of the whole cluster that wait, for whatever reason.",
         read: () =>
           this.#samples(({ counts }) =>
             [...counts].map(([queue, states]) => ({
@@ -65,10 +70,20 @@ export class QueueMetrics {
       },
       {
         kind: "gauge",
+        name: "orrery_queue_without_handler",
+        help: "Those of the waiting jobs whose handler no node has.",
+        read: () =>
+          this.#samples(({ counts, withoutHandler }) =>
+            [...counts.keys()].map((queue) => ({
+              labels: { queue },
+              value: withoutHandler.get(queue) ?? 0,
+            }))
+          ),
+      },
+      {
+        kind: "gauge",
         name: "orrery_queue_oldest_age_seconds",
-        help:
-          "How long the oldest due job has waited, in the whole cluster; 0: none waits. In a very long " +
-          "queue, the oldest of the highest priority.",
+        help: "How long the oldest due job has waited, in the whole cluster; 0: none waits.",
         read: () =>
           this.#samples(({ counts, oldestMs, atMs }) =>
             [...counts.keys()].map((queue) => ({
@@ -114,37 +129,39 @@ export class QueueMetrics {
     const { clock, store, registry } = this.#options;
     const counts = new Map<string, Map<JobStateName, number>>();
     for (const queue of registry.queues()) counts.set(queue, new Map());
-    const behind = new Set<string>();
-    for (const [tally, count] of await store.tallies(JOB_KIND)) {
+    const tallies = await store.tallies(JOB_KIND);
+    for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
       if (parsed === undefined) continue;
       const queue = registry.queueOf(parsed.queue);
       const states = counts.get(queue) ?? new Map<JobStateName, number>();
       counts.set(queue, states.set(parsed.state, (states.get(parsed.state) ?? 0) + count));
-      if (parsed.state === "pending" && queue === parsed.queue) behind.add(queue);
     }
     const atMs = clock.wallMs();
-    return { counts, atMs, oldestMs: await this.#oldest([...behind], atMs) };
+    const isWanted = (queue: string) => registry.queueOf(queue) === queue;
+    const oldestMs = new Map<string, number>();
+    for (const [queue, dueMs] of await oldestDue(store, { untilMs: atMs, tallies, isWanted })) {
+      const shown = registry.queueOf(queue);
+      oldestMs.set(shown, Math.min(dueMs, oldestMs.get(shown) ?? Infinity));
+    }
+    return { counts, atMs, oldestMs, withoutHandler: await this.#withoutHandler() };
   }
 
-  /** The first due jobs of all queues include most queues' oldest one; the other queues are read separately. */
-  async #oldest(behind: readonly string[], atMs: number): Promise<ReadonlyMap<string, number>> {
-    const { store, registry } = this.#options;
-    const oldest = new Map<string, number>();
-    const note = ({ lane, wakeAtMs }: { lane: string; wakeAtMs: number }): void => {
-      const queue = queueOfLane(lane);
-      if (queue === null) return;
+  async #withoutHandler(): Promise<ReadonlyMap<string, number>> {
+    const { store, registry, isMissing } = this.#options;
+    const prefix = HANDLER_LANE_LABELS;
+    const lanes = await store.labelCounts({
+      kind: JOB_KIND,
+      prefix,
+      limit: HANDLER_LANES_COUNTED_MAX,
+    });
+    const counts = new Map<string, number>();
+    for (const [label, count] of lanes) {
+      const [handler = "", queue = ""] = label.slice(prefix.length).split(" ");
       const shown = registry.queueOf(queue);
-      oldest.set(shown, Math.min(wakeAtMs, oldest.get(shown) ?? Infinity));
-    };
-    const query = { fromMs: 0, untilMs: atMs, limit: OLDEST_LOOK_MAX };
-    const { entries, completeToMs } = await store.dueBetween(query);
-    entries.forEach(note);
-    if (completeToMs >= atMs) return oldest;
-    for (const queue of behind.filter((one) => !oldest.has(one))) {
-      (await store.dueInLane({ lane: laneOf(queue), untilMs: atMs, limit: 1 })).forEach(note);
+      if (isMissing(handler)) counts.set(shown, (counts.get(shown) ?? 0) + count);
     }
-    return oldest;
+    return counts;
   }
 }
 

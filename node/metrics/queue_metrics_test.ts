@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
+import { FRONT_MAX } from "../../actors/job/oldest_due_driver.ts";
 import { jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { actorId, type ShardId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
@@ -8,7 +9,7 @@ import { Exposition } from "../../runtime/telemetry/exposition.ts";
 import { readExposition, valueOf } from "../../runtime/telemetry/testing/exposition_reader.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { JobSeriesRegistry } from "./job_series.ts";
-import { OLDEST_LOOK_MAX, OTHER, QUEUES_SHOWN_MAX, READING_EVERY_MS } from "./limits.ts";
+import { OTHER, QUEUES_SHOWN_MAX, READING_EVERY_MS } from "./limits.ts";
 import { QueueMetrics } from "./queue_metrics.ts";
 
 const SHARD = 0 as ShardId;
@@ -27,6 +28,9 @@ function setup(configured: readonly string[] = ["default"]) {
         return faults.away ? Promise.reject(new Error("away")) : memory.tallies(kind);
       },
       dueBetween: (query) => memory.dueBetween(query),
+      lanes: (query) => memory.lanes(query),
+      find: (query) => memory.find(query),
+      labelCounts: (query) => memory.labelCounts(query),
       dueInLane: (query) => {
         calls.dueInLane++;
         return memory.dueInLane(query);
@@ -34,6 +38,7 @@ function setup(configured: readonly string[] = ["default"]) {
     },
     registry: new JobSeriesRegistry(configured),
     isPaused: (name) => name === "paused",
+    isMissing: (handler) => handler === "gone",
   });
   const exposition = new Exposition(metrics.metrics());
   let made = 0;
@@ -41,11 +46,12 @@ function setup(configured: readonly string[] = ["default"]) {
     ...{ clock, calls, faults },
     put: async (
       queue: string,
-      job: { state?: JobStateName; runAtMs?: number; priority?: number },
+      job: { state?: JobStateName; runAtMs?: number; priority?: number; lacks?: string },
     ) => {
-      const { state = "pending", runAtMs = NOW_MS, priority = 0 } = job;
-      const spec = specOf({ queue, runAtMs, priority });
-      const whole = { ...newJob(spec, NOW_MS), ...jobIn(state, { spec }), runAtMs };
+      const { state = "pending", runAtMs = NOW_MS, priority = 0, lacks } = job;
+      const spec = specOf({ queue, runAtMs, priority, ...lacks && { name: lacks } });
+      const waiting = lacks === undefined ? null : "handler" as const;
+      const whole = { ...newJob(spec, NOW_MS), ...jobIn(state, { spec }), runAtMs, waiting };
       const draft = { ...draftOfState(whole, actorId(`j${made++}`)), shard: SHARD };
       await memory.apply([{ kind: "insert", draft }]);
     },
@@ -88,9 +94,21 @@ Deno.test("the age of the oldest is that of the job due for longest, and 0 where
   assert.deepEqual([age("mail"), age("sms"), age("default")], [5, 0, 0]);
 });
 
+Deno.test("jobs whose handler no node has are counted apart, and have an age", async () => {
+  const { put, read } = setup();
+  await put("mail", { runAtMs: NOW_MS - 7_000, lacks: "gone" });
+  await put("mail", { lacks: "gone" });
+  await put("mail", { lacks: "on-another-node" });
+  await put("mail", {});
+  const metrics = await read();
+  const values = ["depth", "without_handler", "oldest_age_seconds"]
+    .map((name) => valueOf(metrics, `orrery_queue_${name}`, { queue: "mail" }));
+  assert.deepEqual(values, [4, 2, 7]);
+});
+
 Deno.test("a queue far behind others is read separately", async () => {
   const { put, read, calls } = setup();
-  for (let at = 0; at < OLDEST_LOOK_MAX + 1; at++) {
+  for (let at = 0; at < FRONT_MAX + 1; at++) {
     await put("paused", { runAtMs: NOW_MS - 100_000 });
   }
   await put("mail", { runAtMs: NOW_MS - 3_000 });

@@ -45,6 +45,8 @@ export interface TestWorld {
   readonly store: MemoryStore;
   readonly system: NodeSystem;
   readonly gateway: Gateway;
+  /** Begins to watch the queues for alerts. */
+  readonly startMonitors: () => void;
   /** Handlers that are running. */
   readonly working: () => number;
   /** Those of them that have no time-out. */
@@ -78,7 +80,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, permits } = hostActors({
+  const { system, dispatcher, lanes, permits } = hostActors({
     ...{ clock, store, shards: SHARDS, log, slots, cluster: undefined, recurrences, quotas },
     claimant: { node: config.node.id as NodeName, boot: BOOT },
     subscribers: [{ changed: (event) => feed.publish(jobChangeOf(event)) }],
@@ -93,9 +95,10 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
   }, dispatcher);
   dispatcher.join(executor);
   applyQueues(queues, config, { slots, permits, system, alone: true });
-  useHandlers(executor.handlers(), { retries, system, slots, clock });
+  useHandlers(executor.handlers(), { retries, lanes });
   const services = servicesOf({
     ...{ system, clock, feed, queues, recurrences, calendars, executor, config, quotas, ...told },
+    lanes,
     keys: new KeyCache({ clock, asked: false }),
     ...{ refusalOf: (lane) => permits.refusalOf(lane), others: undefined, metrics: undefined },
   });
@@ -113,6 +116,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
   told.history.start();
   return {
     ...{ clock, store, system, gateway },
+    startMonitors: () => told.watch.start(),
     working: () => executor.running,
     endless: () => executor.endless,
     atRest: () => {

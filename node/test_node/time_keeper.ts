@@ -5,6 +5,7 @@
  * that is due is skipped. node.TK3. A wait that can never end is an error, not a hang.
  * @module
  */
+import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
 import type { TestWorld } from "./test_node.ts";
@@ -161,11 +162,10 @@ export class TimeKeeper {
 
   /** Skips to the next due time, or to the end of a wait (node.TK2); false when that is now. */
   async #skip(quiet: number): Promise<boolean> {
-    const { clock, store } = this.#world;
+    const { clock } = this.#world;
     const nowMs = clock.wallMs();
     const ends = Array.from(this.#waits, ({ untilMs }) => untilMs ?? Infinity);
-    const { entries } = await store.dueBetween({ fromMs: 0, untilMs: Infinity, limit: 1 });
-    const dueMs = entries[0]?.wakeAtMs ?? Infinity;
+    const dueMs = await this.#nextDueMs();
     const nextMs = Math.min(dueMs - AHEAD_MS, ...ends);
     if (nextMs === Infinity) {
       if (quiet < QUIET_LOOKS + POLLING_TICKS) return false;
@@ -176,6 +176,19 @@ export class TimeKeeper {
     clock.skipTo(nextMs);
     this.#world.system.capacityFreed();
     return true;
+  }
+
+  /** The next due time, without jobs that wait for a handler: a test node gets no further ones. */
+  async #nextDueMs(): Promise<number> {
+    for (let limit = 1;; limit *= 16) {
+      const { entries } = await this.#world.store.dueBetween({
+        fromMs: 0,
+        untilMs: Infinity,
+        limit,
+      });
+      const next = entries.find(({ lane }) => handlerOfLane(lane) === undefined);
+      if (next !== undefined || entries.length < limit) return next?.wakeAtMs ?? Infinity;
+    }
   }
 
   /** Ends waits that can never end by themselves (node.TK3). */

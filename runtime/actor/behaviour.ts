@@ -74,6 +74,8 @@ export interface Reindexing<Message> {
   readonly among: readonly string[];
   /** Recognises them by their tally. */
   readonly isOld: (tally: string) => boolean;
+  /** Where the tally doesn't tell: recognises them among the actors with such a tally. */
+  readonly isOldIndex?: (index: Indexing) => boolean;
   /** The message that makes an actor commit its present state again. */
   readonly message: Message;
 }

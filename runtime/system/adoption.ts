@@ -124,14 +124,14 @@ export async function adopt(
  * once.
  */
 async function reindex(
-  { kind, among, isOld, message }: Reindexed,
+  { kind, among, isOld, isOldIndex = () => true, message }: Reindexed,
   shards: readonly ShardId[],
   options: AdoptionOptions,
 ): Promise<void> {
   const tallies = await answerOf(() => options.store.tallies(kind), options);
   if (![...tallies?.keys() ?? []].some(isOld)) return;
   for await (const found of pagesOf({ kind, labels: [], anyOf: among }, shards, options)) {
-    const old = found.filter(({ index }) => isOld(index.tally));
+    const old = found.filter(({ index }) => isOld(index.tally) && isOldIndex(index));
     await Promise.all(old.map(({ id, shard }) => {
       return new Promise<void>((settled) => options.tell({ kind, id, shard }, message, settled));
     }));

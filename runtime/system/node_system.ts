@@ -15,7 +15,7 @@ import type { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Draft, Snapshot } from "../snapshot.ts";
+import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
@@ -156,6 +156,24 @@ export class NodeSystem implements ActorSystem {
   capacityFreed(name?: string): void {
     if (name !== undefined) this.#wakeups.capacityFreed(name);
     else this.#wakeups.pump();
+  }
+
+  /** Tries again all that was refused, and reads the due index again. */
+  rescan(): void {
+    this.#wakeups.rescan();
+  }
+
+  /**
+   * Lets an actor of another node wait for capacity here, in turn with this node's own. The admission control must
+   * take it over in `beforeWake`.
+   */
+  enqueue(entry: DueEntry): void {
+    this.#wakeups.scheduled(entry);
+  }
+
+  /** Undoes {@link enqueue}. */
+  dequeue(id: ActorId): void {
+    this.#wakeups.unscheduled(id);
   }
 
   /** True while this node may assume that it owns its shards. */

@@ -7,7 +7,7 @@
  */
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, hasKey, kindOfLane } from "../snapshot.ts";
-import type { AdmissionResult, WakeAdmission } from "./wake_admission.ts";
+import type { AdmissionResult, WakeAdmission, WakeDecision } from "./wake_admission.ts";
 
 /** Actors of kinds without an admission control are woken at once. */
 export class AdmissionByKind implements WakeAdmission {
@@ -15,6 +15,10 @@ export class AdmissionByKind implements WakeAdmission {
 
   reserve(entry: DueEntry): AdmissionResult {
     return this.gates[kindOfLane(entry.lane)]?.reserve(entry) ?? "held";
+  }
+
+  beforeWake(entry: DueEntry): Promise<WakeDecision> | undefined {
+    return this.gates[kindOfLane(entry.lane)]?.beforeWake?.(entry);
   }
 
   wakeEnded(entry: DueEntry): void {

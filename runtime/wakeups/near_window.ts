@@ -27,7 +27,7 @@ import type { LanesPage } from "../store/port.ts";
 import type { AdmissionResult } from "./wake_admission.ts";
 import { LanePager } from "./lane_pager.ts";
 import { ReadyQueues } from "./ready_queues.ts";
-import type { ReadyLane } from "./ready_lane.ts";
+import type { OrderedEntry, ReadyLane } from "./ready_lane.ts";
 import { ReadsUnderWay } from "./reads_under_way.ts";
 import {
   WINDOW_BOUNDS,
@@ -38,6 +38,7 @@ import {
 
 /** An entry in memory, in the future or in its lane. */
 interface Held extends DueEntry {
+  readonly arrival: number;
   /** It was not due yet when it came, and its actor was not notified since: see `overdue`. */
   cameEarly: boolean;
   /** False once it was moved, removed or taken: heaps drop it when they reach it. */
@@ -59,7 +60,9 @@ const NO_READS: readonly WindowRead[] = [];
 /** One per node. */
 export class NearWindow {
   readonly #held = new Map<ActorId, Held>();
-  readonly #future = new Heap<Held>((left, right) => left.wakeAtMs < right.wakeAtMs);
+  readonly #future = new Heap<Held>((left, right) =>
+    (left.wakeAtMs - right.wakeAtMs || left.arrival - right.arrival) < 0
+  );
   readonly #queues: ReadyQueues<Held>;
   /** Wake-ups under way, each with its actor's latest announced entry since it was taken (wakeups.W3). */
   readonly #waking = new ChurnMap<ActorId, DueEntry | null>();
@@ -71,6 +74,7 @@ export class NearWindow {
   readonly #rounds = new LanePager();
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
+  #arrivals = 0;
 
   constructor(nowMs: number, private readonly bounds: WindowBounds = WINDOW_BOUNDS) {
     this.#horizonMs = nowMs;
@@ -96,7 +100,7 @@ export class NearWindow {
         this.#unschedule(event.id);
         return NO_READS;
       case "woken":
-        this.#woken(event.id, nowMs);
+        this.#woken(event, nowMs);
         return NO_READS;
       case "lanes-read":
         this.#lanesRead(event);
@@ -175,12 +179,12 @@ export class NearWindow {
     return found;
   }
 
-  #schedule(entry: DueEntry, nowMs: number): void {
+  #schedule(entry: DueEntry, nowMs: number, before?: OrderedEntry): void {
     this.#underWay.announce(entry.id);
     if (this.#waking.has(entry.id)) return void this.#waking.set(entry.id, entry);
     const readToMs = this.#readingAhead?.untilMs ?? -Infinity;
     const knownToMs = Math.max(this.#horizonMs, readToMs, nowMs + ARM_AHEAD_MS);
-    if (entry.wakeAtMs < knownToMs) this.#hold(entry, nowMs);
+    if (entry.wakeAtMs < knownToMs) this.#hold(entry, nowMs, before);
     else this.#drop(entry.id);
   }
 
@@ -190,24 +194,31 @@ export class NearWindow {
     this.#drop(id);
   }
 
-  #woken(id: ActorId, nowMs: number): void {
-    const announced = this.#waking.get(id);
+  #woken({ id, taken, again }: AnswerTo<"woken">, nowMs: number): void {
+    const announced = this.#waking.get(id) ?? (again ? taken : null);
     this.#waking.delete(id);
-    if (announced) this.#schedule(announced, nowMs);
+    if (announced) this.#schedule(announced, nowMs, taken);
   }
 
-  #hold(entry: DueEntry, nowMs: number): void {
+  /** `before`: the actor's entry that was taken. An actor whose wake time stays keeps its place among equals. */
+  #hold(entry: DueEntry, nowMs: number, before?: OrderedEntry): void {
     const known = this.#held.get(entry.id);
     if (known && sameEntry(known, entry)) return;
-    const held = this.#put(entry, entry.wakeAtMs > nowMs);
+    const earlier = known ?? before;
+    const arrival = earlier?.wakeAtMs === entry.wakeAtMs ? earlier.arrival : undefined;
+    const held = this.#put(entry, entry.wakeAtMs > nowMs, arrival);
     if (held.wakeAtMs <= nowMs + ARM_AHEAD_MS) return this.#queues.offer(held, { scanned: false });
     this.#future.push(held);
     if (this.#future.size > 2 * this.bounds.futureMax) this.#cutFuture();
   }
 
-  #put({ id, wakeAtMs, lane, rank }: DueEntry, cameEarly: boolean): Held {
+  #put(
+    { id, wakeAtMs, lane, rank }: DueEntry,
+    cameEarly: boolean,
+    arrival = ++this.#arrivals,
+  ): Held {
     this.#drop(id);
-    const held: Held = { id, wakeAtMs, lane, rank, cameEarly, live: true };
+    const held: Held = { id, wakeAtMs, lane, rank, arrival, cameEarly, live: true };
     this.#held.set(id, held);
     return held;
   }
@@ -262,7 +273,9 @@ export class NearWindow {
       this.#queues.offer(this.#put(entry, false), { scanned: true });
     }
     const { lane, entries, whole, passedOver } = event;
-    this.#queues.scanDone(lane, { last: entries.at(-1), whole, passedOver });
+    const end = entries.at(-1);
+    const last = end && { ...end, arrival: ++this.#arrivals };
+    this.#queues.scanDone(lane, { last, whole, passedOver });
   }
 
   #lanesRead(page: LanesPage & { readonly after: string | null }): void {

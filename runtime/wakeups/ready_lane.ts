@@ -8,7 +8,7 @@
  * States: whole (everything due is here) → cut (something was left out) or unsure (some entries were not announced) →
  * whole (a scan reached the end).
  * Invariants:
- *   wakeups.R1. Entries leave by rank, highest first, then by wake time.
+ *   wakeups.R1. Entries leave by rank, highest first, then by wake time, then in the order of their arrival.
  *   wakeups.R2. While sure, every due entry of the lane before the cutoff is in memory, being handled, or in a scan
  *       under way.
  *   wakeups.R3. At most twice the bound is held.
@@ -18,10 +18,17 @@
 import type { DueEntry } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 
-/** The order of due entries: wakeups.R1, ties by id. */
-export function goesBefore(left: DueEntry, right: DueEntry): boolean {
+/** An entry with its place among those of equal rank and wake time. */
+export interface OrderedEntry extends DueEntry {
+  /** Counts up as entries reach memory. Commits and reads both bring them in the order of their inserts. */
+  readonly arrival?: number;
+}
+
+/** The order of due entries: wakeups.R1. */
+export function goesBefore(left: OrderedEntry, right: OrderedEntry): boolean {
   if (left.rank !== right.rank) return left.rank > right.rank;
   if (left.wakeAtMs !== right.wakeAtMs) return left.wakeAtMs < right.wakeAtMs;
+  if (left.arrival !== right.arrival) return (left.arrival ?? 0) < (right.arrival ?? 0);
   return left.id < right.id;
 }
 

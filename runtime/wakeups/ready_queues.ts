@@ -17,12 +17,13 @@
  *   wakeups.L4. At most `LANE_READS_MAX` lanes are being read at once.
  *   wakeups.L5. After each turn of a long queue, the next short one with capacity has a turn: a few jobs don't wait for
  *     a round of all backlogs, which keep at least half of their turns.
+ *   wakeups.L6. A lane and its sub-lanes have one turn together, which goes to the best entry that has capacity.
  * @module
  */
 import { LANE_READS_MAX, LANES_PAGE_MAX } from "../limits.ts";
-import { type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
+import { baseLane, type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
 import type { AdmissionResult } from "./wake_admission.ts";
-import { ReadyLane } from "./ready_lane.ts";
+import { goesBefore, ReadyLane } from "./ready_lane.ts";
 import type { LaneRead, WindowBounds } from "./window_events.ts";
 
 export interface ReadyQueuesOptions<Entry> {
@@ -75,6 +76,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   readonly #options: ReadyQueuesOptions<Entry>;
   readonly #lines = new Map<string, ReadyQueue<Entry>>();
   readonly #lanes = new Map<string, ReadyLane<Entry>>();
+  /** The sub-lanes among them, by their base lane. */
+  readonly #subLanes = new Map<string, Set<ReadyLane<Entry>>>();
   /** Queues that may have something to take, in the order of their turns. */
   readonly #turns = new Set<ReadyQueue<Entry>>();
   /** Those of them that were short when last seen, in the order of their extra turns (wakeups.L5). */
@@ -167,6 +170,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     const lane = this.#lanes.get(name);
     if (lane) this.#rouse(lane, { shut: false });
     else if (this.#crowded && hasKey(name)) this.#named.add(name);
+    for (const sub of this.#subLanes.get(name) ?? []) this.#rouse(sub, { shut: false });
     for (const shut of this.#lines.get(name)?.shut ?? []) this.#rouse(shut, { shut: false });
   }
 
@@ -235,6 +239,11 @@ export class ReadyQueues<Entry extends DueEntry> {
     { best, reserve }: TakeOptions<Entry>,
   ): Entry | "no-queue" | "no-slot" | void {
     for (let lane = firstOf(line.turns); lane; lane = firstOf(line.turns)) {
+      if (this.#subLanes.size > 0 && this.#subLanes.has(baseLane(lane.name))) {
+        const taken = this.#takeFromSiblings(line, baseLane(lane.name), { best, reserve });
+        if (taken === undefined) continue;
+        return taken;
+      }
       const entry = best(lane);
       if (entry === undefined) {
         line.turns.delete(lane);
@@ -254,6 +263,44 @@ export class ReadyQueues<Entry extends DueEntry> {
       if (this.#isFull && hasKey(lane.name)) this.#letGo(lane);
       return entry;
     }
+  }
+
+  /** The turn of a lane that has sub-lanes (wakeups.L6); undefined: they have nothing to take, and leave the turns. */
+  #takeFromSiblings(
+    line: ReadyQueue<Entry>,
+    base: string,
+    { best, reserve }: Omit<TakeOptions<Entry>, "count">,
+  ): Entry | "no-queue" | "no-slot" | undefined {
+    const open = [this.#lanes.get(base) ?? [], ...this.#subLanes.get(base) ?? []].flat()
+      .filter((lane) => !line.shut.has(lane));
+    const heads: { lane: ReadyLane<Entry>; entry: Entry }[] = [];
+    let isUnsure = false;
+    for (const lane of open) {
+      this.#touched.add(lane);
+      const entry = best(lane);
+      if (entry !== undefined) heads.push({ lane, entry });
+      // The store may have a better entry. The end of that read gives them all another turn.
+      else isUnsure ||= !lane.isSpent;
+    }
+    heads.sort((one, other) => goesBefore(one.entry, other.entry) ? -1 : 1);
+    let refusal: "no-queue" | undefined;
+    for (const { lane, entry } of isUnsure ? [] : heads) {
+      const room = reserve(entry);
+      if (room === "no-slot") return room;
+      if (room === "no-queue") refusal = room;
+      else if (room === "no-lane") {
+        line.turns.delete(lane);
+        line.shut.add(lane);
+      } else {
+        lane.pop();
+        for (const sibling of open) line.turns.delete(sibling);
+        for (const sibling of open) if (!line.shut.has(sibling)) line.turns.add(sibling);
+        if (this.#isFull && hasKey(lane.name)) this.#letGo(lane);
+        return entry;
+      }
+    }
+    if (refusal === undefined) { for (const lane of open) line.turns.delete(lane); }
+    return refusal;
   }
 
   /** Puts a lane in turn, unless it is shut and stays so. */
@@ -295,12 +342,14 @@ export class ReadyQueues<Entry extends DueEntry> {
     const known = this.#lanes.get(name);
     if (known) return known;
     if (!this.#hasPlace && hasKey(name)) return undefined;
-    const line = this.#line(laneWithoutKey(name));
+    const base = baseLane(name);
+    const line = this.#line(laneWithoutKey(base));
     const lane = new ReadyLane<Entry>(name, this.#options.isLive, line);
     // Entries that it had to drop or refuse before are in the store.
     if (this.#crowded) lane.markStale();
     line.lanes.add(lane);
     this.#lanes.set(name, lane);
+    if (base !== name) this.#subLanes.set(base, (this.#subLanes.get(base) ?? new Set()).add(lane));
     return lane;
   }
 
@@ -314,7 +363,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   #lineOf(lane: ReadyLane<Entry>): ReadyQueue<Entry> {
-    return this.#line(laneWithoutKey(lane.name));
+    return this.#line(laneWithoutKey(baseLane(lane.name)));
   }
 
   /** Leaves all entries of a lane to the store. */
@@ -326,12 +375,20 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   #forget(lane: ReadyLane<Entry>): void {
-    const name = laneWithoutKey(lane.name);
+    const base = baseLane(lane.name);
+    const name = laneWithoutKey(base);
     const line = this.#line(name);
     for (const set of [line.lanes, line.turns, line.shut, this.#touched, this.#wanting]) {
       set.delete(lane);
     }
     this.#lanes.delete(lane.name);
+    const subLanes = this.#subLanes.get(base);
+    if (subLanes !== undefined) {
+      subLanes.delete(lane);
+      if (subLanes.size === 0) this.#subLanes.delete(base);
+      // Its siblings may have waited for its read (wakeups.L6).
+      for (const sibling of [this.#lanes.get(base), ...subLanes]) if (sibling) this.#rouse(sibling);
+    }
     if (line.lanes.size > 0) return;
     this.#lines.delete(name);
     this.#turns.delete(line);

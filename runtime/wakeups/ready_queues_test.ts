@@ -220,3 +220,43 @@ Deno.test("while the shared slots are taken, one queue asks for all, and each ke
   assert.deepEqual(asked, ["job/a", "flow/due"]);
   assert.deepEqual(take(9), ["job/a", "job/b", "job/c"]);
 });
+
+Deno.test("a lane and its sub-lanes have one turn, for the oldest entry among them (wakeups.L6)", () => {
+  const { announce, take } = setup();
+  announce("job/a%40x", 2);
+  announce("job/a");
+  announce("job/a%40y");
+  announce("job/b", 3);
+  assert.deepEqual(take(9), [
+    "job/a%40x",
+    "job/b",
+    "job/a%40x",
+    "job/b",
+    "job/a",
+    "job/b",
+    "job/a%40y",
+  ]);
+});
+
+Deno.test("a sub-lane that is refused holds up no other, and is opened with its lane (wakeups.L6)", () => {
+  for (const refusal of ["no-lane", "no-queue"] as const) {
+    const { lines, announce, take } = setup();
+    announce("job/a%40x/key", 2);
+    announce("job/a/key");
+    assert.deepEqual(take(9, (lane) => lane.includes("%40") ? refusal : "held"), ["job/a/key"]);
+    lines.reads();
+    lines.capacityFreed("job/a/key");
+    assert.deepEqual(take(9), ["job/a%40x/key", "job/a%40x/key"]);
+  }
+});
+
+Deno.test("a lane waits while its sub-lane is being read, and goes on if that was empty (wakeups.L6)", () => {
+  const { lines, announce, take } = setup();
+  announce("job/a");
+  lines.lanesFound(["job/a%40x"], { first: true });
+  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a%40x"]);
+  assert.deepEqual(take(9), []);
+  lines.scanDone("job/a%40x", { last: undefined, whole: true });
+  lines.reads();
+  assert.deepEqual(take(9), ["job/a"]);
+});

@@ -10,10 +10,15 @@ import type { DueEntry } from "../snapshot.ts";
  */
 export type AdmissionResult = "held" | "no-lane" | "no-queue" | "no-slot";
 
+/** What becomes of an entry that was held: its actor is woken, it returns to its lane, or it is dropped from memory. */
+export type WakeDecision = "wake" | "again" | "drop";
+
 /** Decides which due actors may be woken now, and learns when their wake-ups end. */
 export interface WakeAdmission {
   /** Reserves capacity for `entry` if there is any in its lane. Cost: O(1); called for every candidate. */
   reserve(entry: DueEntry): AdmissionResult;
+  /** Called for each entry that was held. A promise, which must not reject, puts off its wake-up; undefined: now. */
+  beforeWake?(entry: DueEntry): Promise<WakeDecision> | undefined;
   /** The wake-up of `entry` has ended, or failed: capacity that it did not use is free again. */
   wakeEnded(entry: DueEntry): void;
 }

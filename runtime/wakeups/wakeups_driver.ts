@@ -143,7 +143,7 @@ export class WakeupsDriver {
   }
 
   #pumpNow(): void {
-    const { clock, admission: gate, mayWake, wake } = this.#options;
+    const { clock, admission: gate, mayWake } = this.#options;
     if (this.#closed || !mayWake()) return;
     const nowMs = clock.wallMs();
     const taken = this.#window.take(
@@ -151,7 +151,7 @@ export class WakeupsDriver {
       (entry) => gate.reserve(entry),
     );
     if (taken.length === PUMP_WAKES_MAX) this.#pumpInNextTurn();
-    for (const entry of taken) wake(entry, (end) => this.#woken(entry, end));
+    for (const entry of taken) this.#wake(entry);
     this.#feed({ kind: "tick" }, { pump: false });
     this.#setNextTimer();
   }
@@ -164,9 +164,22 @@ export class WakeupsDriver {
     });
   }
 
+  #wake(entry: DueEntry): void {
+    const { admission, mayWake, wake } = this.#options;
+    const settle = (end: WakeEnd) => this.#woken(entry, end);
+    const decided = admission.beforeWake?.(entry);
+    if (decided === undefined) return wake(entry, settle);
+    void decided.then((decision) => {
+      if (decision === "drop") return settle("handled");
+      if (decision === "wake" && !this.#closed && mayWake()) return wake(entry, settle);
+      admission.wakeEnded(entry);
+      this.#feed({ kind: "woken", id: entry.id, taken: entry, again: true });
+    });
+  }
+
   #woken(entry: DueEntry, end: WakeEnd): void {
     this.#options.admission.wakeEnded(entry);
-    if (end === "handled") this.#feed({ kind: "woken", id: entry.id });
+    if (end === "handled") this.#feed({ kind: "woken", id: entry.id, taken: entry });
     else this.#unreached.add(entry.id);
   }
 

@@ -10,6 +10,7 @@ import {
 } from "../limits.ts";
 import type { ActorId } from "../ids.ts";
 import type { LanesRead } from "./lane_pager.ts";
+import type { OrderedEntry } from "./ready_lane.ts";
 import type { DueEntry } from "../snapshot.ts";
 
 /** Input of the window. */
@@ -20,8 +21,16 @@ export type WindowEvent =
   | { readonly kind: "inserted"; readonly entry: DueEntry }
   /** An actor no longer waits to be woken. */
   | { readonly kind: "unscheduled"; readonly id: ActorId }
-  /** The wake-up of a taken entry ended, whatever its outcome. */
-  | { readonly kind: "woken"; readonly id: ActorId }
+  /**
+   * The wake-up of the entry `taken` ended, whatever its outcome. `again`: it was put off, and the entry returns to its
+   * place.
+   */
+  | {
+    readonly kind: "woken";
+    readonly id: ActorId;
+    readonly taken?: OrderedEntry;
+    readonly again?: boolean;
+  }
   /** A page of the lanes of the store's due index: each may hold due entries that are not in memory. `next`: the cursor. */
   | {
     readonly kind: "lanes-read";

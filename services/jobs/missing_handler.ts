@@ -12,14 +12,19 @@ import type { HandlersStatus } from "../../actors/executor/port.ts";
 /** Of a longer name, so many characters may be wrong in one that is meant: one in three. */
 const RIGHT_PER_WRONG = 3;
 
-/** Says it for one name after another, as `status` of `node` was when it was first asked. */
+/**
+ * Says it for one name after another, as `status` of `node` was when it was first asked; null for a handler that some
+ * node has.
+ */
 export function missingHandlerExplainer(
   node: string,
   status: () => HandlersStatus,
-): (name: string) => string {
+  isMissing: (name: string) => boolean = () => true,
+): (name: string) => string | null {
   const said = new Map<string, string>();
   let seen: HandlersStatus | undefined;
   return (name) => {
+    if (!isMissing(name)) return null;
     const known = said.get(name) ?? explainMissingHandler(name, { node, ...seen ??= status() });
     said.set(name, known);
     return known;
@@ -31,7 +36,7 @@ function explainMissingHandler(
   { node, handlers, problems, loading }: HandlersStatus & { readonly node: string },
 ): string {
   if (handlers.some((handler) => handler.name === name)) {
-    return `handler "${name}" was not loaded where the job was due; node ${node} has it now`;
+    return `no node that runs jobs has the handler "${name}"; node ${node} has it, but runs none`;
   }
   const broken = problems.find(({ names }) => names.includes(name));
   if (broken) {

@@ -17,13 +17,13 @@ Deno.test("missingHandlers() names the file that is to be mended, or the name th
   const said = missingHandlerExplainer("a", () => STATUS);
   assert.equal(said("refund"), 'handler "refund" cannot be loaded on node a: pay.ts: syntax error');
   assert.match(
-    said("sendInvoice"),
+    said("sendInvoice") ?? "",
     /"sendInvoice" is loaded on node a; did you mean "send-invoice"\?/,
   );
-  assert.match(said("report"), /no handler named "report" is loaded on node a; it runs when/);
-  assert.match(said("echo"), /node a has it now/);
+  assert.match(said("report") ?? "", /no handler named "report" is loaded on node a; it runs when/);
+  assert.match(said("echo") ?? "", /node a has it, but runs none/);
   const loading = missingHandlerExplainer("a", () => ({ ...STATUS, loading: ["slow.ts"] }));
-  assert.match(loading("report"), /still being loaded: slow\.ts/);
+  assert.match(loading("report") ?? "", /still being loaded: slow\.ts/);
 });
 
 Deno.test("missingHandlers() looks once, and only when somebody asks", () => {

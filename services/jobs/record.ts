@@ -19,8 +19,8 @@ export interface RecordContext {
   readonly queues: QueueSettingsCache;
   /** Which limit jobs of this lane have been refused for lately, as far as this node knows; absent: it does not. */
   readonly refusalOf?: ((lane: string) => Refusal | null) | undefined;
-  /** Why no handler of this name is loaded; absent: nobody knows. */
-  readonly explainMissingHandler?: ((handler: string) => string) | undefined;
+  /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
+  readonly explainMissingHandler?: ((handler: string) => string | null) | undefined;
 }
 
 /** The record of a stored job; undefined when the snapshot is none, or of one that is deleted. Throws `corrupt` faults. */
@@ -50,8 +50,9 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   const { name, queue } = job.spec;
   const { nowMs, queues } = context;
   if (job.waiting === "handler") {
-    const detail = context.explainMissingHandler?.(name) ?? `no handler named "${name}" is loaded`;
-    return { reason: "handler-unknown", detail };
+    const { explainMissingHandler = () => `no handler named "${name}" is loaded` } = context;
+    const detail = explainMissingHandler(name);
+    if (detail !== null) return { reason: "handler-unknown", detail };
   }
   if (job.waiting === "key") {
     return {

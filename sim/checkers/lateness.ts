@@ -10,6 +10,7 @@ import type { Commit } from "../record/events.ts";
 import type { JobHistory } from "../record/ledger.ts";
 import { WINDOW_RESCAN_MS } from "../../runtime/limits.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
+import { newcomerLoadedAtMs } from "../plan.ts";
 import type { Checker } from "./checker.ts";
 import { match } from "./matching.ts";
 
@@ -36,7 +37,7 @@ export const lateness: Checker = {
       const limited = new Set(plan.limits.map(({ queue }) => queue));
       for (const file of ledger.jobs.values()) {
         if (limited.has(file.commits[0]?.job.spec.queue ?? "")) continue;
-        const windows = windowsOf(file, lateMs);
+        const windows = windowsOf(file, { lateMs, loadedAtMs: newcomerLoadedAtMs(plan) });
         const runs = [...file.attempts.values()].flatMap(({ begunAtMs }) => begunAtMs);
         const given = match(
           windows.length,
@@ -53,10 +54,14 @@ export const lateness: Checker = {
 };
 
 /** The windows in which the job was due, unless it was withdrawn before it could begin. */
-function windowsOf({ commits, attempts }: JobHistory, lateMs: number): Window[] {
+function windowsOf(
+  { commits, attempts }: JobHistory,
+  { lateMs, loadedAtMs }: { readonly lateMs: number; readonly loadedAtMs: number },
+): Window[] {
   return commits.flatMap((commit, at) => {
-    const fromMs = dueOf(commit);
-    if (fromMs === null) return [];
+    const dueMs = dueOf(commit);
+    if (dueMs === null) return [];
+    const fromMs = commit.job.waiting === "handler" ? Math.max(dueMs, loadedAtMs) : dueMs;
     const untilMs = fromMs + lateMs;
     const next = commits[at + 1];
     // Still waiting at the end: its time has not come, or liveness reports it.

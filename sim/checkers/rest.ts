@@ -18,7 +18,7 @@ export const HEALING_MS_MAX = 90_000;
 /** Jobs due later than this after the end of faults, by the node's clock, are not waited for, ms. */
 export const FUTURE_MS = 40_000;
 
-/** Jobs and other actors that still have something to do: running, parked, or due before `dueBeforeMs` (wall clock). */
+/** Jobs and other actors that still have something to do: running, waiting for a key, or due before `dueBeforeMs` (wall clock). */
 export function restless(ledger: Ledger, dueBeforeMs: number): string[] {
   const found: string[] = [];
   for (const { id, commits } of ledger.jobs.values()) {

@@ -7,13 +7,13 @@ import { CheckerFixture, JOB, runningOf } from "../testing/checker_fixture.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
 import { FUTURE_MS, indexAgrees, liveness, nothingLeft, owners } from "./rest.ts";
 
-Deno.test("liveness catches jobs that are due, parked or running, and leaves the future alone", async () => {
+Deno.test("liveness catches jobs that are due, waiting for a key or running, and leaves the future alone", async () => {
   const run = new CheckerFixture(liveness);
   run.tell({ kind: "healed" });
   run.insert({ runAtMs: RUN_BEGAN_MS + FUTURE_MS });
   await run.rest();
   assert.deepEqual(run.failures, []);
-  run.move({ state: "pending", waiting: "handler" });
+  run.move({ state: "pending", waiting: "key" });
   await run.rest();
   run.move({ state: "running", waiting: null, running: runningOf("t1") });
   await run.rest();

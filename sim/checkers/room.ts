@@ -5,6 +5,7 @@
 import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
+import { newcomerLoadedAtMs } from "../plan.ts";
 import { uncommittedAttempts } from "../record/concluded.ts";
 import type { SimEvent } from "../record/events.ts";
 import type { Checker } from "./checker.ts";
@@ -50,7 +51,7 @@ export const priority: Checker = {
   alone: true,
   proves:
     "of the jobs of a queue that are due and wait, the one of the highest priority gets room first",
-  watch: ({ fail, ledger, time, wall }) => {
+  watch: ({ fail, ledger, plan, time, wall }) => {
     const tracker = new SlotTracker();
     let disturbedAtMs = 0;
     let fair = true;
@@ -61,7 +62,8 @@ export const priority: Checker = {
         if (!commit || file.id === id || tracker.reserved.has(file.id)) continue;
         // It runs already, though its start is not committed.
         if (uncommittedAttempts(file).some((attempt) => attempt.boot === boot)) continue;
-        const { spec, runAtMs } = commit.job;
+        const { spec, runAtMs, waiting } = commit.job;
+        if (waiting === "handler" && time.nowMs <= newcomerLoadedAtMs(plan)) continue;
         const waits = laneOf(spec.queue) === lane && commit.snapshot.index.wakeAtMs !== null &&
           runAtMs <= wallMs - PATIENCE_MS && commit.atMs <= time.nowMs - PATIENCE_MS;
         if (waits && spec.priority > rank) return file.id;

@@ -2,12 +2,17 @@
  * ClusterNode: a process's part in its cluster, composed of the real membership, placement and remote delivery, over a
  * network in memory.
  *
- * It corresponds to node/cluster.ts; only the network and the clock differ. Attempts run where their jobs are owned
- * when they start: sending them to other executors is not simulated.
+ * It corresponds to node/cluster.ts; only the network and the clock differ. Attempts go to another process when
+ * only that one has their handler; passing them on because a process is full is not simulated.
  * @module
  */
 import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { AttemptAbort, RemoteExecutors } from "../../actors/dispatch/remote_executors.ts";
+import { linkOf, type PeerLink } from "../../actors/dispatch/peer_handlers_driver.ts";
+import type {
+  AttemptAbort,
+  AttemptDispatch,
+  RemoteExecutors,
+} from "../../actors/dispatch/remote_executors.ts";
 import type { AttemptKey } from "../../actors/executor/port.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
@@ -45,8 +50,11 @@ export interface JoinedParts {
   readonly system: NodeSystem;
   readonly dispatcher: Dispatcher;
   readonly permits: PermitsDriver;
+  /** Runs an attempt of another node's job; false: there is no room for it. */
+  readonly accept: (dispatch: AttemptDispatch) => boolean;
 }
 
+const RUN = "attempt/run";
 const ABORT = "attempt/abort";
 const CONFIRM = "attempt/confirm";
 const CLAIM = "limiter/claim";
@@ -54,6 +62,7 @@ const CLAIM = "limiter/claim";
 export class ClusterNode {
   readonly cluster: Cluster;
   readonly away: RemoteExecutors;
+  readonly link: PeerLink;
   readonly #transport: Transport;
 
   constructor({ hub, seeds, random }: ClusterNodeOptions, joiner: JoiningProcess) {
@@ -88,19 +97,25 @@ export class ClusterNode {
       load: () => ({ running: 0, waiting: 0 }),
       log: () => {},
     });
+    this.link = linkOf(this.cluster);
     this.away = {
       boot,
       pick: () => undefined,
-      run: (_at, _shipment, refused) => refused(),
+      run: (at, dispatch, refused) =>
+        void this.cluster.calls.ask(at, RUN, dispatch).then(
+          (taken) => taken === true || refused(),
+          () => this.away.confirm(at, dispatch.order.key),
+        ),
       abort: (at, key) => this.cluster.calls.tell(at, ABORT, key),
       confirm: (at, key) => void this.cluster.calls.askUntilHandled(at, CONFIRM, key),
     };
   }
 
   /** Connects it with the process's other parts. */
-  join({ system, dispatcher, permits }: JoinedParts): void {
+  join({ system, dispatcher, permits, accept }: JoinedParts): void {
     this.cluster.join(system);
     const { calls } = this.cluster;
+    calls.serve(RUN, (dispatch) => accept(dispatch as AttemptDispatch));
     calls.serve(ABORT, (body) => {
       const { token, reason } = body as AttemptAbort;
       dispatcher.abort(token, reason);

@@ -159,7 +159,6 @@ export class Machine {
     for (const lane of this.#limits.keys()) {
       this.limit(lane.slice(lane.indexOf("/") + 1), { paused: false, concurrency: null });
     }
-    this.learn();
     this.boot();
   }
 

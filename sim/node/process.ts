@@ -14,7 +14,8 @@ import { JobEvents } from "../../actors/job/events.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
-import { unpark } from "../../actors/dispatch/parked_driver.ts";
+import { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
+import type { AttemptDispatch } from "../../actors/dispatch/remote_executors.ts";
 import { type QueueSlotLimits, Slots } from "../../actors/dispatch/slots.ts";
 import { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
@@ -36,7 +37,8 @@ import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { ActorId } from "../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
 import { NodeSystem } from "../../runtime/system/node_system.ts";
@@ -94,6 +96,7 @@ export class SimProcess {
   readonly executor: SimExecutor;
   readonly #clusterNode: ClusterNode | null;
   readonly #dispatcher: Dispatcher;
+  readonly #lanes: HandlerLanes;
   readonly #permits: PermitsDriver;
   readonly #deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => this.system.capacityFreed());
   readonly #options: SimProcessOptions;
@@ -148,13 +151,26 @@ export class SimProcess {
     });
     this.executor = this.#makeExecutor(this.#dispatcher);
     this.#dispatcher.join(this.executor);
+    this.#lanes = new HandlerLanes({
+      clock,
+      chance: () => random.next(),
+      slots: this.slots,
+      dispatcher: this.#dispatcher,
+      system: () => this.system,
+      link: this.#clusterNode?.link,
+    });
     this.#permits = permitsOf(this.system, {
       ...{ clock: this.clock, boot, slots: this.slots },
       call: (to, call) => this.#clusterNode?.callForClaims(to, call),
       behaviour: mutation?.limiter?.(limiterBehaviour) ?? limiterBehaviour,
     });
     const [system, permits, dispatcher] = [this.system, this.#permits, this.#dispatcher];
-    this.#clusterNode?.join({ system, permits, dispatcher });
+    this.#clusterNode?.join({
+      system,
+      permits,
+      dispatcher,
+      accept: (order) => this.#accept(order),
+    });
     this.#register();
     this.#registerOthers();
     this.#applySharedLimits();
@@ -182,8 +198,7 @@ export class SimProcess {
 
   /** Notifies waiting jobs that the handlers were loaded again. */
   tellHandlers(): void {
-    const names = HANDLERS.filter(this.#options.knows);
-    void unpark(names, { clock: this.clock, system: this.system, signal: this.#signal });
+    this.#lanes.loaded(HANDLERS.filter(this.#options.knows));
   }
 
   /** How many processes it knows to be alive, itself included. */
@@ -240,7 +255,7 @@ export class SimProcess {
     const { boot } = this;
     const real: Perform<JobEffect> = (effect, snapshot) => {
       if (!this.life.cross()) return;
-      if (effect.kind === "run") {
+      if (effect.kind === "run" && effect.boot === boot) {
         const { id, index: { lane } } = snapshot;
         const { key } = effect.order;
         this.#preparing.set(key.token, key);
@@ -252,9 +267,20 @@ export class SimProcess {
     };
     const perform = mutation?.perform?.(real) ?? real;
     const behaviour = jobBehaviour({
+      executorOf: (id) => this.#lanes.executorOf(id),
+      hasHandler: (name, executor) => this.#lanes.hasHandler(name, executor),
       mayStartProvisionally: (_id, lane) => this.#dispatcher.mayStartProvisionally(lane),
     });
     this.system.register(mutation?.behaviour?.(behaviour, perform) ?? behaviour, perform);
+  }
+
+  /** Runs an attempt of another process's job, if there is room. */
+  #accept(dispatch: AttemptDispatch): boolean {
+    const { lane, order: { key: { jobId, token } } } = dispatch;
+    if (this.slots.has(token)) return true;
+    if (!this.system.mayWork || !this.#dispatcher.accept(dispatch)) return false;
+    this.#options.observe({ kind: "starting", boot: this.boot, id: actorId(jobId), token, lane });
+    return true;
   }
 
   #registerOthers(): void {
@@ -287,16 +313,18 @@ export class SimProcess {
     const { mutation, observe } = this.#options;
     const { boot } = this;
     const real: WakeAdmission = {
-      reserve: (entry) => this.#dispatcher.reserve(entry),
-      wakeEnded: (entry) => this.#dispatcher.wakeEnded(entry),
+      reserve: (entry) => this.#lanes.reserve(entry),
+      wakeEnded: (entry) => this.#lanes.wakeEnded(entry),
     };
     const gate = mutation?.admission?.(real) ?? real;
     return {
       reserve: (entry) => {
         const room = this.life.dead ? "no-queue" : gate.reserve(entry);
-        if (room === "held") observe({ kind: "reserved", boot, entry });
+        const inQueue = { ...entry, lane: baseLane(entry.lane) };
+        if (room === "held") observe({ kind: "reserved", boot, entry: inQueue });
         return room;
       },
+      beforeWake: (entry) => this.#lanes.beforeWake(entry),
       wakeEnded: (entry) => {
         if (this.life.dead) return;
         observe({ kind: "wake-over", boot, entry });

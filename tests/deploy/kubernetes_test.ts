@@ -67,6 +67,7 @@ Deno.test("the scaler counts jobs that more nodes would help", longWith("promtoo
     given({ ...waiting, queue_concurrency_limit: 20 }, 20),
     given({ ...waiting, queue_rate_limit: 5 }, 20),
     given({ ...waiting, queue_paused: 1 }, 20),
+    given({ ...waiting, queue_without_handler: 450 }, 70),
   ];
   await using folder = await tempFolder();
   await Deno.writeTextFile(`${folder.path}/test.yml`, stringify({ tests }));

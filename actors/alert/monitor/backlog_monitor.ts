@@ -55,6 +55,12 @@ export class BacklogMonitor {
     return ages.length === 0 ? null : Math.min(...ages);
   }
 
+  /** Tells whether a rule asks about the age of this queue's jobs. */
+  watchesAgeOf(queue: string): boolean {
+    const about = { kind: "queue.backlog", labels: { queue } } as const;
+    return this.#rules.some((rule) => rule.threshold.ageMs !== null && concerns(rule, about));
+  }
+
   /** What is to be told after one look. */
   check(seen: QueueDepths): readonly RuleEvent[] {
     const queues = new Set([...seen.depths.keys(), ...seen.dueSinceMs.keys()]);
@@ -110,7 +116,7 @@ function reasonOf(
     return `${depth} due jobs wait in ${queue}; more than ${threshold.depth}`;
   }
   if (threshold.ageMs === null || ageMs <= threshold.ageMs) return null;
-  return `a job in ${queue} is due for ${Math.round(ageMs / 1_000)} s; ${depth} wait`;
+  return `a job in ${queue} is due for ${Math.round(ageMs / 1_000)} s; ${Math.max(1, depth)} wait`;
 }
 
 function eventOf(

@@ -8,8 +8,8 @@
  * @module
  */
 import type { Clock, Timer } from "../../../runtime/clock.ts";
-import type { DueEntry } from "../../../runtime/snapshot.ts";
-import { parseTally, queueOfLane } from "../../job/codec.ts";
+import { parseTally } from "../../job/codec.ts";
+import type { OldestDueQuery } from "../../job/oldest_due_driver.ts";
 import type { JobState } from "../../job/state.ts";
 import type { AlertEvent, EndCounts } from "../event.ts";
 import { OWN_PREFIX } from "../job_alert_events.ts";
@@ -21,8 +21,6 @@ import { NodeMonitor, type ObservedMember } from "./node_monitor.ts";
 export const CHECK_EVERY_MS = 1_000;
 /** How often queues are looked at, ms: a look reads every tally. */
 export const CHECK_QUEUES_EVERY_MS = 5_000;
-/** Oldest due actors of one look. */
-const OLDEST_MAX = 1_000;
 /** An outage of the store that is shorter than this is nothing to tell, ms. */
 export const STORE_DOWN_MIN_MS = 3_000;
 
@@ -37,8 +35,8 @@ export interface MonitorOptions {
   /** True while this node is the one that watches the queues. */
   readonly monitorsQueues: () => boolean;
   readonly tallies: () => Promise<ReadonlyMap<string, number>>;
-  /** Due actors up to a moment, the oldest first. */
-  readonly due: (query: { untilMs: number; limit: number }) => Promise<readonly DueEntry[]>;
+  /** The due time of each queue's oldest waiting job. */
+  readonly oldestDue: (query: OldestDueQuery) => Promise<ReadonlyMap<string, number>>;
   readonly raise: (event: AlertEvent, only?: AlertRule) => void;
   readonly countEnds: (counts: EndCounts) => void;
 }
@@ -163,27 +161,18 @@ export class MonitorDriver {
 
   async #queues(nowMs: number): Promise<QueueDepths> {
     const depths = new Map<string, number>();
-    for (const [tally, count] of await this.#options.tallies()) {
+    const tallies = await this.#options.tallies();
+    for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
       if (parsed?.state === "pending" && !parsed.queue.startsWith(OWN_PREFIX)) {
         depths.set(parsed.queue, (depths.get(parsed.queue) ?? 0) + count);
       }
     }
-    const dueSinceMs = new Map<string, number>();
     const { ageMs } = this.#backlog;
-    if (ageMs !== null) {
-      const oldest = await this.#options.due({ untilMs: nowMs - ageMs, limit: OLDEST_MAX });
-      for (const { lane, wakeAtMs } of oldest) {
-        const queue = queueOf(lane);
-        if (queue !== null && !dueSinceMs.has(queue)) dueSinceMs.set(queue, wakeAtMs);
-      }
-    }
-    return { nowMs, depths, dueSinceMs };
+    if (ageMs === null) return { nowMs, depths, dueSinceMs: new Map() };
+    const isWanted = (queue: string) =>
+      !queue.startsWith(OWN_PREFIX) && this.#backlog.watchesAgeOf(queue);
+    const oldest = await this.#options.oldestDue({ untilMs: nowMs - ageMs, tallies, isWanted });
+    return { nowMs, depths, dueSinceMs: new Map([...oldest].filter(([queue]) => isWanted(queue))) };
   }
-}
-
-/** The queue whose due jobs wait in `lane`; null: no job does, or one of the program's own. */
-function queueOf(lane: string): string | null {
-  const queue = queueOfLane(lane);
-  return queue === null || queue.startsWith(OWN_PREFIX) ? null : queue;
 }

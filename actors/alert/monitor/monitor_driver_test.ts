@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { actorId } from "../../../runtime/ids.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 import { jobIn, specOf } from "../../job/testing/samples.ts";
 import type { AlertEvent, EndCounts } from "../event.ts";
@@ -21,7 +20,7 @@ function setup(rules: readonly AlertRule[]) {
     members: [] as ObservedMember[],
     watches: true,
     tallies: new Map<string, number>(),
-    due: [] as { id: string; lane: string; wakeAtMs: number }[],
+    due: [] as [queue: string, dueMs: number][],
     looks: 0,
   };
   const watch = new MonitorDriver({
@@ -35,11 +34,8 @@ function setup(rules: readonly AlertRule[]) {
       world.looks++;
       return Promise.resolve(world.tallies);
     },
-    due: ({ untilMs }) =>
-      Promise.resolve(
-        world.due.filter(({ wakeAtMs }) => wakeAtMs < untilMs)
-          .map((entry) => ({ ...entry, id: actorId(entry.id), rank: 0 })),
-      ),
+    oldestDue: ({ untilMs }) =>
+      Promise.resolve(new Map(world.due.filter(([, dueMs]) => dueMs < untilMs))),
     raise: ({ kind, subject, status }: AlertEvent) => told.push(`${kind} ${subject} ${status}`),
     countEnds: (counts) => ends.push(counts),
   });
@@ -64,11 +60,7 @@ Deno.test("queues are looked at by the node that watches them, jobs of the progr
   await pass(CHECK_QUEUES_EVERY_MS);
   assert.deepEqual(told.splice(0), ["queue.backlog mail firing"]);
   world.tallies = new Map();
-  world.due = [{ id: "x", lane: "job/slow", wakeAtMs: -40_000 }, {
-    id: "y",
-    lane: "schedule/due",
-    wakeAtMs: -90_000,
-  }];
+  world.due = [["slow", -40_000], ["orrery.alerts", -90_000]];
   await pass(CHECK_QUEUES_EVERY_MS);
   assert.deepEqual(told.splice(0), ["queue.backlog slow firing", "queue.backlog mail resolved"]);
   world.watches = false;

@@ -18,7 +18,7 @@ Deno.test("cancel() of a waiting job is final: it never starts (job.J5)", () => 
   }
 });
 
-Deno.test("cancel() of a parked job ends its wait for a handler", () => {
+Deno.test("cancel() of a job without a handler ends its wait", () => {
   assert.equal(cancel(jobIn("pending", { waiting: "handler" }), context).state.waiting, null);
 });
 

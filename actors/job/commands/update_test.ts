@@ -138,7 +138,7 @@ Deno.test("a start under way does not run a job that was postponed, or moved to 
   assert.equal(start(moved, context, { ...options, lane: "job/mail" }).state.state, "running");
 });
 
-Deno.test("update() lets a parked job be woken at its new time, and keeps one that waits for its key", () => {
+Deno.test("update() lets a job without a handler be woken at its new time, and keeps one that waits for its key", () => {
   const wakes = (waiting: "handler" | "key") => {
     const { state } = update(jobIn("pending", { waiting }), { runAtMs: LATER_MS }, context);
     return jobBehaviour().encode(state).index.wakeAtMs;

@@ -2,15 +2,27 @@
  * Indexing of a job: its wake-up time, its lane, its labels and its tally.
  * @module
  */
-import { type Indexing, laneWithoutKey } from "../../../runtime/snapshot.ts";
+import {
+  baseLane,
+  type Indexing,
+  laneWithoutKey,
+  subLane,
+  subLaneName,
+} from "../../../runtime/snapshot.ts";
 import { failureOf } from "../failure/group.ts";
 import { JOB_STATES, type JobStateName } from "../messages.ts";
 import type { JobState } from "../state.ts";
 
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
-/** The label of every job whose handler is missing. */
-export const LABEL_PARKED = "waiting=handler";
+/**
+ * The label of every job in its handler's lane. Versions up to 0.2.0 gave it to jobs that they took out of the due index
+ * for lack of a handler, and find such jobs by it after a rollback.
+ */
+export const LABEL_WAITS_FOR_HANDLER = "waiting=handler";
+
+/** The prefix of {@link label.handlerLane}. */
+export const HANDLER_LANE_LABELS = "#handler=";
 
 /** The labels of jobs; values may be any text. */
 export const label = {
@@ -20,6 +32,8 @@ export const label = {
   tag: (tag: string): string => `tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
+  /** Counts the jobs in a handler's lanes, by queue. Names have no spaces. */
+  handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   failure: (id: string) => `#failure=${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
@@ -30,15 +44,28 @@ export const label = {
  * and key have the same lane, because slashes in a queue's name are replaced.
  */
 export function laneOf(queue: string, key: string | null = null): string {
-  const line = `${JOB_LANES}/${queue.replaceAll("%", "%25").replaceAll("/", "%2F")}`;
+  const line = `${JOB_LANES}/${escaped(queue)}`;
   return key === null ? line : `${line}/${key}`;
 }
 
-/** The queue of `lane`, whatever the key; null: it is not a lane of jobs. */
+/** The handler whose jobs wait in `lane`; undefined: it is a lane for jobs of any name. */
+export function handlerOfLane(lane: string): string | undefined {
+  const name = subLaneName(lane);
+  return name === undefined ? undefined : unescaped(name);
+}
+
+function escaped(name: string): string {
+  return name.replaceAll("%", "%25").replaceAll("/", "%2F");
+}
+
+function unescaped(name: string): string {
+  return name.includes("%") ? name.replaceAll("%2F", "/").replaceAll("%25", "%") : name;
+}
+
+/** The queue of `lane`, whatever the key and the handler; null: it is not a lane of jobs. */
 export function queueNameOfLane(lane: string): string | null {
   if (!lane.startsWith(`${JOB_LANES}/`)) return null;
-  const queue = laneWithoutKey(lane).slice(JOB_LANES.length + 1);
-  return queue.includes("%") ? queue.replaceAll("%2F", "/").replaceAll("%25", "%") : queue;
+  return unescaped(laneWithoutKey(baseLane(lane)).slice(JOB_LANES.length + 1));
 }
 
 /** The expiry time of purged jobs, ms: before all others, whatever the clock. */
@@ -58,9 +85,10 @@ export function indexingOf(job: JobState): Indexing {
   const { spec } = job;
   const { lane, labels, tally } = commonTextsOf(job);
   const more = furtherLabelsOf(job);
+  const base = spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey);
   return {
     wakeAtMs: wakeAtMs(job),
-    lane: spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey),
+    lane: job.waiting === "handler" ? subLane(base, escaped(spec.name)) : base,
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],
@@ -136,7 +164,7 @@ function isJobState(text: string): text is JobStateName {
 
 function wakeAtMs(job: JobState): number | null {
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
-  return waits && job.waiting === null ? job.runAtMs : null;
+  return waits && job.waiting !== "key" ? job.runAtMs : null;
 }
 
 function expireAtMs({ state, finishedAtMs, spec }: JobState): number | null {
@@ -156,7 +184,9 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
-  if (waiting === "handler") labels.push(LABEL_PARKED);
+  if (waiting === "handler") {
+    labels.push(LABEL_WAITS_FOR_HANDLER, label.handlerLane(spec.name, spec.queue));
+  }
   const failure = failureOf(job);
   if (failure !== null) {
     const second = String(Math.floor((job.finishedAtMs ?? 0) / 1_000)).padStart(10, "0");

@@ -19,11 +19,11 @@ spec:
         threshold: "80" # jobs for each node: four fifths of node.slots
         ignoreNullValues: "false" # missing metrics are no reason to shrink
         # Jobs that run, and those that wait for a slot. More nodes don't help a queue that is paused, has a rate, or is
-        # at its limit.
+        # at its limit, nor jobs whose handler no node has.
         query: |
           sum(orrery_slots_running) + (
             sum(
-              max by (queue) (orrery_queue_depth)
+              max by (queue) ((orrery_queue_depth - orrery_queue_without_handler) or orrery_queue_depth)
               unless on (queue) orrery_queue_paused == 1
               unless on (queue) orrery_queue_rate_limit
               unless on (queue) sum by (queue) (orrery_slots_taken) >= 0.9 * max by (queue) (orrery_queue_concurrency_limit)

@@ -1,0 +1,118 @@
+/**
+ * Oldest due jobs: since when each queue's longest waiting job is due, for the alert on backlogs and for metrics.
+ *
+ * The front of the due index answers this while few jobs wait. Behind a long backlog, the lanes of the other queues are
+ * read one by one. Lanes with keys are too many for that, and a job that waits for its unique key is in no lane: these
+ * are found among the jobs that were submitted first.
+ * @module
+ */
+import { LANE_READS_MAX, LANES_PAGE_MAX } from "../../runtime/limits.ts";
+import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
+import type { Store } from "../../runtime/store/port.ts";
+import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
+import type { JobStateName } from "./messages.ts";
+
+/** Entries that are read of the front of the due index. */
+export const FRONT_MAX = 256;
+/** The jobs of a queue that are compared, of those that were submitted first. */
+const FIRST_JOBS_MAX = 8;
+
+/** The reads that this takes. */
+export type DueReader = Pick<Store, "dueBetween" | "dueInLane" | "lanes" | "find">;
+
+export interface OldestDueQuery {
+  /** Only jobs that were due before this time, ms. */
+  readonly untilMs: number;
+  /** The store's tallies of jobs. */
+  readonly tallies: ReadonlyMap<string, number>;
+  /** Selects the queues that are worth reads of their own. */
+  readonly isWanted: (queue: string) => boolean;
+}
+
+/** The due time of each queue's oldest waiting job, ms. Queues without one are left out. */
+export async function oldestDue(
+  store: DueReader,
+  { untilMs, tallies, isWanted }: OldestDueQuery,
+): Promise<Map<string, number>> {
+  const oldest = new Map<string, number>();
+  const note = (queue: string | null, dueMs: number): void => {
+    if (queue !== null && dueMs < (oldest.get(queue) ?? untilMs)) oldest.set(queue, dueMs);
+  };
+  const noteEntry = ({ lane, wakeAtMs }: DueEntry) => note(queueOfLane(lane), wakeAtMs);
+  const noteFirstJobs = async (queue: string, states: readonly JobStateName[]) => {
+    const { snapshots } = await store.find({
+      kind: JOB_KIND,
+      labels: [label.queue(queue)],
+      anyOf: states.map(label.state),
+      order: "oldest",
+      limit: FIRST_JOBS_MAX,
+    });
+    for (const snapshot of snapshots) note(queue, dueTimeOf(snapshot));
+  };
+  const pending = queuesWith(tallies, ["pending"]).filter(isWanted);
+  const planned = queuesWith(tallies, ["scheduled", "retrying"]).filter(isWanted);
+  if (pending.length + planned.length === 0) return oldest;
+
+  const span = { fromMs: 0, untilMs, limit: FRONT_MAX };
+  const front = await store.dueBetween(span);
+  front.entries.forEach(noteEntry);
+  if (front.completeToMs < untilMs) {
+    const behind = new Set([...pending, ...planned].filter((queue) => !oldest.has(queue)));
+    const { lanes, next } = await store.lanes({ after: null, limit: LANES_PAGE_MAX });
+    await inGroups(lanes.filter((lane) => behind.has(queueOfLane(lane) ?? "")), async (lane) => {
+      (await firstOfEachRank(store, { lane, untilMs })).forEach(noteEntry);
+    });
+    const keyed = next === null ? undefined : await store.dueBetween({ ...span, keyed: true });
+    keyed?.entries.forEach(noteEntry);
+    if (keyed !== undefined && keyed.completeToMs < untilMs) {
+      const unsure = planned.filter((queue) => behind.has(queue));
+      await inGroups(unsure, (queue) => noteFirstJobs(queue, ["scheduled", "retrying"]));
+    }
+  }
+  await inGroups(pending, (queue) => noteFirstJobs(queue, ["pending"]));
+  return oldest;
+}
+
+function queuesWith(
+  tallies: ReadonlyMap<string, number>,
+  states: readonly JobStateName[],
+): string[] {
+  const queues = new Set<string>();
+  for (const tally of tallies.keys()) {
+    const parsed = parseTally(tally);
+    if (parsed !== undefined && states.includes(parsed.state)) queues.add(parsed.queue);
+  }
+  return [...queues];
+}
+
+/** A lane is ordered by rank first, so its oldest entry is the first of one of its ranks. */
+async function firstOfEachRank(
+  store: DueReader,
+  query: { readonly lane: string; readonly untilMs: number },
+): Promise<DueEntry[]> {
+  const found = [...await store.dueInLane({ ...query, limit: 1 })];
+  for (let last = found[0]; last !== undefined && last.rank > 0;) {
+    const from = { rank: last.rank - 1, wakeAtMs: 0 };
+    [last] = await store.dueInLane({ ...query, from, limit: 1 });
+    if (last !== undefined) found.push(last);
+  }
+  return found;
+}
+
+/** Infinity for a job that can't be read: it must not hide the others. */
+function dueTimeOf(snapshot: Snapshot): number {
+  try {
+    return snapshot.index.wakeAtMs ?? decodeJob(snapshot).runAtMs;
+  } catch {
+    return Infinity;
+  }
+}
+
+async function inGroups<Item>(
+  items: readonly Item[],
+  read: (item: Item) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += LANE_READS_MAX) {
+    await Promise.all(items.slice(at, at + LANE_READS_MAX).map(read));
+  }
+}
