@@ -22,6 +22,15 @@ const YEAR_LAST = {
   day: /^(?<day>\d{1,2})([-/])(?<month>\d{1,2})\2(?<year>\d{4})/,
   month: /^(?<month>\d{1,2})([-/])(?<day>\d{1,2})\2(?<year>\d{4})/,
 };
+/** `2 Feb 2027`, `02-Feb-2027` and `February 2, 2027`. */
+const NAMED_MONTH = [
+  /^(?<day>\d{1,2})\.?[ -](?<month>[a-z]{3,9})\.?[ -](?<year>\d{4})/i,
+  /^(?<month>[a-z]{3,9})\.? (?<day>\d{1,2}),? (?<year>\d{4})/i,
+];
+const MONTH_NAMES =
+  "january february march april may june july august september october november december".split(
+    " ",
+  );
 const MONTHS = 12;
 const CLOCK = /^(?:,? |T)(\d{1,2})(:\d{2}(?::\d{2}(?:[.,]\d{1,9})?)?)(?: ?([AP])M)?$/i;
 
@@ -78,11 +87,15 @@ export function timeOf(title: string, text: string, { timezone, order }: TimeTer
 
 /** A date, or a date and a time, with its numbers in the order and length of ISO 8601; else what is none. */
 function plainTime(text: string, order: DateOrder): string {
-  const found = [YEAR_FIRST, DOTTED, YEAR_LAST[order]].map((pattern) => pattern.exec(text)).find((
+  const found = [YEAR_FIRST, DOTTED, YEAR_LAST[order], ...NAMED_MONTH].map((pattern) =>
+    pattern.exec(text)
+  ).find((
     match,
   ) => match !== null);
   const { year, month = "", day = "" } = found?.groups ?? {};
-  const date = `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
+  const number = Number(month) ||
+    MONTH_NAMES.findIndex((name) => name.startsWith(month.toLowerCase())) + 1;
+  const date = `${year}-${String(number).padStart(2, "0")}-${day.padStart(2, "0")}`;
   const rest = text.slice(found?.[0].length);
   if (rest === "") return date;
   const [, hour, minutes = "", half] = CLOCK.exec(rest) ?? [];

@@ -28,8 +28,18 @@ Deno.test("timeOf() reads times as spreadsheets of many countries show them", ()
   assert.equal(read("2/1/2027 12:05 AM", "month"), "2027-01-31T23:05:00.000Z");
   assert.equal(read("01.02.2027"), "2027-01-31T23:00:00.000Z");
   for (const text of ["2027-02-01T09:30:00Z", "30m", "PT1H"]) assert.equal(read(text), text);
-  const none = ["01.02.27 09:30", "1 Feb 2027", "46419.5", "31.02.2027", "13/13/2027", "soon"];
+  const none = ["01.02.27 09:30", "1 Fév 2027", "46419.5", "31.02.2027", "13/13/2027", "soon"];
   for (const text of [...none, "2027-02-01 9", "2027-02-01 25:00"]) {
     assert.throws(() => read(text), /which is no time: write it as 2027-02-01 09:00/, text);
+  }
+});
+
+Deno.test("timeOf() reads the English names of months", () => {
+  const read = (text: string) => timeOf("at", text, { timezone: "UTC", order: "month" });
+  for (const text of ["2 Feb 2027 17:45", "02-FEB-2027 17:45", "February 2, 2027, 5:45 PM"]) {
+    assert.equal(read(text), "2027-02-02T17:45:00.000Z");
+  }
+  for (const text of ["2 Mai 2027", "30 Feb 2027", "2027-00-02"]) {
+    assert.throws(() => read(text), /is no time/);
   }
 });

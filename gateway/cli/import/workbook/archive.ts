@@ -38,14 +38,16 @@ const OTHER_FORMATS: readonly (readonly [part: string, what: string])[] = [
 /** The message for a file that begins as a workbook, but isn't whole. */
 export const DAMAGED = "is a damaged or incomplete workbook: open it, and save it again";
 
-/**
- * Throws {@link FileError} unless `file` is an .xlsx workbook of at most `bytesMax` when unpacked. `isUncalculated`: the
- * program that wrote it asks for its formulas to be calculated when it is opened.
- */
-export function checkArchive(
-  file: Uint8Array,
-  bytesMax: number,
-): { readonly isUncalculated: boolean } {
+/** What the reader needs to be told of a workbook. */
+export interface Outline {
+  /** The program that wrote it asks for its formulas to be calculated when it is opened. */
+  readonly isUncalculated: boolean;
+  /** The places of the sheets that are a chart or a macro, which the reader would take for damaged. */
+  readonly withoutCells: readonly number[];
+}
+
+/** Throws {@link FileError} unless `file` is an .xlsx workbook of at most `bytesMax` when unpacked. */
+export function checkArchive(file: Uint8Array, bytesMax: number): Outline {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length);
   // Excel keeps both old and encrypted workbooks in another container than ZIP.
   if (bytes.toString("latin1", 0, 2) !== "PK") {
@@ -68,8 +70,22 @@ export function checkArchive(
         "read of a workbook: save the sheet as CSV, or split it",
     );
   }
-  const settings = unlessDamaged(() => textOf(workbook, bytes));
-  return { isUncalculated: /\bfullCalcOnLoad="(1|true)"/.test(settings) };
+  const links = parts.find(({ name }) => name === `xl/_rels/${workbook.name.slice(3)}.rels`);
+  return unlessDamaged(() => outlineOf(textOf(workbook, bytes), links ? textOf(links, bytes) : ""));
+}
+
+/** `workbook` lists the sheets with ids, and `links` says what kind of part each id is. */
+function outlineOf(workbook: string, links: string): Outline {
+  const tags = (xml: string, name: string) =>
+    xml.match(new RegExp(`<(?:\\w+:)?${name}\\s[^<]*`, "g")) ?? [];
+  const idOf = (tag: string) => /(?:\sId|:id)="([^"]*)"/.exec(tag)?.[1];
+  const others = new Set(
+    tags(links, "Relationship").filter((tag) => /(chart|dialog|macro)sheet"/i.test(tag)).map(idOf),
+  );
+  return {
+    isUncalculated: /\bfullCalcOnLoad="(1|true)"/.test(workbook),
+    withoutCells: tags(workbook, "sheet").flatMap((tag, at) => others.has(idOf(tag)) ? [at] : []),
+  };
 }
 
 function unlessDamaged<Value>(read: () => Value): Value {

@@ -69,11 +69,12 @@ function hasLostDigits(value: number): boolean {
 function numberText(value: number, format: string, { formatValue }: WorkbookTerms): string {
   // 0.1 + 0.2 is 0.3 in a spreadsheet.
   if (!Number.isInteger(value)) return String(Number(value.toPrecision(DIGITS_MAX)));
-  return value >= 0 && PADDED.test(format) ? formatValue(value, format).trim() : String(value);
+  const isPadded = value >= 0 && PADDED.test(codesOf(format));
+  return isPadded ? formatValue(value, format).trim() : String(value);
 }
 
 function dateText(date: Date, format: string, { epochMs }: WorkbookTerms): string {
-  const codes = format.replace(/"[^"]*"|\\.|\[(?![hms]+\])[^\]]*\]/gi, "");
+  const codes = codesOf(format);
   // Times are fractions of a day, which are not exact.
   const ms = /s\.0/i.test(codes) ? date.getTime() : Math.round(date.getTime() / 1_000) * 1_000;
   const [, day = "", hours = "", minutes = "", seconds = ""] =
@@ -86,4 +87,9 @@ function dateText(date: Date, format: string, { epochMs }: WorkbookTerms): strin
     return `${String(spanHours).padStart(2, "0")}${rest}`;
   }
   return hasClock || hours + rest !== "00:00" ? `${day} ${hours}${rest}` : day;
+}
+
+/** A format without its literal texts, colours and currencies. */
+function codesOf(format: string): string {
+  return format.replace(/"[^"]*"|\\.|\[(?![hms]+\])[^\]]*\]/gi, "");
 }

@@ -71,9 +71,12 @@ export async function readWorkbook(file: Uint8Array, options: WorkbookOptions): 
 }
 
 async function filledSheets(file: Uint8Array, bytesMax: number): Promise<readonly FilledSheet[]> {
-  const { isUncalculated } = checkArchive(file, bytesMax);
+  const { isUncalculated, withoutCells } = checkArchive(file, bytesMax);
   const { readXlsx, formatValue } = await workbookReader();
-  const { sheets, dateSystem = "1900" } = await readXlsx(file, { readStyles: true })
+  const { sheets, dateSystem = "1900" } = await readXlsx(file, {
+    readStyles: true,
+    sheets: ({ index }) => !withoutCells.includes(index),
+  })
     .catch(({ message }: Error) => {
       const [, span] = /^(Sheet .* spans .*) \(/.exec(message) ?? [];
       throw new FileError(

@@ -30,7 +30,7 @@ async function read(file: Buffer, options = {}) {
 Deno.test("a workbook gives the jobs of its CSV, and warns of what one may not expect", async () => {
   const { jobs } = await read(Buffer.from(CSV));
   assert.equal(jobs.length, 3);
-  // A title, empty, hidden and merged rows, a formula, a row of sums, and a sheet of notes.
+  // A title, empty, hidden and merged rows, a formula, a row of sums, a chart sheet and a sheet of notes.
   const saved = await read(sample("xlsxwriter.xlsx"));
   assert.deepEqual([saved.jobs, saved.errors, saved.sheets], [jobs, [], ["Notes", "Orders"]]);
   assert.match(
