@@ -215,6 +215,17 @@ const webhooks = z.strictObject({
   }),
 }).prefault({}).transform(({ pauseAfter, ...rest }) => ({ ...rest, pauseAfterMs: pauseAfter }));
 
+const egress = z.strictObject({
+  useProxy: field(z.boolean().default(false), {
+    description:
+      "Send `http` jobs, webhooks and alerts through `HTTPS_PROXY` or `HTTP_PROXY`, except for `NO_PROXY`; see docs/proxies.md.",
+  }),
+  proxyChecksTargets: field(z.boolean().default(false), {
+    description:
+      "Give the proxy host names instead of checked addresses. It must then refuse private addresses itself.",
+  }),
+}).prefault({});
+
 const keep = (text: string) => duration({ minMs: 0, maxMs: 10 * YEAR_MS }).prefault(text);
 
 const retention = z.strictObject({
@@ -272,6 +283,7 @@ export const SECTIONS = {
   alerts,
   dashboard,
   webhooks,
+  egress,
   retention,
   limits: z.strictObject({}).prefault({}),
   timings,

@@ -22,6 +22,7 @@ import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
+import type { EgressSettings } from "../actors/executor/builtin/proxy.ts";
 import type { InlineRun } from "../actors/executor/inline.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
 import { type DueReader, oldestDue } from "../actors/job/oldest_due_driver.ts";
@@ -59,6 +60,7 @@ export interface NodeAlertsOptions {
   readonly channels: Readonly<Record<string, AlertChannel>>;
   /** Whether channels that are set through the API may reach private addresses. */
   readonly allowPrivate: boolean;
+  readonly egress: EgressSettings;
   /** The dashboard's address for users; null: none. */
   readonly publicUrl: string | null;
   readonly clock: Clock;
@@ -105,10 +107,12 @@ export class NodeAlerts {
     this.#watch = this.#makeWatch();
     this.#resend = new ResendDriver({
       ...{ clock, channels, log, system, publicUrl, secrets: SECRET_STORE },
+      egress: options.egress,
       isOurs: () => this.#watchesForAll,
     });
     const run = deliveryHandler({
       ...{ clock, channels, publicUrl, secrets: SECRET_STORE, routingKeys: this.#routingKeys },
+      egress: options.egress,
     });
     this.handlers = new Map([[DELIVERY_HANDLER, run]]);
   }

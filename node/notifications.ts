@@ -17,7 +17,10 @@ import { NodeWebhooks } from "./webhooks.ts";
 export function notificationsOf(
   { config, ...parts }:
     & { readonly config: Config; readonly store: Store }
-    & Omit<NodeAlertsOptions, "rules" | "channels" | "node" | "publicUrl" | "allowPrivate">,
+    & Omit<
+      NodeAlertsOptions,
+      "rules" | "channels" | "node" | "publicUrl" | "allowPrivate" | "egress"
+    >,
 ): {
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -25,13 +28,20 @@ export function notificationsOf(
 } {
   const { clock, system } = parts;
   const { id: node, hosts: { publicUrl } } = config.node;
-  const { allowPrivate } = config.webhooks;
-  const watch = new NodeAlerts({ ...config.alerts, ...parts, node, publicUrl, allowPrivate });
+  const { egress, webhooks: { allowPrivate } } = config;
+  const watch = new NodeAlerts({
+    ...config.alerts,
+    ...parts,
+    node,
+    publicUrl,
+    allowPrivate,
+    egress,
+  });
   const report = watch.reportEvent;
   return {
     watch,
     history: new HistoryDriver(parts),
-    webhooks: new NodeWebhooks({ settings: config.webhooks, clock, report, system }),
+    webhooks: new NodeWebhooks({ settings: config.webhooks, egress, clock, report, system }),
   };
 }
 

@@ -36,6 +36,7 @@ const SECRET_BYTES = 32;
 
 export interface NodeWebhooksOptions {
   readonly settings: Config["webhooks"];
+  readonly egress: Config["egress"];
   readonly clock: Clock;
   readonly report: WebhookOptions["report"];
   /** The runtime, which is created with parts of this object. */
@@ -63,6 +64,7 @@ export class NodeWebhooks {
     this.#delivery = new WebhookDeliveryDriver({
       ...{ clock, secrets: secretsIn(settings.secretsDir), admission: receivers },
       allowPrivate: settings.allowPrivate,
+      egress: options.egress,
       maySend: (id) => system().ownsShardOf(id) && system().hasValidLease,
       read: (ids) => system().readAll(ids),
       send: (id, message, settle) => system().signal({ kind: WEBHOOK_KIND, id }, message, settle),

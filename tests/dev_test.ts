@@ -3,10 +3,11 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { eventually } from "./support/eventually.ts";
 
-const DEV = new URL("../dev.ts", import.meta.url).pathname;
-const CONFIG = new URL("../deno.json", import.meta.url).pathname;
+const DEV = fileURLToPath(new URL("../dev.ts", import.meta.url));
+const CONFIG = fileURLToPath(new URL("../deno.json", import.meta.url));
 const handler = (text: string) =>
   `import { word } from "../lib/word.ts";
    export default {

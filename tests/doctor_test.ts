@@ -81,7 +81,16 @@ Deno.test("doctor names what is wrong with files, keys and the machine", {
     [/error handlers.dir/, { handlers: { dir: `${dir}/none` } }],
     [/open files: 256/, {}, limited({ openFiles: 256 })],
     [/memory: .*of 512 MiB/, {}, limited({ memoryBytes: 2 ** 29 })],
-    [/HTTP_PROXY/, {}, { env: { http_proxy: "http://proxy.test" } }],
+    [/connect directly: set egress.useProxy/, {}, { env: { HTTPS_PROXY: "proxy.test:3128" } }],
+    [/error egress.useProxy: .*is set/, { egress: { useProxy: true } }],
+    [/error egress: HTTP_PROXY must be(?!.*hunter)/, { egress: { useProxy: true } }, {
+      env: { HTTP_PROXY: "socks5://ann:hunter@127.0.0.1:1" },
+    }],
+    [/error HTTP_PROXY: .*can't be reached/, { egress: { useProxy: true } }, {
+      env: { HTTP_PROXY: `127.0.0.1:${freePort()}` },
+    }],
+    [/warning egress.proxyChecksTargets/, { egress: { useProxy: true, proxyChecksTargets: true } }],
+    [/HTTP_PROXY: requests to this machine/, {}, { env: { http_proxy: "http://proxy.test" } }],
     [/rollback: there is no store/, storeAt("none"), { rollback: true }],
   ]);
   await assert.rejects(Deno.stat(`${dir}/none`));

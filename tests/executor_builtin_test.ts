@@ -108,6 +108,11 @@ Deno.test("http sends method, headers and body, and identifies the attempt", asy
       assert.equal(headers?.get("orrery-fence"), "1");
       assert.ok(Date.parse(headers?.get("orrery-scheduled-for") ?? "") >= 0);
       assert.equal(headers?.get("idempotency-key"), headers?.get("orrery-job-id"));
+      for (const method of ["DELETE", "OPTIONS", "PUT", "PATCH"]) {
+        const sent = resultOf(await run("http", { url: base, method, body: { ids: ["é"] } }));
+        assert.equal((sent as { body: string }).body, `${method} {"ids":["é"]}`);
+        assert.equal(seen.at(-1)?.headers.get("content-length"), "14");
+      }
     });
   });
 });

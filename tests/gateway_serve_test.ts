@@ -1,5 +1,6 @@
 /** The gateway over a real port: streams, resuming, stopping, and the command line against it. */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { StreamReader } from "../gateway/testing/setup.ts";
 import { serveGateway } from "../gateway/serve.ts";
 import { rawExchange, startServer } from "./gateway_server.ts";
@@ -108,7 +109,7 @@ Deno.test("ten thousand lines are accepted in one request, with every id in the 
 async function cli(...args: string[]): Promise<{ code: number; out: string; err: string }> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "--allow-net", "--allow-env", "--allow-read", "gateway/cli.ts", ...args],
-    cwd: new URL("..", import.meta.url).pathname,
+    cwd: fileURLToPath(new URL("..", import.meta.url)),
   }).output();
   const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   return { code, out: decode(stdout), err: decode(stderr) };

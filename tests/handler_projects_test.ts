@@ -3,9 +3,10 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { withExecutor } from "./executor_harness.ts";
 
-const ORRERY = new URL("../", import.meta.url).pathname;
+const ORRERY = fileURLToPath(new URL("../", import.meta.url));
 
 /** Files by their paths. A package `greet` returns the name of its installer. */
 const greet = (folder: string, by: string) => ({

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { HANGS_AFTER_MS } from "./support/eventually.ts";
 import { Workspace } from "./support/workspace.ts";
 
-const CHILD = new URL("./node_stop_child.ts", import.meta.url).pathname;
-const CONFIG = new URL("../deno.json", import.meta.url).pathname;
+const CHILD = fileURLToPath(new URL("./node_stop_child.ts", import.meta.url));
+const CONFIG = fileURLToPath(new URL("../deno.json", import.meta.url));
 
 for (
   const [when, title] of [

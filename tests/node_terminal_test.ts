@@ -3,12 +3,13 @@
  * its signal arrive. `ORRERY_TESTS=long`: each way 20 times.
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Client } from "./support/client.ts";
 import { LONG } from "./support/test_length.ts";
 import { Terminal } from "./support/terminal.ts";
 import { Workspace } from "./support/workspace.ts";
 
-const ROOT = new URL("../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const TIMES = LONG ? 20 : 1;
 const AT_ONCE = 6;
 /** Longer than a busy machine takes to see it run, and to send the signal. */

@@ -5,10 +5,11 @@
  */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { isInstalled } from "../tools/programs.ts";
 import { eventually, HANGS_AFTER_MS } from "./support/eventually.ts";
 
-const ROOT = new URL("../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
 console.log(await job.result());`;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { actorId } from "../runtime/ids.ts";
 import { LOAD_IDS_MAX } from "../runtime/limits.ts";
 import { openStore } from "../runtime/store/open_driver.ts";
@@ -6,7 +7,7 @@ import type { Store } from "../runtime/store/port.ts";
 import { findAll, SHARDS } from "../runtime/store/testing/fixtures.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 
-const CHILD = new URL("./store_writer_child.ts", import.meta.url).pathname;
+const CHILD = fileURLToPath(new URL("./store_writer_child.ts", import.meta.url));
 /** How many acknowledged batches each round waits for before it kills. */
 const KILL_AFTER = [1, 40, 173];
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Fault } from "../runtime/fault.ts";
 import type { Transport } from "../runtime/transport/port.ts";
 import { ZmqTransportFixture } from "../runtime/transport/testing/zmq_transport_fixture.ts";
@@ -6,7 +7,7 @@ import { pause } from "./support/eventually.ts";
 import { dial, frameOf, shakeHands, writeAll } from "./support/zmtp.ts";
 
 const DEADLINE_MS = 60_000;
-const CHILD = new URL("./transport_echo_child.ts", import.meta.url).pathname;
+const CHILD = fileURLToPath(new URL("./transport_echo_child.ts", import.meta.url));
 
 /** Starts another process with a transport at `bind`; resolves once it listens. */
 async function startEcho(bind: string) {

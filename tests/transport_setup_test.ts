@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Fault } from "../runtime/fault.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
@@ -21,7 +22,7 @@ function open(options: Partial<ZmqOptions>) {
   return openZmqTransport({ node, boot, bind: "127.0.0.1:0", clock: systemClock, ...options });
 }
 
-const CONFIG = new URL("../deno.json", import.meta.url).pathname;
+const CONFIG = fileURLToPath(new URL("../deno.json", import.meta.url));
 const keys = parseKeys(keyFileText(await newKeyPair()), "cluster.key", []);
 
 Deno.test("openZmqTransport() listens beyond this machine only with keys (transport.W3)", async () => {

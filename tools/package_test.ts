@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { factsOf } from "./rules/facts.ts";
 import { matchesAny, THIRD_PARTY_IMPORTERS } from "./rules/layers.ts";
 import { readSourceFiles } from "./rules/source_files.ts";
 
-const ROOT = new URL("..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const read = (name: string) => JSON.parse(Deno.readTextFileSync(ROOT + name));
 /** The parts of the package. */
 const PART = /^(actors|config|gateway|node|runtime|services)\/|^deps\.ts$/;

@@ -7,6 +7,7 @@ import type { ReadSubmission } from "../continuation/submit_call.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import type { HandlerPermissions } from "./define.ts";
 import type { NamedSecret } from "../secret/source.ts";
+import type { EgressSettings } from "./builtin/proxy.ts";
 import type { InlineRun } from "./inline.ts";
 import type { AttemptOrder } from "./port.ts";
 
@@ -26,6 +27,8 @@ export interface ExecutorOptions {
   readonly commandAllow: readonly string[];
   /** Allows `http` jobs to reach private, loopback and link-local addresses. */
   readonly httpAllowPrivate: boolean;
+  /** Whether `http` jobs go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings;
   /** Secrets that payloads of `http` and `command` jobs may name; absent: none. */
   readonly secrets?: Readonly<Record<string, NamedSecret>>;
   /**

@@ -4,6 +4,7 @@
  * @module
  */
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import type { JobService } from "../../services/jobs/service.ts";
@@ -26,7 +27,7 @@ export async function measureBacklogs(): Promise<string[]> {
 
 async function withNode(measure: (jobs: JobService) => Promise<string>): Promise<string> {
   const dir = await Deno.makeTempDir({ prefix: "orrery-bench-" });
-  const handlersDir = new URL("./handlers", import.meta.url).pathname;
+  const handlersDir = fileURLToPath(new URL("./handlers", import.meta.url));
   const node = await startNode({ store: `sqlite:${dir}/orrery.db`, handlersDir, slots: 100 });
   try {
     return await measure(node.jobs);

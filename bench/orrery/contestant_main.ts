@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import type { BenchJob, BenchPayload, Contestant } from "../contestant.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
@@ -17,7 +18,7 @@ const SCRAPE_EVERY_MS = 1_000;
 const [handler = "bench-inline", slots = "100", store = "", metrics = "on"] = Deno.args;
 const node = await startNode({
   store,
-  handlersDir: new URL("./handlers", import.meta.url).pathname,
+  handlersDir: fileURLToPath(new URL("./handlers", import.meta.url)),
   slots: Number(slots),
   metrics: metrics !== "off",
 });

@@ -2,10 +2,11 @@
  * Project: the handlers of this folder as a project of their own, with their packages.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { declaredPermissions } from "../../actors/executor/catalog/declared_permissions.ts";
 
-const HANDLERS = new URL("./handlers", import.meta.url).pathname;
-const PLAIN = new URL("./_plain.ts", import.meta.url).pathname;
+const HANDLERS = fileURLToPath(new URL("./handlers", import.meta.url));
+const PLAIN = fileURLToPath(new URL("./_plain.ts", import.meta.url));
 const BY_NPM = [
   "npm",
   "install",

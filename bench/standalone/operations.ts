@@ -2,6 +2,7 @@
  * Operations: how late jobs start during a rolling upgrade, and during a backup. The scenarios are those of the tests.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { backup } from "../../tests/scenarios/backup.ts";
 import { THERE_AND_BACK, upgrade } from "../../tests/scenarios/upgrade.ts";
 import type { CliOutcome } from "../../tests/support/cli.ts";
@@ -9,7 +10,7 @@ import { deliveryText } from "../../tests/support/delivery.ts";
 import { lagText } from "../../tests/support/start_lag_probe.ts";
 
 const JOBS_PER_SECOND = 500;
-const CLI = new URL("../../gateway/cli.ts", import.meta.url).pathname;
+const CLI = fileURLToPath(new URL("../../gateway/cli.ts", import.meta.url));
 
 /** Three nodes from the previous release to this one, and back. */
 export async function measureUpgrade(): Promise<string[]> {

@@ -4,11 +4,11 @@
  */
 import { UnsendableError } from "./failures.ts";
 
-/** The fields of a query. Fields that are undefined or null are left out. */
-export type Query = Readonly<Record<string, string | number | boolean | Date | null | undefined>>;
+/** The fields of a query. Those without a value are left out. */
+export type Query = Readonly<Record<string, string | undefined>>;
 
-/** `path` with the fields of `query` that have a value. */
-export function withQuery(path: string, query: Query): string {
+/** `path` with the fields of `query` that are neither undefined nor null. */
+export function withQuery(path: string, query: Readonly<Record<string, unknown>>): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value === undefined || value === null) continue;

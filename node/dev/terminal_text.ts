@@ -2,6 +2,7 @@
  * TerminalText: the output of `orrery dev`: lines of the node's log, and the progress of jobs.
  * @module
  */
+import { decodedUrl } from "../../actors/executor/attempt/stack_url.ts";
 import { styleText } from "node:util";
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
@@ -105,16 +106,10 @@ function endText({ error }: JobState, failed: readonly AttemptRecord[]): string 
 
 function errorText({ name, message, stack = "" }: ErrorReport): string {
   const frames = stack.split("\n").filter((line) => /^\s+at /.test(line)).slice(0, FRAMES_SHOWN);
-  return [`${name}: ${message}`, ...frames].join("\n").replaceAll(/file:\/\/\S+/g, pathOf);
-}
-
-/** A file's URL as a path that a terminal can open: `My Projects`, not `My%20Projects`. */
-function pathOf(url: string): string {
-  try {
-    return decodeURIComponent(url.slice("file://".length));
-  } catch {
-    return url; // An error's message may hold any text.
-  }
+  return [`${name}: ${message}`, ...frames].join("\n").replaceAll(
+    /file:\/\/\S+/g,
+    (url) => decodedUrl(url.slice("file://".length)),
+  );
 }
 
 function tookText(attempt: AttemptRecord | undefined): string {

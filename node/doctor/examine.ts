@@ -5,6 +5,7 @@
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
 import { checkCredentials } from "./credentials.ts";
 import { checkDisk } from "./disk.ts";
+import { checkEgress } from "./egress.ts";
 import { about, error, type Finding, NO_STORE, ok, warning } from "./finding.ts";
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
@@ -42,6 +43,7 @@ export async function* examine(
   if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, env["ORRERY_KEY"]?.trim()));
   yield* about("machine", checkLimits(config, limits));
   yield* about("machine", checkEnvironment(config, env));
+  yield* about("egress", checkEgress(config, env));
   if (rollback === false) return;
   const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);
   if (version === undefined) {

@@ -24,6 +24,7 @@ export function executorOptionsOf(
     heapMiB: executors.heapMiB,
     commandAllow: executors.command.allow,
     httpAllowPrivate: executors.http.allowPrivate === true,
+    egress: config.egress,
     secrets,
     node: node.id,
     boot,

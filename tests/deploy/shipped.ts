@@ -4,11 +4,12 @@
  */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { isInstalled } from "../../tools/programs.ts";
 import { LONG } from "../support/test_length.ts";
 
 /** The repository. */
-export const ROOT = new URL("../../", import.meta.url).pathname;
+export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** The text of a file of `deploy/`, with the changes that an operator would make; each must find its place. */
 export function shipped(path: string, changes: Readonly<Record<string, string>> = {}): string {

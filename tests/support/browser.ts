@@ -3,16 +3,17 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { BROWSER, findProgram } from "../../tools/programs.ts";
 import { HANGS_AFTER_MS } from "./eventually.ts";
 import { lockNetwork } from "./network_lock.ts";
 import { LONG } from "./test_length.ts";
 import type { Browser, Page } from "../browser/deps.ts";
 
-const AXE = new URL("./axe.min.js", import.meta.resolve("axe-core")).pathname;
+const AXE = fileURLToPath(new URL("./axe.min.js", import.meta.resolve("axe-core")));
 
 /** The folder for screenshots, in long tests, to be viewed. */
-const PICTURES = new URL("../../artefacts/dashboard/", import.meta.url).pathname;
+const PICTURES = fileURLToPath(new URL("../../artefacts/dashboard/", import.meta.url));
 
 /** Of every window, pixels. */
 const HEIGHT = 900;

@@ -8,6 +8,7 @@
  * tests.N2. Every wait has a bound, and fails with the expected condition and the node's last log lines.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { HANGS_AFTER_MS } from "./eventually.ts";
 
 /**
@@ -35,7 +36,7 @@ export interface LaunchOptions {
 }
 
 /** The folder of this source. */
-export const ROOT = new URL("../../", import.meta.url).pathname;
+export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const LINES_SHOWN = 20;
 
 /** A running or ended node. */

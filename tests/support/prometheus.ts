@@ -2,11 +2,12 @@
  * Prometheus: the real one, and its tool, for tests of metrics and rules.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { freePort } from "../../bench/harness/redis.ts";
 import { eventually } from "./eventually.ts";
 
 /** The files for operators. */
-export const DEPLOY = new URL("../../deploy/prometheus/", import.meta.url).pathname;
+export const DEPLOY = fileURLToPath(new URL("../../deploy/prometheus/", import.meta.url));
 /** Why a test is skipped. */
 export const NO_PROMETHEUS =
   "no promtool on this machine: tests of metrics with a real Prometheus are skipped (apt-get install prometheus)";

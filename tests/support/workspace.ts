@@ -5,6 +5,7 @@
  * or with the repository.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { Client } from "./client.ts";
 import { NodeProcess } from "./node_process.ts";
 import { LONG } from "./test_length.ts";
@@ -32,7 +33,7 @@ export interface StartOptions {
   readonly source?: string | undefined;
 }
 
-const HANDLERS = new URL("../handlers/", import.meta.url).pathname;
+const HANDLERS = fileURLToPath(new URL("../handlers/", import.meta.url));
 
 /** A test's folder and its nodes. */
 export class Workspace implements AsyncDisposable {

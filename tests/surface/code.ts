@@ -3,12 +3,13 @@
  * with their fields, headers, and environment variables.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { ts } from "../../tools/rules/deps.ts";
 import { readMembers } from "./members.ts";
 import { typesOf } from "./program.ts";
 import { NOTHING, type Shape, shapeOf } from "./shape.ts";
 
-const ROOT = new URL("../../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const IMPORTED = ["mod.ts", "node.ts", "gateway/client.ts"];
 const FOLDERS = ["actors", "config", "gateway", "node", "runtime", "services"];
 const FOR_TESTS = /_test\.ts$|\/testing\//;

@@ -10,7 +10,8 @@
  */
 import type { Clock } from "../../../runtime/clock.ts";
 import { isPublicAddress } from "../../executor/builtin/addresses.ts";
-import { AddressRefusedError } from "../../executor/builtin/http_request.ts";
+import { AddressRefusedError } from "../../executor/builtin/connection.ts";
+import type { EgressSettings } from "../../executor/builtin/proxy.ts";
 import type { HandlerContext } from "../../executor/define.ts";
 import type {
   AlertChannel,
@@ -40,6 +41,8 @@ export interface DeliveryOptions {
   readonly clock: Clock;
   readonly channels: () => Readonly<Record<string, AlertChannel>>;
   readonly secrets: SecretStore;
+  /** Whether requests go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings | undefined;
   /** Where people find the dashboard; null: nowhere. */
   readonly publicUrl: string | null;
   /** Those that were read so far. */
@@ -61,13 +64,14 @@ interface DeliveryAttempt {
   readonly keysFor: (keys: readonly string[]) => readonly string[];
   readonly ctx: DeliveryContext;
   readonly secrets: Secrets;
+  readonly egress: EgressSettings | undefined;
   readonly clock: Clock;
   readonly publicUrl: string | null;
 }
 
 /** The handler: `{channel, notice}` → what the receiver answered. */
 export function deliveryHandler(
-  { clock, channels, secrets, publicUrl, routingKeys }: DeliveryOptions,
+  { clock, channels, secrets, egress, publicUrl, routingKeys }: DeliveryOptions,
 ): (ctx: DeliveryContext, payload: unknown) => Promise<unknown> {
   return async (ctx, payload) => {
     const { channel: name, notice: notification, keys: openedBy } = payload as Delivery;
@@ -77,6 +81,7 @@ export function deliveryHandler(
     }
     const attempt: DeliveryAttempt = {
       ...{ notice: notification, openedBy, ctx, clock, publicUrl, secrets: new Secrets(secrets) },
+      egress,
       keysFor: (keys) => routingKeys.seen(receiverOf(name, channel), keys),
     };
     try {
@@ -94,7 +99,7 @@ function receiverOf(name: string, channel: AlertChannel): string {
 }
 
 async function deliver(channel: AlertChannel, attempt: DeliveryAttempt): Promise<unknown> {
-  const { notice: notification, secrets, clock, publicUrl, ctx: { signal } } = attempt;
+  const { notice: notification, secrets, egress, clock, publicUrl, ctx: { signal } } = attempt;
   switch (channel.type) {
     case "email":
       return await sendEmail(channel, attempt);
@@ -103,12 +108,19 @@ async function deliver(channel: AlertChannel, attempt: DeliveryAttempt): Promise
         clock,
         signal,
         secrets,
+        egress,
         publicUrl,
       });
     case "pagerduty":
       return await sendToPagerDuty(channel, attempt);
     default:
-      return await post(await httpMessage(channel, attempt), { channel, clock, signal, secrets });
+      return await post(await httpMessage(channel, attempt), {
+        channel,
+        clock,
+        signal,
+        secrets,
+        egress,
+      });
   }
 }
 
@@ -131,7 +143,7 @@ async function httpMessage(
  */
 async function sendToPagerDuty(
   channel: PagerDutyChannel,
-  { notice: notification, openedBy, secrets, clock, publicUrl, keysFor, ctx: { signal } }:
+  { notice: notification, openedBy, secrets, egress, clock, publicUrl, keysFor, ctx: { signal } }:
     DeliveryAttempt,
 ): Promise<unknown> {
   const link = linkOf(notification, publicUrl);
@@ -139,7 +151,11 @@ async function sendToPagerDuty(
   const keys = keysFor(await secrets.readAll(channel.routingKey)).map((key) => secrets.keep(key));
   const send = (routingKey: string) =>
     post(pagerDutyMessage(notification, { url, routingKey, link }), {
-      ...{ channel, clock, signal, secrets },
+      channel,
+      clock,
+      signal,
+      secrets,
+      egress,
     });
   const [present = ""] = keys;
   if (notification.status === "firing") return { ...await send(present), key: markOf(present) };

@@ -9,6 +9,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
 import { isPublicAddress } from "../../executor/builtin/addresses.ts";
 import { type Answer, performExchange } from "../../executor/builtin/http_request.ts";
+import type { EgressSettings } from "../../executor/builtin/proxy.ts";
 import type { Secrets } from "../../secret/secrets_driver.ts";
 import type { AlertChannel } from "../channel.ts";
 import type { HttpMessage } from "../channels/http_message.ts";
@@ -30,12 +31,14 @@ export interface PostRules {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly secrets: Secrets;
+  /** Whether requests go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings | undefined;
 }
 
 /** Sends `message`; resolves when it was taken, else rejects with a {@link DeliveryError} or a connection's error. */
 export async function post(
   { url, headers, body }: HttpMessage,
-  { channel: { allowPrivate, caFile }, clock, signal, secrets }: PostRules,
+  { channel: { allowPrivate, caFile }, clock, signal, secrets, egress }: PostRules,
 ): Promise<{ readonly status: number }> {
   const ca = caFile === undefined ? undefined : await secrets.text(caFile);
   const overdue = new AbortController();
@@ -45,6 +48,7 @@ export async function post(
     const answer = await performExchange({ url: new URL(url), method: "POST", headers, body }, {
       allows: (address) => allowPrivate || isPublicAddress(address),
       ...{ bodyBytesMax: ANSWER_BYTES_MAX, ca },
+      egress,
       signal: AbortSignal.any([signal, overdue.signal]),
     });
     if (answer.status >= 200 && answer.status < 300) return { status: answer.status };

@@ -20,6 +20,7 @@ import { RESEND_EVERY_MS } from "../channels/alertmanager.ts";
 import { decodeIncident, INCIDENT_KIND, statusLabel } from "../incident/codec.ts";
 import { notificationOf } from "../incident/notification_of.ts";
 import type { AlertNotification } from "../notification.ts";
+import type { EgressSettings } from "../../executor/builtin/proxy.ts";
 import { sendToAlertmanagers } from "./alertmanager_driver.ts";
 
 /** How long an end is repeated, ms: longer than a restart takes. */
@@ -33,6 +34,8 @@ export interface ResendOptions {
   readonly clock: Clock;
   readonly channels: () => Readonly<Record<string, AlertChannel>>;
   readonly secrets: SecretStore;
+  /** Whether requests go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings | undefined;
   readonly publicUrl: string | null;
   readonly system: () => Pick<ActorSystem, "find" | "readAll">;
   /** True while this node is the one that does it. */
@@ -140,16 +143,17 @@ export class ResendDriver {
     channel: AlertmanagerChannel,
     notices: readonly AlertNotification[],
   ): Promise<void> {
-    const { clock, log, publicUrl } = this.options;
+    const { clock, log, publicUrl, egress } = this.options;
     const secrets = new Secrets(this.options.secrets);
     const { signal } = this.#stop;
-    await sendToAlertmanagers(channel, notices, { clock, secrets, signal, publicUrl }).catch(
-      (error) => {
-        if (signal.aborted) return;
-        const problem = secrets.clean(error instanceof Error ? error.message : String(error));
-        const fields = { event: "alerts.resend", channel: name, problem };
-        log("warn", "alerts that go on could not be repeated", fields);
-      },
-    );
+    await sendToAlertmanagers(channel, notices, { clock, secrets, signal, publicUrl, egress })
+      .catch(
+        (error) => {
+          if (signal.aborted) return;
+          const problem = secrets.clean(error instanceof Error ? error.message : String(error));
+          const fields = { event: "alerts.resend", channel: name, problem };
+          log("warn", "alerts that go on could not be repeated", fields);
+        },
+      );
   }
 }

@@ -9,7 +9,7 @@
  */
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { isAddress } from "../../executor/builtin/addresses.ts";
-import { AddressRefusedError } from "../../executor/builtin/http_request.ts";
+import { AddressRefusedError } from "../../executor/builtin/connection.ts";
 import type { MailMessage } from "../channels/email.ts";
 import { DeliveryError, withHint } from "./delivery_error.ts";
 

@@ -64,7 +64,7 @@ export function isAddress(text: string): boolean {
 }
 
 /** Tells whether `text` is an address in `block`, such as `10.0.0.0/8`; false if either is unreadable. */
-function isInBlock(text: string, block: string): boolean {
+export function isInBlock(text: string, block: string): boolean {
   const address = parse(text);
   if (address === null || !ipaddr.isValidCIDR(block)) return false;
   const [first, bits] = ipaddr.parseCIDR(block);

@@ -11,18 +11,20 @@ import { commandHandler } from "./command.ts";
 import { httpHandler } from "./http.ts";
 import { echo, fail, noop, sleep } from "./simple.ts";
 import type { ProcessReaper } from "./process_reaper.ts";
+import type { EgressSettings } from "./proxy.ts";
 
 /** The operator's settings for built-in handlers. */
 export interface BuiltinSettings {
   readonly commandAllow: readonly string[];
   readonly httpAllowPrivate: boolean;
+  readonly egress?: EgressSettings;
   /** Secrets that payloads may name; absent: none. */
   readonly secrets?: Readonly<Record<string, NamedSecret>>;
 }
 
 /** The built-in handlers by name; `reaper` ends their programs. */
 export function builtins(
-  { commandAllow, httpAllowPrivate, secrets: named = {} }: BuiltinSettings,
+  { commandAllow, httpAllowPrivate, egress, secrets: named = {} }: BuiltinSettings,
   { clock, reaper }: { readonly clock: Clock; readonly reaper: ProcessReaper },
 ): ReadonlyMap<string, InlineRun> {
   const secrets = new JobSecrets(named, SECRET_STORE);
@@ -31,7 +33,7 @@ export function builtins(
     ["echo", echo],
     ["sleep", sleep],
     ["fail", fail],
-    ["http", httpHandler({ allowPrivate: httpAllowPrivate, clock, secrets })],
+    ["http", httpHandler({ allowPrivate: httpAllowPrivate, egress, clock, secrets })],
     ["command", commandHandler({ allow: commandAllow, reaper, secrets })],
   ]);
 }

@@ -17,6 +17,7 @@ import type { HandlerContext } from "../define.ts";
 import type { InlineRun } from "../inline.ts";
 import { RESULT_CHARS_MAX } from "../port.ts";
 import { isPublicAddress } from "./addresses.ts";
+import type { ConnectionRules } from "./connection.ts";
 import { type Answer, type Exchange, performExchange } from "./http_request.ts";
 import { readText, type TextAnswer } from "./answer/text.ts";
 import {
@@ -25,6 +26,7 @@ import {
   isRetryableStatus,
   readHttpPayload,
 } from "./http_rules.ts";
+import type { EgressSettings } from "./proxy.ts";
 import { invalid } from "./payload.ts";
 
 const REDIRECTS_MAX = 5;
@@ -54,8 +56,9 @@ class HttpStatusError extends Error {
 
 /** The handler; `allowPrivate` allows addresses in the operator's own network. */
 export function httpHandler(
-  { allowPrivate, clock, secrets }: {
+  { allowPrivate, egress, clock, secrets }: {
     readonly allowPrivate: boolean;
+    readonly egress: EgressSettings | undefined;
     readonly clock: Clock;
     readonly secrets: JobSecrets;
   },
@@ -76,7 +79,7 @@ export function httpHandler(
     });
     try {
       const signal = AbortSignal.any([ctx.signal, deadline.signal]);
-      const came = await perform(exchange, { allows, signal });
+      const came = await perform(exchange, { allows, egress, signal });
       const answer = withoutSecrets(await readText(came, { bytesMax: BODY_BYTES_MAX }), own);
       if (order.expects(answer.status)) return resultOf(answer);
       throw new HttpStatusError(answer, { expected: order.expected, nowMs: clock.wallMs() });
@@ -139,17 +142,10 @@ function headerText(text: string): string {
 }
 
 /** The exchange and its redirects, each one checked again. */
-async function perform(
-  first: Exchange,
-  { allows, signal }: { allows: (address: string) => boolean; signal: AbortSignal },
-): Promise<Answer> {
+async function perform(first: Exchange, rules: ConnectionRules): Promise<Answer> {
   let exchange = first;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
-    const answer = await performExchange(exchange, {
-      allows,
-      signal,
-      bodyBytesMax: BODY_BYTES_MAX,
-    });
+    const answer = await performExchange(exchange, { ...rules, bodyBytesMax: BODY_BYTES_MAX });
     const next = followRedirect(exchange, {
       status: answer.status,
       location: answer.headers.location,

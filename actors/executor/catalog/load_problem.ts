@@ -8,6 +8,7 @@
  */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { decodedUrl } from "../attempt/stack_url.ts";
 import { projectOf } from "../project/project.ts";
 import type { FoundModule } from "./catalog.ts";
 import type { ReadResult } from "./describe_files.ts";
@@ -34,9 +35,9 @@ interface Place {
 type Rule = readonly [RegExp, (found: readonly string[], install: string) => string];
 
 const NPM_INSTALL = "npm install ";
-const PLACE = /(?:\bat |\()(file:\/\/[^\s()]+?):(\d+):(\d+)/;
+const PLACE = /(?:\bat |\()(file:\/\/.+?):(\d+):(\d+)/;
 const PLACES = new RegExp(PLACE, "g");
-const EXECUTOR = new URL("..", import.meta.url).href;
+const EXECUTOR = decodedUrl(new URL("..", import.meta.url).href);
 const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, "g");
 /** The line of code that Deno shows with an error, and its hints. */
 const ADDITIONS = /\n\s*(\||\d+ \||hint:|at |\d+: )[\s\S]*$/;
@@ -85,7 +86,11 @@ export function loadProblem(
   const text = noise.reduce((left, part) => left.replace(part, ""), message).trim();
   const place = placeOf(error);
   const where = place ? ` (${place.file}, line ${place.line}, column ${place.column})` : "";
-  return `${tell(error, { message, text, install })}${where}`.replaceAll(rootOf(file), "");
+  const root = rootOf(file);
+  return `${tell(error, { message, text, install })}${where}`.replaceAll(root, "").replaceAll(
+    decodedUrl(root),
+    "",
+  );
 }
 
 function tell(
@@ -160,7 +165,7 @@ function placeOf({ message, stack = "" }: LoadError): Place | undefined {
     for (
       const [, file = "", line = "", column = ""] of text.replaceAll(COLOURS, "").matchAll(PLACES)
     ) {
-      if (!file.startsWith(EXECUTOR)) return { file, line, column };
+      if (!decodedUrl(file).startsWith(EXECUTOR)) return { file, line, column };
     }
   }
   return undefined;

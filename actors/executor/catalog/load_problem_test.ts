@@ -88,6 +88,8 @@ Deno.test("loadProblem() finds the place in the stack where the message has none
     loadProblem({ name: "TypeError", message: "x is null", stack }, FILE),
     "importing it failed: TypeError: x is null (_lib.ts, line 7, column 2)",
   );
+  const decoded = { name: "TypeError", message: "x is null", stack: decodeURI(stack) };
+  assert.match(loadProblem(decoded, FILE), / \(_lib\.ts, line 7, column 2\)$/);
 });
 
 Deno.test("loadProblem() names no place in the code that imports handlers", () => {

@@ -20,6 +20,7 @@ import { PrintedLines } from "../attempt/log.ts";
 import { AbortController, Error, List, Map, Promise } from "../attempt/primordials.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
+import { decodedUrl } from "../attempt/stack_url.ts";
 import type { HandlerContext } from "../define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
 import type { AttemptReport, StopReason, WireOrder, WorkerCommand } from "../pool/protocol.ts";
@@ -293,7 +294,9 @@ export class Runner {
   /** The one attempt whose handler's file the error's stack names. */
   #byStack(error: unknown): LiveAttempt | undefined {
     const { stack } = failed(error).error;
-    const named = this.#attempts().filter((attempt) => stack?.includes(attempt.order.moduleUrl));
+    const named = this.#attempts().filter(({ order: { moduleUrl } }) =>
+      stack?.includes(moduleUrl) || stack?.includes(decodedUrl(moduleUrl))
+    );
     return named.length === 1 ? named[0] : undefined;
   }
 

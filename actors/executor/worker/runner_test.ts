@@ -169,6 +169,17 @@ Deno.test("Runner assigns an error without context by its stack, and drops one w
   assert.match(JSON.stringify(outcomeOf(await collect())), /uncaught error: late/);
 });
 
+Deno.test("Runner finds a file with spaces in a stack, encoded or not", () => {
+  for (const folder of ["My%20caf%C3%A9", "My café"]) {
+    const { runner, start } = setup(() => new Promise(() => {}));
+    start(0, { moduleUrl: "file:///a.ts" });
+    start(1, { moduleUrl: "file:///My%20caf%C3%A9/b.ts" });
+    const stack = `Error: late\n    at file:///${folder}/b.ts:1:1`;
+    runner.uncaught(Object.assign(new Error("late"), { stack }), "uncaught error");
+    assert.equal(runner.load, 1, folder);
+  }
+});
+
 Deno.test("Runner calls a handler within its attempt's span, and within none if it is not traced", async () => {
   let active: string | undefined = "another's";
   const spans: CodeSpans = {

@@ -15,11 +15,9 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { Secrets, type SecretStore } from "../../secret/secrets_driver.ts";
 import { standardHeaders } from "../../alert/delivery/signature_driver.ts";
 import { isPublicAddress } from "../../executor/builtin/addresses.ts";
-import {
-  AddressRefusedError,
-  type Answer,
-  performExchange,
-} from "../../executor/builtin/http_request.ts";
+import { AddressRefusedError } from "../../executor/builtin/connection.ts";
+import { type Answer, performExchange } from "../../executor/builtin/http_request.ts";
+import type { EgressSettings } from "../../executor/builtin/proxy.ts";
 import { decodeEvent } from "../codec.ts";
 import type {
   DeliveryFailure,
@@ -55,6 +53,8 @@ export interface WebhookDeliveryOptions {
   readonly secrets: SecretStore;
   /** Lets receivers be on private and loopback addresses. */
   readonly allowPrivate: boolean;
+  /** Whether requests go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings | undefined;
   /** Holds a webhook back from its next wake-up while it is being sent for. */
   readonly admission: { begin(id: ActorId): boolean; end(id: ActorId): void };
   /** False: somebody else owns the webhook by now. */
@@ -152,7 +152,7 @@ export class WebhookDeliveryDriver {
   }
 
   async #send(message: WebhookMessageBody, spec: WebhookSpec): Promise<Outcome> {
-    const { clock, allowPrivate } = this.options;
+    const { clock, allowPrivate, egress } = this.options;
     const secrets = new Secrets(this.options.secrets);
     const overdue = new AbortController();
     const limit = clock.after(
@@ -169,13 +169,11 @@ export class WebhookDeliveryDriver {
       const answer = await performExchange({
         url,
         method: "POST",
-        headers: {
-          ...{ "content-type": contentType, "user-agent": "orrery" },
-          ...{ "content-length": String(new TextEncoder().encode(body).length), ...own },
-        },
+        headers: { "content-type": contentType, "user-agent": "orrery", ...own },
         body,
       }, {
         allows: (address) => allowPrivate || isPublicAddress(address),
+        egress,
         bodyBytesMax: ANSWER_BYTES_MAX,
         signal: overdue.signal,
       });
