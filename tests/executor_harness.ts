@@ -2,6 +2,7 @@
  * Harness: a real executor over a folder of handlers, with outcomes as promises, for the tests in this folder.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { orderOf } from "../actors/executor/testing/orders.ts";
 import { createExecutor } from "../actors/executor/executor.ts";
 import type { ExecutorOptions } from "../actors/executor/options.ts";
@@ -18,7 +19,7 @@ import { systemClock } from "../runtime/system/system_clock.ts";
 import { eventually } from "./support/eventually.ts";
 
 /** The handlers that the tests use. */
-export const HANDLERS_DIR = new URL("./executor_handlers", import.meta.url).pathname;
+export const HANDLERS_DIR = fileURLToPath(new URL("./executor_handlers", import.meta.url));
 
 /** An executor under test and what it reported. */
 export interface Harness {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { allLoaded, executorSuite, hostPids, withExecutor } from "./executor_harness.ts";
 
 const value = (outcome: { kind: string; result?: string }) => {
@@ -286,7 +287,7 @@ Deno.test("close ends running attempts as interrupted, and later ones, too", asy
 });
 
 Deno.test("the example handlers work as documented", async () => {
-  const handlersDir = new URL("../examples/handlers", import.meta.url).pathname;
+  const handlersDir = fileURLToPath(new URL("../examples/handlers", import.meta.url));
   await withExecutor({ handlersDir }, async ({ run, problems, steps, checkpoints }) => {
     assert.deepEqual(problems, []);
     assert.deepEqual(value(await run("hello", { to: "you" })), { greeting: "Hello, you!" });

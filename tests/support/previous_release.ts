@@ -2,11 +2,12 @@
  * PreviousRelease: the source of the release before this one, from git, with its packages.
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 /** Its version, and the commit of that. */
 export const PREVIOUS_VERSION = "0.1.0";
 const COMMIT = "09baf3a";
-const ROOT = new URL("../../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** False in a shallow clone, and without git. */
 export function hasPreviousRelease(): Promise<boolean> {
