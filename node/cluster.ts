@@ -188,7 +188,7 @@ export class NodeCluster {
     calls.serve(DRAIN, drain);
     queues.onChange((settings, version) => {
       const word: SettingsMessage = { settings, version };
-      for (const { boot } of this.#others()) calls.tell(boot, QUEUE, word);
+      for (const { boot } of this.#others()) void calls.askUntilHandled(boot, QUEUE, word);
     });
   }
 

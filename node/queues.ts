@@ -11,6 +11,7 @@ import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { OWN_PREFIX } from "../actors/alert/job_alert_events.ts";
 import { covers } from "../actors/ownership/ownership.ts";
+import { isQueuePattern } from "../actors/queue/pauses.ts";
 import { updatedQueue } from "../actors/queue/state.ts";
 import { Quotas } from "../actors/quota/quotas_driver.ts";
 import { slotsOf } from "../config/roles.ts";
@@ -72,7 +73,11 @@ export function applyQueues(
   for (const { name, slots } of slottedNamespaces(config)) {
     applyQueueSettings(parts, { ...defaultQueueSettings(groupQueue(name)), concurrency: slots }, 0);
   }
-  queues.onChange((settings, version) => applyQueueSettings(parts, settings, version));
+  queues.onChange((settings, version) => {
+    if (!isQueuePattern(settings.name)) return applyQueueSettings(parts, settings, version);
+    parts.slots.pauseWhere((line) => queues.pausedBy(queueOfLane(line) ?? "") !== undefined);
+    parts.system.capacityFreed();
+  });
 }
 
 /** Reads the settings periodically, for as long as the clock runs. */

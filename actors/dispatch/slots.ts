@@ -61,6 +61,7 @@ export class Slots {
 
   readonly #dedicated: ReadonlyMap<string, number>;
   #admission: Admission | null = null;
+  #isPausedWithOthers: (line: string) => boolean = () => false;
 
   /** `total`: the node's slots; `apart`: slots of queues that take none of these. */
   constructor(
@@ -91,6 +92,11 @@ export class Slots {
     this.#limits.set(line, limits);
   }
 
+  /** Also treats those queues as paused for which `isPaused` is true, whatever their own limits say. */
+  pauseWhere(isPaused: (line: string) => boolean): void {
+    this.#isPausedWithOthers = isPaused;
+  }
+
   /** Slots taken in a queue, in a key's lane, or in a group. */
   takenIn(name: string): number {
     return this.#in.get(name) ?? 0;
@@ -100,6 +106,7 @@ export class Slots {
   reserve(entry: DueEntry): AdmissionResult {
     const line = laneWithoutKey(entry.lane);
     if (!this.#hasRoom(line) || this.#reserved.has(entry.id)) return "no-queue";
+    if (this.#isPausedWithOthers(line)) return "no-queue";
     if (this.#limits.size > 0) {
       const groups = this.groupsOf(line);
       const limits = this.#limits.get(line) ?? OPEN;
@@ -127,7 +134,8 @@ export class Slots {
   isFull(entry: DueEntry): boolean {
     const line = laneWithoutKey(entry.lane);
     const limits = this.#limits.get(line) ?? OPEN;
-    const isFree = !limits.paused && concurrencyOf(entry.lane, limits) === null &&
+    const isFree = !limits.paused && !this.#isPausedWithOthers(line) &&
+      concurrencyOf(entry.lane, limits) === null &&
       !this.isLimited(line);
     return isFree && !this.#dedicated.has(line) && !this.#hasRoom(line) &&
       !this.#reserved.has(entry.id);

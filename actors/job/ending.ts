@@ -23,7 +23,8 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { AttemptKey, AttemptOutcome, ErrorReport } from "../executor/port.ts";
 import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
-import { decideRetry, underRules } from "./backoff.ts";
+import { decideRetry } from "./backoff.ts";
+import { withHandlerRules } from "./retry_policy.ts";
 import { encodeSpec } from "./codec.ts";
 import type { JobEffect } from "./messages.ts";
 import { postponedReport, resumesAtMs } from "../continuation/postponement.ts";
@@ -196,7 +197,7 @@ function attemptFailed(
   const { nowMs } = ending;
   const past = counted(ending, how, error);
   if (ending.job.spec.delivery === "at-most-once") return failed(ending, past, error);
-  const job = underRules(ending.job, retry);
+  const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;
   const failures = job.counted + 1 - spentBefore;
   const verdict = decideRetry(

@@ -12,6 +12,7 @@ import { API_KEY_KIND, decodeApiKey } from "../api_key/behaviour.ts";
 import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
+import { isQueuePattern } from "../queue/pauses.ts";
 import type { QueueState } from "../queue/state.ts";
 import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { recurrenceOf, type RecurrenceSpec } from "../schedule/recurrence/recurrence.ts";
@@ -103,6 +104,11 @@ const TABLE = {
     since: "0.2.0",
     title: "an API key that is made through the API",
     stored: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
+  },
+  "pause-all": {
+    since: "0.3.0",
+    title: "pausing all queues at once",
+    queue: ({ name, paused }) => paused && isQueuePattern(name),
   },
 } as const satisfies Record<string, Feature>;
 

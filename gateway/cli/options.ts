@@ -135,6 +135,7 @@ export const OPTIONS = {
   "text": list("COLUMN", "a column of a table that is text, whatever it holds"),
   "batch": text("N", "jobs per request"),
   "scopes": text("read,write,admin,metrics,alerts", "what the key may do"),
+  "namespace": text("NAME", "only the queue of this name, and those below it at a dot"),
   "namespaces": text("NAME,…", "only the queues of these names, and below them at a dot"),
   "handlers": text("NAME,…", "the only jobs that the key may have run"),
   "waiting-max": text("N", "so many jobs at most may wait when the key submits one"),

@@ -111,7 +111,7 @@ export class Queues {
     this.#requester = requester;
   }
 
-  /** `{queues}`: all that have jobs or settings, or are in the configuration. */
+  /** `{queues, paused}`: all that have jobs or settings, or are in the configuration. */
   async list(): Promise<Document> {
     return await this.#requester.call("GET", "/queues");
   }
@@ -124,6 +124,20 @@ export class Queues {
   /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
   async put(name: string, settings: Document): Promise<Document> {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
+  }
+
+  /** Pauses all queues, or those of a namespace, including later ones. Returns what is paused: `{all, namespaces}`. */
+  async pauseAll(
+    { namespace }: { readonly namespace?: string | undefined } = {},
+  ): Promise<Document> {
+    return await this.#requester.call("POST", "/queues/pause", { namespace });
+  }
+
+  /** Undoes {@link pauseAll}. Queues and namespaces that were paused by themselves stay paused. */
+  async resumeAll(
+    { namespace }: { readonly namespace?: string | undefined } = {},
+  ): Promise<Document> {
+    return await this.#requester.call("POST", "/queues/resume", { namespace });
   }
 }
 

@@ -6,7 +6,7 @@
  */
 import { type JobSpec, PAYLOAD_BYTES_MAX, QUEUE_DEFAULT, TAGS_MAX } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
-import { jobPolicy } from "../../actors/job/backoff.ts";
+import { jobPolicy } from "../../actors/job/retry_policy.ts";
 import type { JobTemplate } from "../../actors/schedule/spec.ts";
 import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";

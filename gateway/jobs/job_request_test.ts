@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { PAYLOAD_BYTES_MAX, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import { handlerPolicy } from "../../actors/job/backoff.ts";
+import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import { type JobRequest, jobRequestSchema, jobSpec } from "./job_request.ts";
 import { check } from "../schemas/validate.ts";
 

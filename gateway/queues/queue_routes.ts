@@ -1,5 +1,5 @@
 /**
- * Queue: `GET /queues`, `GET|PUT /queue/{name}`.
+ * Queue: `GET /queues`, `POST /queues/pause|resume`, `GET|PUT /queue/{name}`.
  *
  * Intuition: a PUT changes what it names and leaves the rest, so that pausing a queue does not need
  * to know its concurrency. Two PUTs at once may each miss the other's change of another field: the last
@@ -14,6 +14,12 @@ import {
   sameKeyLimits,
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
+import {
+  isQueuePattern,
+  namespaceOfPattern,
+  patternOver,
+  queuePattern,
+} from "../../actors/queue/pauses.ts";
 import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
@@ -23,9 +29,23 @@ import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
 import { queueSettingsSchema } from "./queue_settings.ts";
-import type { QueueSettings, QueueUse } from "../../services/jobs/service.ts";
+import type { JobService, QueueSettings, QueueUse } from "../../services/jobs/service.ts";
 
-const queuesResponseSchema = z.strictObject({ queues: z.array(queueResponseSchema) })
+const pausesSchema = z.strictObject({
+  all: z.boolean().meta({ description: "All queues are paused." }),
+  namespaces: z.array(z.string()).meta({ description: "The namespaces whose queues are paused." }),
+}).meta({ id: "QueuePauses" });
+
+const pauseRequestSchema = z.strictObject({
+  namespace: userDefinedName.optional().meta({
+    description: "Only the queue of this name, and those whose names continue it after a dot.",
+  }),
+}).meta({ id: "QueuePauseRequest" });
+
+const queuesResponseSchema = z.strictObject({
+  queues: z.array(queueResponseSchema),
+  paused: pausesSchema,
+})
   .meta({ id: "Queues" });
 
 const TOO_MANY_KEYS = `must be at most ${LIMITED_KEYS_MAX} in a queue: perKey limits all of them`;
@@ -34,7 +54,7 @@ const OLDER_NODE = "the limits of single keys were not stored: a node of an olde
 
 /** The routes. A queue that nobody has set or used has the default settings. */
 export function queueRoutes(): Route[] {
-  return [listRoute(), getRoute(), setRoute()];
+  return [listRoute(), getRoute(), setRoute(), pauseAllRoute(true), pauseAllRoute(false)];
 }
 
 function listRoute(): Route {
@@ -49,16 +69,16 @@ function listRoute(): Route {
     handle: async (_, { jobs }) => {
       const [known, counts] = await Promise.all([jobs.queueSettings(), jobs.counts()]);
       const byName = new Map(known.map((settings) => [settings.name, settings]));
+      const patterns = pausedPatterns(known);
       const queues = [];
       for (const name of [...new Set([...byName.keys(), ...counts.keys()])].sort()) {
-        if (name.startsWith(OWN_PREFIX)) continue;
+        if (name.startsWith(OWN_PREFIX) || isQueuePattern(name)) continue;
         const settings = byName.get(name) ?? defaultQueueSettings(name);
         const counted = { running: counts.get(name)?.get("running") ?? 0, starts: null };
-        queues.push(
-          view(settings, settings.rate === null ? counted : await jobs.queueUse(settings)),
-        );
+        const inUse = settings.rate === null ? counted : await jobs.queueUse(settings);
+        queues.push(view(settings, { inUse, patterns }));
       }
-      return { queues };
+      return { queues, paused: pausesView(patterns) };
     },
   });
 }
@@ -75,7 +95,7 @@ function getRoute(): Route {
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
     handle: async ({ params: { name } }, { jobs }) => {
       const settings = await jobs.queue(name);
-      return view(settings, await jobs.queueUse(settings));
+      return await currentView(settings, jobs);
     },
   });
 }
@@ -105,9 +125,50 @@ function setRoute(): Route {
       const settings = await jobs.setQueue(update);
       const wanted = updatedQueue({ ...update, keys: settings.keys });
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
-      return view(settings, await jobs.queueUse(settings));
+      return await currentView(settings, jobs);
     },
   });
+}
+
+function pauseAllRoute(paused: boolean): Route {
+  return route({
+    method: "POST",
+    path: paused ? "/queues/pause" : "/queues/resume",
+    access: { scope: "admin", over: "queues" },
+    id: paused ? "pauseQueues" : "resumeQueues",
+    tag: "queues",
+    summary: `${paused ? "Pause" : "Resume"} all queues, or all of a namespace`,
+    description: paused
+      ? "This includes queues that appear later. Running jobs continue, and new jobs are accepted."
+      : "Queues and namespaces that were paused by themselves stay paused.",
+    body: { schema: pauseRequestSchema, optional: true },
+    responses: {
+      200: { description: "What is paused now", schema: pausesSchema },
+      409: { description: "A node of an older version would ignore the pause" },
+    },
+    handle: async ({ body: { namespace } }, { jobs }) => {
+      await jobs.setQueue({ ...defaultQueueSettings(queuePattern(namespace)), paused });
+      return pausesView(pausedPatterns(await jobs.queueSettings()));
+    },
+  });
+}
+
+/** Sorted, so that wider patterns come first. */
+function pausedPatterns(known: readonly QueueSettings[]): string[] {
+  return known.filter(({ name, paused }) => paused && isQueuePattern(name)).map(({ name }) => name)
+    .sort();
+}
+
+function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> {
+  return {
+    all: patterns.includes(queuePattern()),
+    namespaces: patterns.flatMap((pattern) => namespaceOfPattern(pattern) ?? []),
+  };
+}
+
+async function currentView(settings: QueueSettings, jobs: JobService) {
+  const [inUse, known] = await Promise.all([jobs.queueUse(settings), jobs.queueSettings()]);
+  return view(settings, { inUse, patterns: pausedPatterns(known) });
 }
 
 /** `now` with what was asked for in its place. */
@@ -127,11 +188,19 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
   };
 }
 
-function view(settings: QueueSettings, inUse: QueueUse): z.output<typeof queueResponseSchema> {
+function view(
+  settings: QueueSettings,
+  { inUse, patterns }: { readonly inUse: QueueUse; readonly patterns: readonly string[] },
+): z.output<typeof queueResponseSchema> {
   const { name, paused, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
+  const pausedBy = patternOver(patterns, name);
   return {
-    ...{ name, paused, ...limitsView(settings), perKey: limitsView(perKey) },
+    name,
+    paused,
+    ...(pausedBy !== undefined && { pausedBy }),
+    ...limitsView(settings),
+    perKey: limitsView(perKey),
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     inUse,
   };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { teams } from "../auth/testing/teams.ts";
 import { queueResponseSchema } from "../schemas/responses.ts";
 import { setup } from "../testing/setup.ts";
 
@@ -66,10 +67,29 @@ Deno.test("PUT /queue/{name} changes the limits of the keys that it names, and G
   await put({ acme: { concurrency: 2 }, constructor: { rate } });
   await put({ acme: { rate } });
   const keys = { acme: { concurrency: 2, rate }, constructor: { concurrency: null, rate } };
-  assert.deepEqual((await ask("GET /queues")).json, { queues: [{ ...OPEN, keys }] });
+  assert.deepEqual((await ask("GET /queues")).json, {
+    queues: [{ ...OPEN, keys }],
+    paused: { all: false, namespaces: [] },
+  });
   const many = Object.fromEntries(Array.from({ length: 999 }, (_, n) => [`k${n}`, { rate }]));
   for (const wrong of [many, { "a b": { rate } }, { ["__proto__"]: { rate } }, { a: 2 }, []]) {
     assert.equal((await put(wrong)).status, 400);
   }
   assert.deepEqual((await put({ acme: null, constructor: { rate: null } })).json, OPEN);
+});
+
+Deno.test("a key with namespaces pauses only its own queues, and sees only the pauses that hold them", async () => {
+  const { ask } = await teams();
+  const post = (who: "blue" | "root", what: string, namespace?: string) =>
+    ask(who, `POST /queues/${what}`, { body: { namespace } });
+  assert.equal((await post("blue", "pause")).status, 403);
+  assert.equal((await post("blue", "pause", "red")).status, 403);
+  assert.equal((await post("root", "pause", "orrery.alerts")).status, 400);
+  await post("root", "pause", "red");
+  const own = await post("blue", "pause", "blue.eu");
+  assert.deepEqual(own.json, { all: false, namespaces: ["blue.eu"] });
+  await post("root", "pause");
+  assert.equal((await post("blue", "resume")).status, 403);
+  assert.deepEqual((await post("blue", "resume", "blue.eu")).json, { all: true, namespaces: [] });
+  assert.equal((await ask("blue", "GET /queue/blue")).json.pausedBy, "*");
 });

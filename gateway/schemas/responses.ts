@@ -27,6 +27,10 @@ const rate = z.strictObject({
 export const queueResponseSchema = z.strictObject({
   name: z.string(),
   paused: z.boolean(),
+  pausedBy: z.string().optional().meta({
+    description: "`*` while all queues are paused, `NAME.*` while those of its namespace are. " +
+      "It then starts no job, whatever `paused` says.",
+  }),
   concurrency: z.int().nullable(),
   rate,
   perKey: z.strictObject({ concurrency: z.int().nullable(), rate }),

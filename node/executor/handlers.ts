@@ -4,7 +4,7 @@
  */
 import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
 import type { HandlerInfo } from "../../actors/executor/port.ts";
-import { handlerPolicy } from "../../actors/job/backoff.ts";
+import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 
 /** Gives new jobs the retry rules of `handlers`, and lets the jobs run that waited for one of them. */

@@ -78,3 +78,28 @@ Deno.test("a throttle behind a rate limit keeps one job, and one in an open queu
   await node.pass("10m");
   assert.deepEqual(payloads(), ["other", 10, 21, 23]);
 });
+
+Deno.test("pausing all queues also holds new ones, and resuming leaves single queues and namespaces paused", async () => {
+  const { node, client, payloads } = setup();
+  await client.queues.put("own", { paused: true });
+  await client.queues.pauseAll({ namespace: "acme" });
+  assert.deepEqual(await client.queues.pauseAll(), { all: true, namespaces: ["acme"] });
+  const queues = ["acme", "acme.mail", "acmeplus", "default", "new", "own"];
+  const jobs = [];
+  for (const queue of queues) jobs.push(await client.submit("note", queue, { queue }));
+  await node.pass("5s");
+  assert.deepEqual(payloads(), []);
+  const waiting = { reason: "queue-paused", detail: "all queues are paused" };
+  assert.deepEqual((await jobs[4]!.get()).waiting, waiting);
+  const listed = (await client.queues.list()).queues as { name: string; pausedBy: string }[];
+  assert.deepEqual(listed.map((one) => [one.name, one.pausedBy]), queues.map((q) => [q, "*"]));
+
+  assert.deepEqual(await client.queues.resumeAll(), { all: false, namespaces: ["acme"] });
+  await node.pass("2s");
+  assert.deepEqual(payloads().sort(), ["acmeplus", "default", "new"]);
+  assert.match((await jobs[1]!.get()).waiting?.detail ?? "", /namespace "acme" are paused/);
+  assert.equal((await client.queues.get("acme.mail")).pausedBy, "acme.*");
+  await client.queues.resumeAll({ namespace: "acme" });
+  await node.pass("2s");
+  assert.deepEqual(payloads().sort(), queues.slice(0, 5));
+});

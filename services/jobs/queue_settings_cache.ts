@@ -15,6 +15,7 @@ import {
   QUEUE_KIND,
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
+import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
@@ -39,6 +40,7 @@ export interface NamespaceSlots {
 export class QueueSettingsCache {
   readonly #settings = new Map<string, QueueSettings>();
   readonly #versions = new Map<string, number>();
+  readonly #pausedPatterns = new Set<string>();
   readonly #listeners = new Set<Listener>();
 
   constructor(
@@ -65,7 +67,12 @@ export class QueueSettingsCache {
 
   /** Whether due jobs of the queue must wait. */
   isPaused(name: string): boolean {
-    return this.#settings.get(name)?.paused ?? false;
+    return this.#settings.get(name)?.paused === true || this.pausedBy(name) !== undefined;
+  }
+
+  /** The pattern by which the queue is paused together with others (actors/queue/pauses.ts); undefined: none. */
+  pausedBy(name: string): string | undefined {
+    return this.#pausedPatterns.size === 0 ? undefined : patternOver(this.#pausedPatterns, name);
   }
 
   /** Takes in committed settings, unless newer ones are known; listeners hear of them if they are news. */
@@ -76,6 +83,8 @@ export class QueueSettingsCache {
     this.#settings.set(name, settings);
     this.#versions.set(name, version);
     if (sameSettings(known, settings)) return;
+    if (isQueuePattern(name) && settings.paused) this.#pausedPatterns.add(name);
+    else this.#pausedPatterns.delete(name);
     for (const listener of this.#listeners) listener(settings, version);
   }
 

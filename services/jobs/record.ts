@@ -6,6 +6,7 @@ import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { limitsOfKey, ownLimits, type Refusal } from "../../actors/limiter/limits.ts";
+import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { JobRecord, JobWaitReason } from "./service.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
@@ -63,10 +64,18 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
   if (!waits || job.runAtMs > nowMs) return null;
   if (queues.isPaused(queue)) {
-    return { reason: "queue-paused", detail: `queue "${queue}" is paused` };
+    return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
   if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
   return waitingForRoom(job, context);
+}
+
+function pauseDetail(queue: string, pattern: string | undefined): string {
+  if (pattern === undefined) return `queue "${queue}" is paused`;
+  const namespace = namespaceOfPattern(pattern);
+  return namespace === undefined
+    ? "all queues are paused"
+    : `all queues of namespace "${namespace}" are paused`;
 }
 
 /** What was refused here lately says it; else the limits that there are. */

@@ -11,7 +11,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { changedPolicy } from "../backoff.ts";
+import { changedPolicy } from "../retry_policy.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";

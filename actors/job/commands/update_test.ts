@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { jobBehaviour } from "../behaviour.ts";
-import { handlerPolicy, underRules } from "../backoff.ts";
+import { handlerPolicy, withHandlerRules } from "../retry_policy.ts";
 import { decodeJob, encodeSpec } from "../codec.ts";
 import type { JobChanges } from "../spec.ts";
 import { update } from "./update.ts";
@@ -96,7 +96,7 @@ Deno.test("update() of the retries makes them the job's own: its handler's rules
   const job = jobIn("pending", { spec: specOf({ retry: handlerPolicy(rules) }), maxAttempts: 9 });
   for (const attempts of [5, 3]) {
     const { state } = update(job, { retry: { attempts } }, context);
-    assert.equal(underRules(state, rules).maxAttempts, attempts);
+    assert.equal(withHandlerRules(state, rules).maxAttempts, attempts);
   }
   assert.equal(update(job, { retry: rules }, context).state, job);
 });

@@ -5,20 +5,31 @@
 import { type Answer, readNumber, type RequestCommand, type Values } from "../command.ts";
 import { table } from "../table.ts";
 
-/** The list of queues. */
+/** All queues. */
 export const QUEUES_COMMAND: RequestCommand = {
-  summary: "list the queues and their limits",
-  examples: ["queues"],
-  request: () => ({
-    path: "/queues",
-    show: ({ queues }) =>
-      table(
-        (queues as QueueAnswer[]).map((one) => [
-          ...[one.name, one.paused ? "paused" : "open", String(one.inUse.running), limitsText(one)],
-        ]),
-        ["NAME", "STATE", "RUNNING", "LIMITS"],
-      ),
-  }),
+  summary: "list the queues and their limits, or pause or resume all of them",
+  examples: ["queues", "queues --pause", "queues --resume", "queues --pause --namespace billing"],
+  meanings: {
+    pause: "start no more jobs in any queue",
+    resume: "undo --pause; queues that were paused one by one stay paused",
+  },
+  options: ["pause", "resume", "namespace"],
+  request: (_, values) => {
+    const paused = pausedOf(values);
+    const { namespace } = values;
+    if (paused === undefined) {
+      if (namespace !== undefined) throw new Error("--namespace needs --pause or --resume");
+      return { path: "/queues", show: queuesText };
+    }
+    return {
+      method: "POST",
+      path: paused ? "/queues/pause" : "/queues/resume",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ namespace }),
+      show: (pauses) =>
+        pausesLines(pauses).join("\n") || "queues run, unless they were paused one by one",
+    };
+  },
 };
 
 /** One queue. */
@@ -52,24 +63,27 @@ export const QUEUE_COMMAND: RequestCommand = {
 
 /** The body of the request. Throws when an option cannot be read. */
 function settingsOf(values: Values): Record<string, unknown> {
-  if (values.pause === true && values.resume === true) {
-    throw new Error("--pause and --resume exclude each other");
-  }
+  const paused = pausedOf(values);
   const perKey = limitsOf(values["key-concurrency"], values["key-rate"], "key-");
   const limits = limitsOf(values.concurrency, values.rate, "");
   const key = values["for-key"];
   if (key !== undefined && Object.keys(limits).length === 0) {
     throw new Error("--for-key needs --concurrency or --rate");
   }
-  if (key !== undefined && (values.pause ?? values.resume) === true) {
+  if (key !== undefined && paused !== undefined) {
     throw new Error("--pause and --resume are for the whole queue: leave --for-key out");
   }
   return {
-    ...(values.pause === true && { paused: true }),
-    ...(values.resume === true && { paused: false }),
+    ...(paused !== undefined && { paused }),
     ...(key === undefined ? limits : { keys: { [key]: limits } }),
     ...(Object.keys(perKey).length > 0 && { perKey }),
   };
+}
+
+/** Undefined: neither --pause nor --resume was given. */
+function pausedOf({ pause, resume }: Values): boolean | undefined {
+  if (pause === true && resume === true) throw new Error("--pause and --resume exclude each other");
+  return pause === true ? true : resume === true ? false : undefined;
 }
 
 function limitsOf(
@@ -91,11 +105,31 @@ function readRate(option: string, text: string): { limit: number; per: string } 
   return { limit: readNumber(option, limit), per };
 }
 
-function queueText(answer: Answer): string {
-  const { name, paused, concurrency, rate, perKey, keys = {}, inUse } =
-    answer as unknown as QueueAnswer;
+/** Nodes before 0.3.0 send no `paused`. */
+function queuesText({ queues, paused = {} }: Answer): string {
+  const rows = (queues as QueueAnswer[])
+    .map((one) => [one.name, stateText(one), String(one.inUse.running), limitsText(one)]);
+  return [table(rows, ["NAME", "STATE", "RUNNING", "LIMITS"]), ...pausesLines(paused as Answer)]
+    .join("\n");
+}
+
+function pausesLines({ all, namespaces = [] }: Answer): string[] {
   return [
-    `${name}  ${paused ? "paused" : "open"}  ${limitsText({ concurrency, rate })}`,
+    ...(all === true ? ["all queues are paused"] : []),
+    ...(namespaces as string[]).map((name) => `the queues of namespace ${name} are paused`),
+  ];
+}
+
+function stateText({ paused, pausedBy }: QueueAnswer): string {
+  if (paused) return "paused";
+  return pausedBy === undefined ? "open" : `paused (${pausedBy === "*" ? "all" : pausedBy})`;
+}
+
+function queueText(answer: Answer): string {
+  const queue = answer as unknown as QueueAnswer;
+  const { name, concurrency, rate, perKey, keys = {}, inUse } = queue;
+  return [
+    `${name}  ${stateText(queue)}  ${limitsText({ concurrency, rate })}`,
     `each key  ${limitsText(perKey)}`,
     ...Object.entries(keys).map(([key, own]) => {
       const limits = {
@@ -123,6 +157,7 @@ interface LimitsAnswer {
 interface QueueAnswer extends LimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
+  readonly pausedBy?: string;
   readonly perKey: LimitsAnswer;
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };

@@ -15,6 +15,7 @@
 import type { JobChanges, JobSpec } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import { needsComparing } from "../../jobs/find/find_jobs.ts";
+import { isQueuePattern, patternOver, queuePattern } from "../../../actors/queue/pauses.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
 import type {
   CommandOutcome,
@@ -165,10 +166,19 @@ export class NamespacedJobs implements JobService {
   }
 
   async queueSettings(): Promise<readonly QueueSettings[]> {
-    return (await this.jobs.queueSettings()).filter(({ name }) => covers(this.namespaces, name));
+    const holdsOurs = (name: string) =>
+      isQueuePattern(name) && this.namespaces.some((own) => patternOver([name], own) !== undefined);
+    return (await this.jobs.queueSettings())
+      .filter(({ name }) => covers(this.namespaces, name) || holdsOurs(name));
   }
 
   async setQueue(settings: Parameters<JobService["setQueue"]>[0]): Promise<QueueSettings> {
+    if (settings.name === queuePattern()) {
+      throw new Refused(
+        "not-permitted",
+        "a key with namespaces can't pause or resume all queues: name one of its namespaces",
+      );
+    }
     assertInNamespaces(this.namespaces, settings.name);
     return await this.jobs.setQueue(settings);
   }
