@@ -55,10 +55,12 @@ export const EVENT_RETRY_MS = 2_000;
 
 /** Nesting of a job's JSON: deeper than anything real, far from any stack's end. */
 export const JSON_DEPTH_MAX = 64;
-/** Arrays and objects that are parsed at once: ~30 MB. A larger array of jobs is parsed job by job. */
-export const JSON_CONTAINERS_MAX = 500_000;
-/** Values of a request outside of its payloads, each of which a schema may find wrong: as many as fit in a usual body. */
-export const CHECKED_VALUES_MAX = BODY_BYTES_MAX / 2;
+/** Values of one body that are parsed: ~35 MB. A flow of the largest size can have no more. */
+export const JSON_VALUES_MAX = FLOW_BODY_BYTES_MAX / 2;
+/** The same of one job of an array, whose payload can have no more. An array with more is parsed job by job. */
+export const JOB_VALUES_MAX = PAYLOAD_BYTES_MAX + 1_000;
+/** Values of a request outside of its payloads, each of which a schema may find wrong: more than the largest flow has. */
+export const CHECKED_VALUES_MAX = 120_000;
 /** Problems named in one answer. */
 export const FIELD_ERRORS_MAX = 20;
 /** Characters of user text that an error repeats. */

@@ -17,8 +17,8 @@ import { GraphQLError } from "./deps.ts";
 
 /** Asks of one document under way: a page's nested fields would be hundreds, and each may read a page. */
 const CONCURRENT_REQUESTS_MAX = 4;
-/** The memory of a parsed array or object, bytes. */
-const CONTAINER_BYTES = 64;
+/** The memory of a parsed value beside its text, bytes. */
+const VALUE_BYTES = 32;
 
 /** Answers a request as if it had come over the caller's connection. */
 export type Dispatch = (request: Request) => Response | Promise<Response>;
@@ -62,7 +62,7 @@ export class InternalClient {
       const text = await response.text();
       if (response.status === 404 && orNull) return null;
       if (!response.ok) throw refused(text);
-      this.#readBytes += text.length + scanJson(text).containers * CONTAINER_BYTES;
+      this.#readBytes += text.length + scanJson(text).values * VALUE_BYTES;
       // A change that was made is always reported.
       if (ask.method === "GET") this.#checkReadBytes();
       return parseExact(text) as RestResponse;

@@ -10,7 +10,7 @@
  */
 import { parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
-import { JSON_CONTAINERS_MAX, JSON_DEPTH_MAX } from "../limits.ts";
+import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 
@@ -123,7 +123,8 @@ export function parseJson(
   readNumbers?: ReadNumbers,
 ): { readonly value: unknown } | Problem {
   const scan = scanJson(text);
-  return depthProblem(scan, depthMax) ?? parseScanned(text, scan, readNumbers);
+  return depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX) ??
+    parseScanned(text, scan, readNumbers);
 }
 
 /** The refusal of JSON that nests too deep; null when it does not. */
@@ -133,16 +134,19 @@ export function depthProblem({ depth }: JsonScan, depthMax: number): Problem | n
   return new Problem("invalid", `the body ${message}`, { errors: [{ path: "", message }] });
 }
 
-/** As {@link parseJson}, for text whose depth was checked. */
+/** The refusal of JSON that would take too much memory if it were parsed; null when it would not. */
+export function valuesProblem({ values }: JsonScan, valuesMax: number): Problem | null {
+  if (values <= valuesMax) return null;
+  const message = `must have at most ${valuesMax} values`;
+  return new Problem("too-large", `the JSON ${message}`, { errors: [{ path: "", message }] });
+}
+
+/** As {@link parseJson}, for text whose depth and size were checked. */
 export function parseScanned(
   text: string,
-  { containers, hasPlainNumbers }: JsonScan,
+  { hasPlainNumbers }: JsonScan,
   readNumbers: ReadNumbers = (text) => parseWithParts(text, "payload"),
 ): { readonly value: unknown } | Problem {
-  if (containers > JSON_CONTAINERS_MAX) {
-    const message = `must have at most ${JSON_CONTAINERS_MAX} arrays and objects`;
-    return new Problem("too-large", `the body ${message}`, { errors: [{ path: "", message }] });
-  }
   try {
     return { value: hasPlainNumbers ? JSON.parse(text) : readNumbers(text) };
   } catch (error) {

@@ -35,23 +35,29 @@ export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<
   if (values > CHECKED_VALUES_MAX) {
     return refused("", `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`);
   }
-  const result = schema.safeParse(
-    value,
-    values > FULLY_CHECKED_VALUES_MAX ? UNTIL_FIRST : MESSAGES,
-  );
+  let result: z.ZodSafeParseResult<Value>;
+  try {
+    result = schema.safeParse(value, values > FULLY_CHECKED_VALUES_MAX ? UNTIL_FIRST : MESSAGES);
+  } catch (error) {
+    // Zod passes all problems as the arguments of one call, which overflows the stack.
+    if (!(error instanceof RangeError) || values <= FULLY_CHECKED_VALUES_MAX) throw error;
+    return refused("", "has too many invalid values to list them");
+  }
   if (result.success) return { ok: true, value: result.data };
   const errors = result.error.issues.slice(0, FIELD_ERRORS_MAX).flatMap(fieldErrors);
   return { ok: false, errors: errors.slice(0, FIELD_ERRORS_MAX) };
 }
 
-/** How many values a schema may look at. None looks into a payload. */
+/** How many values a schema may look at. None looks into a payload, or into GraphQL's variables. */
 function valuesIn(value: unknown): number {
   if (typeof value !== "object" || value === null) return 1;
   let count = 1;
   if (Array.isArray(value)) { for (const item of value) count += valuesIn(item); }
   else {
     for (const name in value) {
-      count += name === "payload" ? 1 : valuesIn((value as Record<string, unknown>)[name]);
+      count += name === "payload" || name === "variables"
+        ? 1
+        : valuesIn((value as Record<string, unknown>)[name]);
     }
   }
   return count;

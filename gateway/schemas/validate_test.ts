@@ -18,7 +18,12 @@ Deno.test("check() doesn't look at every value of a huge request, and doesn't co
     ["tags[0]: must be of type string"],
     1,
   ]);
-  assert.match(errorsOf({ tags: many(CHECKED_VALUES_MAX) }).join(), /at most 262144 values/);
+  assert.match(errorsOf({ tags: many(CHECKED_VALUES_MAX) }).join(), /at most 120000 values/);
   assert.equal(looks, 0);
   assert.deepEqual(errorsOf({ tags: [], payload: many(CHECKED_VALUES_MAX) }), []);
+});
+
+Deno.test("check() refuses a request with more problems than Zod can collect", () => {
+  const schema = z.object({ tags: z.array(z.string().min(1).min(2).min(3)) });
+  assert.equal(check(schema, { tags: new Array(70_000).fill("") }).ok, false);
 });

@@ -35,10 +35,17 @@ export class JsonPart {
 export function parseWithParts(text: string, name: string): unknown {
   JSON.parse(text); // (json.T1)
   const { rest, parts } = cutMembers(text, name);
-  return JSON.parse(rest, (key, value) => {
-    const part = key === name && typeof value === "number" ? parts[value] : undefined;
-    return part === undefined ? value : new JsonPart(part);
-  });
+  const value: unknown = JSON.parse(rest);
+  // A reviver would take ten times as long.
+  for (const open = [value]; parts.length > 0 && open.length > 0;) {
+    const holder = open.pop();
+    if (typeof holder !== "object" || holder === null) continue;
+    for (const inner of Object.values(holder)) if (typeof inner === "object") open.push(inner);
+    const members = holder as Record<string, unknown>;
+    const part = typeof members[name] === "number" ? parts[members[name]] : undefined;
+    if (part !== undefined) members[name] = new JsonPart(part);
+  }
+  return value;
 }
 
 /** Cuts the members called `name` out of valid JSON, and puts the number of each in its place. */

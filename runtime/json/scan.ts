@@ -9,8 +9,8 @@
 export interface JsonScan {
   /** How deep arrays and objects nest; 0 for a bare value. */
   readonly depth: number;
-  /** Its arrays and objects. Parsed, each takes some 60 bytes, though it may be written in two. */
-  readonly containers: number;
+  /** About how many values it holds: its commas, arrays and objects. Parsed, each takes some 30 bytes. */
+  readonly values: number;
   /** The commas in the outermost array or object: one less than its items. */
   readonly outerCommas: number;
   /** JavaScript writes every number as it stands there: `JSON.stringify(JSON.parse(text))` changes none. */
@@ -35,7 +35,7 @@ const DIGITS_SAFE = 15;
 export function scanJson(text: string): JsonScan {
   let depth = 0;
   let deepest = 0;
-  let containers = 0;
+  let values = 0;
   let outerCommas = 0;
   let hasPlainNumbers = true;
   let mayLoseDigits = false;
@@ -44,9 +44,10 @@ export function scanJson(text: string): JsonScan {
     if (unit === QUOTE) {
       at = stringEnd(text, at);
     } else if (unit === 0x7b || unit === 0x5b) {
-      containers++;
+      values++;
       if (++depth > deepest) deepest = depth;
     } else if (unit === COMMA) {
+      values++;
       if (depth === 1) outerCommas++;
     } else if (unit === 0x7d || unit === 0x5d) {
       depth--;
@@ -61,7 +62,7 @@ export function scanJson(text: string): JsonScan {
       at = end - 1;
     }
   }
-  return { depth: deepest, containers, outerCommas, hasPlainNumbers, mayLoseDigits };
+  return { depth: deepest, values, outerCommas, hasPlainNumbers, mayLoseDigits };
 }
 
 /** The index of the quote that ends the string beginning at `start`; the text's end if there is none. */

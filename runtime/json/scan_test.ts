@@ -38,7 +38,7 @@ Deno.test("scanJson() tells whether a number may change its value in JavaScript"
   }
 });
 
-Deno.test("scanJson() counts containers and the outermost commas, outside of strings", () => {
-  const { containers, outerCommas } = scanJson('[{"a":[1,2],"b":"{,"}, "[,", -1, []]');
-  assert.deepEqual([containers, outerCommas], [4, 3]);
+Deno.test("scanJson() counts values and the outermost commas, outside of strings", () => {
+  const { values, outerCommas } = scanJson('[{"a":[1,2],"b":"{,"}, "[,", -1, []]');
+  assert.deepEqual([values, outerCommas], [9, 3]);
 });

@@ -8,14 +8,9 @@
 import { itemTexts } from "../../../runtime/json/part.ts";
 import { scanJson } from "../../../runtime/json/scan.ts";
 import { isDeeper } from "../../../runtime/json/text.ts";
-import { depthProblem, parseScanned, syntaxProblem } from "../../http/body.ts";
+import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
-import {
-  BULK_DEPTH_MAX,
-  BULK_ITEMS_MAX,
-  JSON_CONTAINERS_MAX,
-  JSON_DEPTH_MAX,
-} from "../../limits.ts";
+import { BULK_DEPTH_MAX, BULK_ITEMS_MAX, JOB_VALUES_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import type { BulkItem } from "./bulk_run.ts";
 
 const NO_ARRAY = invalid([{ path: "", message: "must be an array of jobs" }]);
@@ -35,7 +30,7 @@ export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem
   if (tooDeep !== null) return tooDeep;
   const isArray = /^\s*\[/.test(text);
   if (scan.outerCommas >= BULK_ITEMS_MAX) return isArray ? TOO_MANY : NO_ARRAY;
-  if (isArray && scan.containers > JSON_CONTAINERS_MAX) return oneAtATime(text);
+  if (scan.values > JOB_VALUES_MAX) return isArray ? oneAtATime(text) : NO_ARRAY;
   const parsed = parseScanned(text, scan);
   if (parsed instanceof Problem) return parsed;
   if (!Array.isArray(parsed.value)) return NO_ARRAY;
@@ -55,12 +50,15 @@ function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
     return syntaxProblem(error);
   }
   for (const item of items) {
-    const parsed = parseScanned(item, scanJson(item), JSON.parse);
-    if (parsed instanceof Problem && parsed.kind === "not-json") return parsed;
+    const scan = scanJson(item);
+    const parsed = scan.values > JOB_VALUES_MAX ? null : parseScanned(item, scan, JSON.parse);
+    if (parsed instanceof Problem) return parsed;
   }
   return lazily(items, (item) => {
     const scan = scanJson(item);
-    const parsed = scan.depth > JSON_DEPTH_MAX ? TOO_DEEP : parseScanned(item, scan);
+    const parsed = scan.depth > JSON_DEPTH_MAX
+      ? TOO_DEEP
+      : valuesProblem(scan, JOB_VALUES_MAX) ?? parseScanned(item, scan);
     return parsed instanceof Problem ? parsed : { ...parsed, chars: item.length };
   });
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../runtime/fault.ts";
-import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JSON_CONTAINERS_MAX } from "../../limits.ts";
+import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JOB_VALUES_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { flushPromises, setup, StreamReader } from "../../testing/setup.ts";
 
@@ -172,7 +172,7 @@ Deno.test("POST /jobs counts the items of an array before it parses them", async
 
 Deno.test("POST /jobs takes an array with very many objects one job at a time", async () => {
   const { ask, jobs } = setup();
-  const huge = `{"name":"b","payload":[${"{},".repeat(JSON_CONTAINERS_MAX)}{}]}`;
+  const huge = `{"name":"b","payload":[${"{},".repeat(JOB_VALUES_MAX)}{}]}`;
   const items = `{"name":"a","payload":[1.50,"],"]} , ${huge},\n7,{"name":"c"}`;
   for (
     const broken of [`[${items},]`, `[${items}`, `[${items}]]`, `[${items} 1]`, `[${items},{a}]`]
