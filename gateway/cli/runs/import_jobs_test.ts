@@ -4,6 +4,7 @@ import { ANONYMOUS_FULL_ACCESS } from "../../../services/access/permissions.ts";
 import { hashOfKey, KeyRing } from "../../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../../services/rates/rate_limiter_driver.ts";
 import { setup } from "../../testing/setup.ts";
+import { EXIT } from "../command.ts";
 import { execute } from "../execute.ts";
 import { fakeWorld } from "../testing/fake_world.ts";
 
@@ -183,4 +184,24 @@ Deno.test("import takes jobs that list prints, but for those that have begun", a
   const [before, after] = specs.map((spec) => ({ ...spec, fingerprint: null, traceId: null }));
   assert.deepEqual(after, before);
   assert.equal((await to.ask("GET /job/j2")).status, 404);
+});
+
+Deno.test("import gives ids in the order of the lines, across its batches", async () => {
+  const under = setup();
+  const numbers = Array.from({ length: 30 }, (_, at) => `${at}`);
+  const text = numbers.map((at) => `{"name":"a","payload":${at}}`).join("\n");
+  await imported(under, text, "--batch", "7");
+  const records = [...under.jobs.records.values()].sort((a, b) => a.id < b.id ? -1 : 1);
+  assert.deepEqual(records.map(({ job }) => job.spec.payload), numbers);
+});
+
+Deno.test("import names a job that may have been accepted, and doesn't count it as refused", async () => {
+  const statuses = [504, 401];
+  const { world, printed, complaints } = fakeWorld({
+    files: { jobs: '{"name":"a","id":"j1"}' },
+    fetch: () => Promise.resolve(new Response("no", { status: statuses.shift()! })),
+  });
+  assert.equal(await execute(["import", "jobs"], world, { version: "1" }), EXIT.unreachable);
+  assert.match(printed.join(), /0 refused {2}1 unknown/);
+  assert.deepEqual(complaints, ["line 1: it may have been accepted as job j1"]);
 });
