@@ -41,7 +41,14 @@ export function notificationsOf(
   return {
     watch,
     history: new HistoryDriver(parts),
-    webhooks: new NodeWebhooks({ settings: config.webhooks, egress, clock, report, system }),
+    webhooks: new NodeWebhooks({
+      settings: config.webhooks,
+      egress,
+      clock,
+      report,
+      system,
+      alone: parts.cluster === undefined,
+    }),
   };
 }
 

@@ -34,11 +34,16 @@ const RECEIVERS_MAX = 64;
 /** Bytes of a generated secret. */
 const SECRET_BYTES = 32;
 
+/** A node that is alone misses only a change whose outcome it didn't learn; it looks for one this often, ms. */
+const REREAD_ALONE_MS = 15_000;
+
 export interface NodeWebhooksOptions {
   readonly settings: Config["webhooks"];
   readonly egress: Config["egress"];
   readonly clock: Clock;
   readonly report: WebhookOptions["report"];
+  /** True: there are no other nodes. */
+  readonly alone: boolean;
   /** The runtime, which is created with parts of this object. */
   readonly system: () => NodeSystem;
 }
@@ -104,9 +109,9 @@ export class NodeWebhooks {
 
   /** Reads the webhooks now, and periodically. Rejects with a `Fault` if the first read fails. */
   async keepRead(): Promise<void> {
-    const { clock, system } = this.#options;
+    const { clock, system, alone } = this.#options;
     await this.#cache.load(system());
-    const again = () => clock.after(WEBHOOKS_REREAD_MS, reread);
+    const again = () => clock.after(alone ? REREAD_ALONE_MS : WEBHOOKS_REREAD_MS, reread);
     const reread = () => void this.#cache.load(system()).catch(() => {}).then(again);
     again();
   }

@@ -58,7 +58,11 @@ export async function oldestDue(
   front.entries.forEach(noteEntry);
   if (front.completeToMs < untilMs) {
     const behind = new Set([...pending, ...planned].filter((queue) => !oldest.has(queue)));
-    const { lanes, next } = await store.lanes({ after: null, limit: LANES_PAGE_MAX });
+    const { lanes, next } = await store.lanes({
+      after: null,
+      limit: LANES_PAGE_MAX,
+      due: { untilMs },
+    });
     await inGroups(lanes.filter((lane) => behind.has(queueOfLane(lane) ?? "")), async (lane) => {
       (await firstOfEachRank(store, { lane, untilMs })).forEach(noteEntry);
     });

@@ -29,6 +29,7 @@ import type { ShardId } from "../ids.ts";
 import {
   CLAIM_SHARDS_MAX,
   LAPSE_LOOK_MS,
+  SESSION_MARGIN_MS,
   SESSION_RENEW_MS,
   SESSION_TTL_MS,
   STORE_RETRY_MIN_MS,
@@ -37,6 +38,9 @@ import type { Claimant, Fence, Session, Store } from "../store/port.ts";
 import { Handover, type HandoverHooks } from "./handover_driver.ts";
 import { type NextOwnerOf, OwnedShards } from "./owned_shards.ts";
 import { Lease } from "./lease.ts";
+
+/** How often an idle node without peers renews its session, ms: twice within its lease. */
+const IDLE_RENEW_MS = (SESSION_TTL_MS - SESSION_MARGIN_MS) / 2;
 
 /** What ownership needs, and its callbacks. A loss means: drop the shard's actors without writing (shards.O2). */
 export interface OwnershipOptions extends HandoverHooks {
@@ -51,6 +55,8 @@ export interface OwnershipOptions extends HandoverHooks {
   readonly storeRolledBack?: (shards: readonly ShardId[]) => void;
   /** All fences and sessions, read with each renewal. Absent: this node is alone. */
   readonly observed?: (fences: readonly Fence[], seen: SessionsReading) => void;
+  /** True while this node is alone and has nothing to do: it then renews its session less often. */
+  readonly isIdle?: () => boolean;
   /** A session call failed or succeeded, or another process uses this node's name: for health and logs. */
   readonly health: (fault: Fault | null) => void;
 }
@@ -272,6 +278,7 @@ export class ShardOwnership {
     const others = await this.#observe({ storeNowMs, askedMs: beganMs });
     if (!this.#closed) await this.#takeMissing();
     void this.#handover.begin();
+    if (this.missing === 0 && this.#options.isIdle?.()) return IDLE_RENEW_MS;
     return Math.min(SESSION_RENEW_MS, lapseInMs(others, storeNowMs) + LAPSE_LOOK_MS);
   }
 

@@ -42,8 +42,11 @@ export class DueIndex {
   }
 
   /** See `Store.lanes`; lanes with keys by their names. Cost: O(lanes). */
-  lanes({ after, limit }: LanesQuery): LanesPage {
-    const all = [...this.#lanes.keys()];
+  lanes({ after, limit, due }: LanesQuery): LanesPage {
+    const untilMs = after === null ? due?.untilMs ?? Infinity : Infinity;
+    const all = [...this.#lanes]
+      .filter(([, ranks]) => [...ranks.values()].some(([first]) => first!.wakeAtMs <= untilMs))
+      .map(([lane]) => lane);
     const keyed = all.filter(hasKey).sort();
     if (after === null) {
       return { lanes: all.filter((lane) => !hasKey(lane)), next: keyed.length > 0 ? "" : null };

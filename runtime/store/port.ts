@@ -149,6 +149,11 @@ export interface LanesQuery {
   readonly after: string | null;
   /** About how many lanes with keys. */
   readonly limit: number;
+  /**
+   * A hint for the first page: only lanes with an actor of `shards` that wakes at or before `untilMs` are wanted, and
+   * further pages only if a lane with a key has one. A store may list others as well.
+   */
+  readonly due?: Pick<LaneQuery, "untilMs" | "shards">;
 }
 
 /** A page of lanes; `next` is null on the last one. */

@@ -125,7 +125,9 @@ export class NodeSystem implements ActorSystem {
       admission: options.admission,
       mayWake: () => this.mayWork,
       isActive: (id) => this.#directory.has(id),
-      ...(elsewhere !== undefined && { owned: () => this.#ownership.owned() }),
+      ...(elsewhere === undefined
+        ? { writes: () => this.#commits.counters.writes }
+        : { owned: () => this.#ownership.owned() }),
       activeCount: () => this.#directory.size,
       wake: (entry, settle) => this.#wakeMessages.wake(entry, settle),
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
@@ -341,6 +343,7 @@ export class NodeSystem implements ActorSystem {
       storeRolledBack: (shards) => this.#gained(shards),
       releasing: (shards) => this.#directory.retire(shards),
       quiet: () => this.#commits.quiet(),
+      isIdle: () => this.#wakeups.isIdle,
       ...(elsewhere !== undefined && {
         released: (shards, nextOwner) => elsewhere.released(shards, nextOwner),
         observed: (fences, seen) => elsewhere.observed(fences, seen),

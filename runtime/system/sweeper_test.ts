@@ -88,3 +88,16 @@ Deno.test("writes are not saved up while nothing has expired (system.W5)", async
   await clock.pass(SWEEP_EVERY_MS);
   assert.equal(sweeper.swept, SWEEP_ACTORS_MAX);
 });
+
+Deno.test("sweeps that find nothing become rare, until the node writes again", async () => {
+  const { clock, calls, node, sweeper } = setup(() => Promise.resolve(0));
+  sweeper.start();
+  await clock.pass(20_000);
+  calls.length = 0;
+  await clock.pass(60_000);
+  assert.equal(calls.length, 6);
+  node.writes++;
+  await clock.pass(2 * SWEEP_EVERY_MS);
+  assert.equal(calls.length, 8);
+  sweeper.close();
+});

@@ -141,6 +141,11 @@ export class NearWindow {
   markStale(): void {
     this.#rounds.wantSome();
     if (this.#rounds.hasKeys && this.#recent === "none") this.#recent = "wanted";
+    this.retryRefused();
+  }
+
+  /** Tries the lanes again that had no capacity. */
+  retryRefused(): void {
     this.#queues.capacityFreedInAll();
   }
 
@@ -280,7 +285,8 @@ export class NearWindow {
 
   #lanesRead(page: LanesPage & { readonly after: string | null }): void {
     const lanes = this.#rounds.choose(page, (lane) => this.#queues.hasEntries(lane));
-    this.#queues.lanesFound(lanes, { first: this.#rounds.read(page) });
+    const isAll = page.after === null && page.next === null;
+    this.#queues.lanesFound(lanes, { first: this.#rounds.read(page) || isAll });
   }
 
   #recentRead({ entries }: AnswerTo<"recent-read">): void {

@@ -8,6 +8,8 @@
  * rescan every `WINDOW_RESCAN_MS`. No due actor waits for another event.
  * wakeups.K2. What failed is not repeated at once: neither a wake-up that reached no actor, nor a read that returned
  *   nothing new.
+ * wakeups.K3. A node that is alone hears of every change of the index. While it is idle, only every
+ *   `IDLE_RESCANS_PER_READ`th rescan reads the store.
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
@@ -24,7 +26,7 @@ import {
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
-import type { Store } from "../store/port.ts";
+import type { LanesPage, LanesQuery, Store } from "../store/port.ts";
 import type { WakeAdmission } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
@@ -34,6 +36,12 @@ import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_ev
  * store commits the first half while the node works on the second, instead of each waiting for the other.
  */
 const PUMP_WAKES_MAX = 50;
+
+/** Rescans without a write, a wake-up or an incomplete read after which a node counts as idle. */
+const IDLE_AFTER_RESCANS = 3;
+const IDLE_RESCANS_PER_READ = 10;
+/** Up to this many due actors in lanes with keys are found by their time, so that the other such lanes cost nothing. */
+const KEYED_DUE_MAX = 256;
 
 export interface WakeupsOptions {
   readonly clock: Clock;
@@ -45,6 +53,8 @@ export interface WakeupsOptions {
   readonly isActive: (id: ActorId) => boolean;
   /** The shards whose actors this node wakes; absent: all. */
   readonly owned?: () => readonly ShardId[];
+  /** This node's writes so far; absent: other nodes write, too, so it is never idle (wakeups.K3). */
+  readonly writes?: () => number;
   /** Actors in memory. */
   readonly activeCount: () => number;
   /** Wakes an actor; `settle` is called once when the message was handled, or could not be delivered. */
@@ -64,6 +74,9 @@ export class WakeupsDriver {
   readonly #timers = new Map<"next" | "rescan" | "overdue", Timer>();
   /** Actors that could not be woken: left alone until the next rescan, which finds them again (wakeups.K2). */
   readonly #unreached = new Set<ActorId>();
+  /** Rescans since the last sign of work, and the writes at the latest of them. */
+  #quietRescans = 0;
+  #writes = 0;
   #nextAtMs = Infinity;
   #pumping = false;
   #closed = false;
@@ -79,9 +92,14 @@ export class WakeupsDriver {
     return this.#window.size;
   }
 
+  /** True while this node is alone and has had nothing to do for a few seconds. */
+  get isIdle(): boolean {
+    return this.#quietRescans >= IDLE_AFTER_RESCANS && this.#options.writes?.() === this.#writes;
+  }
+
   /** Starts reading the index and waking actors. */
   start(): void {
-    this.#every("rescan", WINDOW_RESCAN_MS, () => this.rescan());
+    this.#every("rescan", WINDOW_RESCAN_MS, () => this.#rescanInTurn());
     this.#every("overdue", OVERDUE_EVERY_MS, () => this.#tellOverdue());
     this.#feed({ kind: "tick" });
   }
@@ -126,6 +144,7 @@ export class WakeupsDriver {
 
   /** This node has gained shards, and wakes their actors, too. */
   gained(): void {
+    this.#quietRescans = 0;
     this.#feed({ kind: "gained" });
     this.rescan();
   }
@@ -140,6 +159,15 @@ export class WakeupsDriver {
     this.#closed = true;
     for (const timer of this.#timers.values()) timer.cancel();
     this.#timers.clear();
+  }
+
+  #rescanInTurn(): void {
+    const writes = this.#options.writes?.() ?? 0;
+    this.#quietRescans = writes === this.#writes ? this.#quietRescans + 1 : 0;
+    this.#writes = writes;
+    if (!this.isIdle || this.#quietRescans % IDLE_RESCANS_PER_READ === 0) return this.rescan();
+    this.#window.retryRefused(); // (wakeups.K3)
+    this.#feed({ kind: "tick" });
   }
 
   #pumpNow(): void {
@@ -178,6 +206,7 @@ export class WakeupsDriver {
   }
 
   #woken(entry: DueEntry, end: WakeEnd): void {
+    this.#quietRescans = 0; // The actor may still be due.
     this.#options.admission.wakeEnded(entry);
     if (end === "handled") this.#feed({ kind: "woken", id: entry.id, taken: entry });
     else this.#unreached.add(entry.id);
@@ -203,6 +232,7 @@ export class WakeupsDriver {
   }
 
   #readAgain(read: WindowRead): void {
+    this.#quietRescans = 0;
     this.#options.clock.after(
       STORE_RETRY_MIN_MS,
       () => this.#feed({ kind: "read-failed", read }),
@@ -215,7 +245,11 @@ export class WakeupsDriver {
     const shards = owned?.();
     const ours = shards === undefined ? {} : { shards };
     if (read.kind === "read-lanes") {
-      const page = await store.lanes({ after: read.after, limit: LANES_PAGE_MAX });
+      const page = await this.#lanes(read.after, {
+        untilMs: clock.wallMs() + ARM_AHEAD_MS,
+        ...ours,
+      });
+      if (page.next !== null) this.#quietRescans = 0;
       return { kind: "lanes-read", after: read.after, ...page };
     }
     if (read.kind === "read-recent") {
@@ -242,6 +276,7 @@ export class WakeupsDriver {
       // A repeated read would return the same until those actors have committed.
       if (entries.length === 0 && !whole) return null;
       const passedOver = found.find((entry, at) => entry !== entries[at]);
+      if (passedOver !== undefined) this.#quietRescans = 0;
       return {
         kind: "lane-read",
         lane: read.lane,
@@ -254,6 +289,17 @@ export class WakeupsDriver {
     const range = await store.dueBetween({ fromMs, untilMs, limit: this.#readMax, ...ours });
     // Includes actors in memory: the window knows whether their announced entries are newer (wakeups.W6).
     return { kind: "ahead-read", ...range };
+  }
+
+  /** A page of the lanes that may have something due. The first has those with keys, too, if they are few. */
+  async #lanes(after: string | null, due: NonNullable<LanesQuery["due"]>): Promise<LanesPage> {
+    const { store } = this.#options;
+    const page = await store.lanes({ after, limit: LANES_PAGE_MAX, due });
+    if (after !== null || page.next === null) return page;
+    const span = { fromMs: 0, untilMs: due.untilMs + 1, limit: KEYED_DUE_MAX };
+    const { entries, completeToMs } = await store.dueBetween({ ...due, ...span, keyed: true });
+    if (completeToMs < span.untilMs) return page;
+    return { lanes: [...new Set([...page.lanes, ...entries.map(({ lane }) => lane)])], next: null };
   }
 
   #tellOverdue(): void {

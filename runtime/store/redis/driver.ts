@@ -211,7 +211,14 @@ export class RedisStore implements Store {
   }
 
   /** Lanes with keys are listed group by group: the cursor is the group and Redis's own cursor. */
-  async lanes({ after, limit }: LanesQuery): Promise<LanesPage> {
+  async lanes({ after, limit, due }: LanesQuery): Promise<LanesPage> {
+    if (after === null && due !== undefined) {
+      const asked = this.#shardParts(due.shards ?? this.#shards)
+        .map(({ group, items }) => this.#group(group).dueLanes(due.untilMs, items));
+      const lanes = new Set((await allOf("lanes", asked, { writes: false })).flat());
+      const hasKeys = lanes.delete("");
+      return { lanes: [...lanes], next: hasKeys ? "0:0" : null };
+    }
     if (after === null) {
       const lanes = new Set((await this.#inAll("lanes", (group) => group.lanes())).flat());
       return { lanes: [...lanes], next: "0:0" };

@@ -8,6 +8,7 @@
 import APPLY from "./lua/apply.lua" with { type: "text" };
 import CREATED from "./lua/created.lua" with { type: "text" };
 import DUE from "./lua/due.lua" with { type: "text" };
+import DUE_LANES from "./lua/due_lanes.lua" with { type: "text" };
 import EXPIRED from "./lua/expired.lua" with { type: "text" };
 import FIND from "./lua/find.lua" with { type: "text" };
 import INDEX from "./lua/index.lua" with { type: "text" };
@@ -36,6 +37,7 @@ export const SCRIPTS = {
   find: PRELUDE + FIND,
   labels: PRELUDE + LABELS,
   due: PRELUDE + TIMES + DUE,
+  dueLanes: PRELUDE + DUE_LANES,
   lane: PRELUDE + TIMES + LANE,
   names: PRELUDE + NAMES,
   expired: PRELUDE + TIMES + EXPIRED,

@@ -6,7 +6,12 @@
  * @module
  */
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
-import { REDIS_FIND_VISITS_MAX, REDIS_PLACES_MAX, REDIS_READ_BYTES_MAX } from "../../limits.ts";
+import {
+  REDIS_ENTRIES_MAX,
+  REDIS_FIND_VISITS_MAX,
+  REDIS_PLACES_MAX,
+  REDIS_READ_BYTES_MAX,
+} from "../../limits.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type {
   AcquireOutcome,
@@ -173,6 +178,20 @@ export class StorageGroup implements LaneSource {
   /** The lanes without keys. */
   lanes(): Promise<readonly string[]> {
     return this.calls.command("lanes", (redis) => redis.hkeys(`${this.prefix}lanes`));
+  }
+
+  /** The lanes without keys that may have an actor of `shards` due by `untilMs`; and "" if a lane with a key may. */
+  async dueLanes(untilMs: number, shards: readonly ShardId[]): Promise<readonly string[]> {
+    const lanes: string[] = [];
+    for (let left = shards; left.length > 0;) {
+      const answer = await this.#run("lanes", "dueLanes", [
+        pack([untilMs, left, REDIS_ENTRIES_MAX]),
+      ]);
+      const [dealtWith, ...found] = answer as [number, ...Uint8Array[]];
+      lanes.push(...found.map((lane) => TEXT.decode(lane)));
+      left = left.slice(dealtWith);
+    }
+    return lanes;
   }
 
   /** About `limit` lanes with keys; `after` "0": from the start. */

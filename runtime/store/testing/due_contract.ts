@@ -22,6 +22,23 @@ export function dueContract(check: Check): void {
     assert.deepEqual(await lanesOf(store), ["default"]);
   });
 
+  check("lanes() can leave out the lanes that have nothing due yet", async (store) => {
+    await store.apply([
+      insert("a", { lane: "job/now", wakeAtMs: 5 }),
+      insert("b", { lane: "job/now", wakeAtMs: 900, rank: 9 }),
+      insert("c", { lane: "job/later", wakeAtMs: 900 }),
+      insert("d", { lane: "job/later/key", wakeAtMs: 7 }),
+    ]);
+    const dueBy = async (untilMs: number) => {
+      const { lanes, next } = await store.lanes({ after: null, limit: 9, due: { untilMs } });
+      return [...[...lanes].sort(), ...next === null ? [] : ["keys"]];
+    };
+    assert.deepEqual(await dueBy(4), []);
+    assert.deepEqual(await dueBy(5), ["job/now"]);
+    assert.deepEqual(await dueBy(7), ["job/now", "keys"]);
+    assert.deepEqual(await dueBy(900), ["job/later", "job/now", "keys"]);
+  });
+
   check(
     "lanes() names every lane in a round of pages, however many there are (store.S7)",
     async (store) => {

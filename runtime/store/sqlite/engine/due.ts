@@ -61,11 +61,14 @@ export class DueReads {
   }
 
   /** See `Store.lanes`; a page of lanes with keys ends with the last one's number. */
-  lanes({ after, limit }: LanesQuery): LanesPage {
+  lanes({ after, limit, due }: LanesQuery): LanesPage {
     if (after === null) {
-      const lanes = [...this.#lanes(0)].map((lane) => this.terms.word(lane));
-      const keyed = this.#nextLane.get(FIRST_KEYED)?.[0];
-      return { lanes, next: typeof keyed === "number" && keyed < 0 ? String(FIRST_KEYED) : null };
+      const untilMs = due?.untilMs ?? Number.MAX_SAFE_INTEGER - 1;
+      const isDue = (lane: number) =>
+        this.#ranks(lane).some((rank) => this.#until.get(lane, rank, 0, untilMs, 1) !== undefined);
+      const lanes = [...this.#lanes(0)].filter(isDue).map((lane) => this.terms.word(lane));
+      const keyed = this.#keyedBetween.get(0, untilMs + 1, 1);
+      return { lanes, next: keyed === undefined ? null : String(FIRST_KEYED) };
     }
     const lanes: string[] = [];
     let last = Number(after);
