@@ -3,6 +3,7 @@
  * @module
  */
 import { readCalendar } from "../actors/calendar/file.ts";
+import type { EventFilter } from "../actors/calendar/ics_filter.ts";
 import { plainly, TextError } from "../runtime/files/text.ts";
 import type { Problem } from "./relations.ts";
 
@@ -18,13 +19,14 @@ export interface CalendarFiles {
  * file, and may throw when it can't be read.
  */
 export function readCalendarFiles(
-  paths: Readonly<Record<string, string>>,
+  paths: Readonly<Record<string, string | { readonly file: string } & EventFilter>>,
   readFile: (path: string) => string | undefined,
 ): CalendarFiles {
   const calendars = new Map<string, readonly string[]>();
   const problems: Problem[] = [];
-  for (const [name, path] of Object.entries(paths)) {
-    const read = readOne(path, readFile);
+  for (const [name, given] of Object.entries(paths)) {
+    const { file: path, ...filter } = typeof given === "string" ? { file: given } : given;
+    const read = readOne(path, filter, readFile);
     if (typeof read !== "string") calendars.set(name, read);
     else problems.push({ path: `calendars.${name}`, message: `${path}: ${read}` });
   }
@@ -34,6 +36,7 @@ export function readCalendarFiles(
 /** The dates, or the problem. */
 function readOne(
   path: string,
+  filter: EventFilter,
   readFile: (path: string) => string | undefined,
 ): readonly string[] | string {
   let text: string | undefined;
@@ -44,6 +47,6 @@ function readOne(
     return `can't be read: ${error instanceof Error ? error.message : error}`;
   }
   if (text === undefined) return "there is no such file";
-  const read = readCalendar(path, text);
+  const read = readCalendar(path, text, filter);
   return read.ok ? read.dates : read.problem;
 }

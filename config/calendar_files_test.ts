@@ -28,3 +28,16 @@ Deno.test("readCalendarFiles() returns each file's dates, and all problems at on
     { path: "calendars.c", message: "locked.txt: can't be read: permission denied" },
   ]);
 });
+
+Deno.test("readCalendarFiles() chooses events of an .ics file", () => {
+  const text = [
+    "BEGIN:VCALENDAR",
+    "BEGIN:VEVENT\nDTSTART:20270101\nSUMMARY:New Year\nEND:VEVENT",
+    "BEGIN:VEVENT\nDTSTART:20270102T090000\nSUMMARY:Inventory\nEND:VEVENT",
+    "END:VCALENDAR",
+  ].join("\n");
+  const days = { file: "days.ics", include: { summary: ["New Year"] } };
+  assert.deepEqual([...readCalendarFiles({ days }, () => text).calendars], [["days", [
+    "2027-01-01",
+  ]]]);
+});

@@ -6,6 +6,7 @@
  * so.
  * @module
  */
+import { eventFilterShape } from "./event_filter.ts";
 import { z } from "../deps.ts";
 import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
@@ -180,8 +181,14 @@ const queue = z.strictObject({
 
 const queues = z.record(name(), queue).prefault({ default: {} });
 
-const calendars = field(z.record(name(), z.string().min(1)).default({}), {
-  description: "Files with dates that schedules can exclude, by the calendar's name.",
+const calendarFile = z.union([
+  z.string().min(1),
+  z.strictObject({ file: z.string().min(1), ...eventFilterShape }),
+]);
+
+const calendars = field(z.record(name(), calendarFile).default({}), {
+  description:
+    "Files with dates that schedules can exclude, by the calendar's name: a path, or `{file, include, exclude}`.",
   relation: "The same on all nodes.",
 });
 

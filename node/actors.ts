@@ -6,7 +6,7 @@ import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline
 import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
-import { flowBehaviour } from "../actors/flow/behaviour.ts";
+import { flowBehaviourWith } from "../actors/flow/behaviour.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
 import { FlowDriver } from "../actors/flow/flow_driver.ts";
 import type { FlowEffect } from "../actors/flow/messages.ts";
@@ -27,7 +27,7 @@ import {
   type ScheduleHooks,
 } from "../actors/schedule/behaviour.ts";
 import { SCHEDULE_KIND } from "../actors/schedule/codec.ts";
-import { kindOfObserver } from "../actors/schedule/ids.ts";
+import { kindOfObserver, scheduleActorId } from "../actors/schedule/ids.ts";
 import type { ScheduleEffect } from "../actors/schedule/messages.ts";
 import type { Recurrences } from "../actors/schedule/recurrence/recurrences.ts";
 import { ScheduleDriver } from "../actors/schedule/schedule_driver.ts";
@@ -140,15 +140,15 @@ export function hostActors(options: ActorsOptions): {
   system.register(sessionBehaviour, () => {});
   system.register(historyBehaviour, () => {});
   system.register(uniqueKeyBehaviour, performKeys(system));
-  const { reportMissed, reportPaused } = alerts;
+  const { report } = alerts;
   const beginTrace = traces?.beginTrace;
   const schedules = scheduleParts(system, {
-    ...{ clock, recurrences, reportMissed, reportPaused, beginTrace },
+    ...{ clock, recurrences, report, beginTrace },
     quotas,
     count: () => quotas.count(),
   });
   system.register(schedules.behaviour, schedules.perform);
-  system.register(flowBehaviour, performFlows(system, clock));
+  system.register(flowBehaviourWith(report), performFlows(system, clock));
   system.register(deadlineBehaviour, performDeadlines(system, { clock, admission: deadlines }));
   alerts.register(system, beginTrace);
   webhooks.register(system);
@@ -272,6 +272,11 @@ export function performFlows(system: NodeSystem, clock: Clock): Perform<FlowEffe
     clock,
     read: (ids) => system.readAll(ids),
     send: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),
+    notifySchedule: (scheduleId, jobId) =>
+      system.signal({ kind: SCHEDULE_KIND, id: scheduleActorId(scheduleId) }, {
+        kind: "job-over",
+        jobId,
+      }),
     sendToJob: (id, message, settle) =>
       system.signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
   });

@@ -9,7 +9,7 @@ import { DELIVERY_HANDLER, DELIVERY_QUEUE } from "../actors/alert/delivery/job.t
 import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
 import { RoutingKeys } from "../actors/alert/delivery/routing_keys.ts";
 import { SECRET_STORE, SecretMissingError, Secrets } from "../actors/secret/secrets_driver.ts";
-import type { AlertEvent } from "../actors/alert/event.ts";
+import type { AlertEvent, ReportEvents } from "../actors/alert/event.ts";
 import { incidentBehaviour } from "../actors/alert/incident/behaviour.ts";
 import { INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
 import { IncidentDriver } from "../actors/alert/incident/incident_driver.ts";
@@ -17,7 +17,6 @@ import { installationOf } from "../actors/alert/installation_driver.ts";
 import { alertEventsOf } from "../actors/alert/job_alert_events.ts";
 import { ALERT_OUTBOX, draftOfAlertEvents } from "../actors/alert/outbox.ts";
 import { type AlertRule, concerns } from "../actors/alert/rule.ts";
-import { missedEvent, pausedEvent } from "../actors/alert/schedule_alert_events.ts";
 import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
@@ -29,13 +28,13 @@ import { type DueReader, oldestDue } from "../actors/job/oldest_due_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
 import { outboxBehaviour } from "../actors/outbox/outbox.ts";
 import type { BeginTrace } from "../actors/trace/job_trace.ts";
-import type { ReportMissed, ReportPaused } from "../actors/schedule/context.ts";
+import type { ObservedMember } from "../actors/alert/monitor/node_monitor.ts";
+import { OPEN_GATE } from "../actors/versions/version_gate.ts";
+import { requireFeature } from "../services/versions/gated_services.ts";
 import { Alerts, type AlertService } from "../services/alerts/alert_service.ts";
-import type { ReducerContext } from "../runtime/actor/behaviour.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Fault } from "../runtime/fault.ts";
 import type { ActorId, InstanceId, ShardId } from "../runtime/ids.ts";
-import type { Draft } from "../runtime/snapshot.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import type { WakeAdmission } from "../runtime/wakeups/wake_admission.ts";
@@ -91,6 +90,12 @@ export class NodeAlerts {
     const { rules, channels } = this.#settings = new AlertSettingsService({
       ...options,
       clustered: options.cluster !== undefined,
+      checkRule: async ({ on }) => {
+        const versions = options.cluster?.versions ?? OPEN_GATE;
+        if (on.includes("schedule.failing")) {
+          await requireFeature({ versions, clock }, "failing-alert");
+        }
+      },
       prepare: () => this.#readInstallation(),
       changed: () => {
         this.#watch.useRules(this.#settings.rules());
@@ -126,7 +131,7 @@ export class NodeAlerts {
       if (events.length === 0) return undefined;
       const isSilent = this.#settings.silenceOf(failureOf(event.after) ?? "", nowMs) !== undefined;
       const heard = events.filter(({ kind }) => !isSilent || kind !== "job.failed");
-      const entries = this.#report(heard, { id, nextVersion, nowMs });
+      const entries = this.report(heard, { id, nextVersion, nowMs });
       return entries.length === 0 ? undefined : { entries };
     };
     return {
@@ -135,17 +140,15 @@ export class NodeAlerts {
     };
   }
 
-  /** The same for missed fires of schedules. */
-  readonly reportMissed: ReportMissed = (fires, context) =>
-    this.#report([missedEvent(fires, context)], context);
+  /** The same for the events of other actors. */
+  readonly report: ReportEvents = (events, context) => {
+    const rules = this.#settings.rules();
+    const concerning = events.filter((event) => rules.some((rule) => concerns(rule, event)));
+    return concerning.length === 0 ? [] : [draftOfAlertEvents(concerning, context)];
+  };
 
-  /** The same for schedules that paused after failures. */
-  readonly reportPaused: ReportPaused = (pause, context) =>
-    this.#report([pausedEvent(pause, context)], context);
-
-  /** The same for events of other actors. */
-  readonly reportEvent = (event: AlertEvent, context: ReducerContext) =>
-    this.#report([event], context);
+  /** The rules of the configuration and those that were set through the API. */
+  readonly rules = (): readonly AlertRule[] => this.#settings.rules();
 
   /** Registers the kinds of actors. Before the system's start. */
   register(
@@ -155,6 +158,8 @@ export class NodeAlerts {
     const { rules } = this.#settings;
     system.register(settingsBehaviour, (_, snapshot) => this.#settings.apply(snapshot));
     const incidents = new IncidentDriver({
+      clock: this.#options.clock,
+      members: () => this.#members(),
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: INCIDENT_KIND, id }, message),
     });
@@ -227,13 +232,9 @@ export class NodeAlerts {
     this.#watch.store(fault === null);
   }
 
-  #report(
-    events: readonly AlertEvent[],
-    context: Pick<ReducerContext, "id" | "nextVersion" | "nowMs">,
-  ): readonly Omit<Draft, "shard">[] {
-    const rules = this.#settings.rules();
-    const concerning = events.filter((event) => rules.some((rule) => concerns(rule, event)));
-    return concerning.length === 0 ? [] : [draftOfAlertEvents(concerning, context)];
+  #members(): readonly ObservedMember[] {
+    const { node, boot, cluster } = this.#options;
+    return cluster?.cluster.members() ?? [{ name: node, boot, state: "alive" }];
   }
 
   /** True for the one node that monitors for the whole cluster. */
@@ -243,14 +244,13 @@ export class NodeAlerts {
   }
 
   #makeWatch(): MonitorDriver {
-    const { clock, rules, node, boot, cluster, store, system } = this.#options;
-    const alone = [{ name: node, boot, state: "alive" }] as const;
+    const { clock, rules, node, boot, store, system } = this.#options;
     return new MonitorDriver({
       clock,
       rules,
       boot,
       node,
-      members: () => cluster?.cluster.members() ?? alone,
+      members: () => this.#members(),
       monitorsQueues: () => this.#watchesForAll,
       tallies: () => system().tallies(JOB_KIND),
       oldestDue: (query) => oldestDue(store, query),

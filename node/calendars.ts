@@ -56,8 +56,22 @@ export class NodeCalendars {
   ): Promise<void> {
     await this.cache.load(system);
     const again = () => clock.after(CALENDARS_REREAD_MS, reread);
-    const reread = () => void this.cache.load(system).catch(() => {}).then(again);
+    const reread = () => {
+      this.#logRunOut(clock.wallMs());
+      void this.cache.load(system).catch(() => {}).then(again);
+    };
     again();
+  }
+
+  #logRunOut(nowMs: number): void {
+    const today = new Date(nowMs).toISOString().slice(0, "yyyy-mm-dd".length);
+    for (const { name, lastDate } of this.cache.newlyRunOut(today)) {
+      this.options.log("warn", "all dates of a calendar that schedules exclude have passed", {
+        event: "calendar.expired",
+        calendar: name,
+        lastDate,
+      });
+    }
   }
 
   #read() {

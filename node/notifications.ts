@@ -37,7 +37,6 @@ export function notificationsOf(
     allowPrivate,
     egress,
   });
-  const report = watch.reportEvent;
   return {
     watch,
     history: new HistoryDriver(parts),
@@ -45,7 +44,7 @@ export function notificationsOf(
       settings: config.webhooks,
       egress,
       clock,
-      report,
+      report: (event, context) => watch.report([event], context),
       system,
       alone: parts.cluster === undefined,
     }),

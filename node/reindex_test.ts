@@ -77,7 +77,13 @@ function nodeOn(wire: ControlledStore, clock: VirtualClock) {
   );
   system.register(flowBehaviour, () => {});
   const ids = new IdMaker((count) => new Uint8Array(count));
-  const deps = { system, clock, ids, recurrences, calendars: { has: () => false } };
+  const deps = {
+    system,
+    clock,
+    ids,
+    recurrences,
+    calendars: { has: () => false, lastDateOf: () => undefined },
+  };
   const schedules = new NamespacedSchedules(createScheduleService(deps), ["red"]);
   const flows = new NamespacedFlows(createFlowService(deps), ["red"]);
   const seen = async () => {

@@ -91,7 +91,15 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
       refusalOf,
       submitted,
     }),
-    schedules: createScheduleService({ system, clock, ids, recurrences, calendars, quotas }),
+    schedules: createScheduleService({
+      system,
+      clock,
+      ids,
+      recurrences,
+      calendars,
+      quotas,
+      alertRules: watch.rules,
+    }),
     flows: createFlowService({ system, clock, ids, quotas }),
     calendars: createCalendarService({
       system,

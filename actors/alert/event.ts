@@ -5,6 +5,8 @@
  * labels that rules choose and group by. It says nothing about who is told: that is for rules and incidents.
  * @module
  */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import type { Draft } from "../../runtime/snapshot.ts";
 
 /** What can be alerted; rules name them in `on`. */
 export type AlertKind = typeof ALERT_KINDS[number];
@@ -21,6 +23,8 @@ export const ALERT_KINDS = [
   "schedule.missed",
   /** So many runs of a schedule failed in a row that it paused itself; resolved when it is resumed or deleted. */
   "schedule.paused",
+  /** `alertAfterFailures` runs of a schedule failed in a row; resolved by its next successful run. */
+  "schedule.failing",
   /** Too many due jobs of a queue wait, or the first of them for too long. */
   "queue.backlog",
   /** Too large a part of the jobs that end fail. */
@@ -55,6 +59,8 @@ export interface AlertEvent {
   readonly status: AlertStatus;
   /** True: it is wrong until an event says otherwise, however long nothing is heard. */
   readonly lasts?: true;
+  /** True for an end without a repair, such as a deletion: the incident is "Closed" instead of "Resolved". */
+  readonly closes?: true;
   /** What it is about: the id of a job or schedule, the name of a queue or node. */
   readonly subject: string;
   readonly labels: AlertLabels;
@@ -67,6 +73,12 @@ export interface AlertEvent {
   /** W3C traceparent of the job that it is about; absent: that is not traced. */
   readonly trace?: string;
 }
+
+/** Returns what a transition must insert to report its events: at most one outbox entry. Call it once per transition. */
+export type ReportEvents = (
+  events: readonly AlertEvent[],
+  context: Pick<ReducerContext, "id" | "nextVersion" | "nowMs">,
+) => readonly Omit<Draft, "shard">[];
 
 /** What ended in a queue on one node since it was last told: what failure rates are reckoned from. */
 export interface EndCounts {

@@ -10,6 +10,7 @@ import type { JobEvent } from "../job/events.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
 import { traceparentOf } from "../trace/job_trace.ts";
 import { type AlertEvent, type AlertKind, type AlertStatus, oneLine } from "./event.ts";
+import { RESOLVED_BY_SUCCESS } from "./schedule_alert_events.ts";
 
 /** What the queues and handlers of the program itself are called: `orrery.…`. */
 export const OWN_PREFIX = "orrery.";
@@ -21,21 +22,23 @@ const LASTING: ReadonlySet<AlertKind> = new Set(["schedule.missed", "sla.start"]
 export function alertEventsOf(
   { id, version, atMs, before, after }: JobEvent,
 ): readonly AlertEvent[] {
-  const { spec } = after;
+  // A purged job has lost its labels.
+  const job = after.purged ? before : after;
+  const { spec } = job;
   if (before === after || spec.queue.startsWith(OWN_PREFIX)) return []; // (alert.AE2)
   const events: AlertEvent[] = [];
   const trace = traceparentOf(spec);
-  const add = (kind: AlertKind, status: AlertStatus, message: string): void => {
+  const add = (kind: AlertKind, status: AlertStatus | "closed", message: string): void => {
     const schedule = spec.scheduleId;
-    const node = after.running?.node ?? after.attempts.at(-1)?.node;
+    const node = job.running?.node ?? job.attempts.at(-1)?.node;
     events.push({
       // A later job may have the same id, and reach the same version.
       id: `${id}/${after.createdAtMs}/${version}/${kind}/${status}`,
       kind,
-      status,
+      ...(status === "closed" ? { status: "resolved", closes: true } : { status }),
       ...(LASTING.has(kind) && status === "firing" && { lasts: true as const }),
       // A later run of a schedule mends what an earlier one missed.
-      subject: kind === "schedule.missed" ? schedule ?? id : id,
+      subject: kind.startsWith("schedule.") ? schedule ?? id : id,
       labels: {
         queue: spec.queue,
         name: spec.name,
@@ -48,6 +51,15 @@ export function alertEventsOf(
       ...(trace !== undefined && { trace }),
     });
   };
+  const why = after.purged ? "was deleted" : "was started anew";
+  if (after.purged && before.state === "failed") add("job.failed", "closed", `${spec.name} ${why}`);
+  for (const level of before.breached) {
+    const kind = kindOf(level, before);
+    if (after.breached.includes(level) || isMet(level, before) || kind === "schedule.missed") {
+      continue;
+    }
+    add(kind, "closed", `${spec.name} ${why}`);
+  }
   if (after.state === "failed" && before.state !== "failed") {
     add("job.failed", "firing", failureText(after));
   }
@@ -60,8 +72,9 @@ export function alertEventsOf(
     }
   }
   const hasSucceeded = after.state === "completed" && before.state !== "completed";
-  if (hasSucceeded && spec.scheduleId !== undefined && spec.sla.succeedWithinMs !== undefined) {
-    add("schedule.missed", "resolved", `${spec.name} has succeeded`);
+  // A flow reports the success of its run itself.
+  if (hasSucceeded && spec.scheduleId !== undefined && spec.flowId === undefined) {
+    for (const kind of RESOLVED_BY_SUCCESS) add(kind, "resolved", `${id} has succeeded`);
   }
   if (hasSucceeded && wasRetried(after)) {
     add("job.failed", "resolved", `${spec.name} has completed after a retry`);
@@ -76,7 +89,7 @@ function kindOf(level: ServiceLevel, { spec }: JobState): AlertKind {
 }
 
 /** Tells whether what was late is there now. */
-function isMet(level: ServiceLevel, job: JobState): boolean {
+export function isMet(level: ServiceLevel, job: JobState): boolean {
   switch (level) {
     case "start":
       return job.running !== null || job.attempts.length > 0 || job.finishedAtMs !== null;

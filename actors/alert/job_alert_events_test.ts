@@ -88,6 +88,7 @@ Deno.test("the next run of the schedule that succeeds mends the miss, however mu
   const events = alertEventsOf(jobEventOf({ id: "nightly@2", before, after }));
   assert.deepEqual(events.map(({ kind, status, subject }) => [kind, status, subject]), [
     ["schedule.missed", "resolved", "nightly"],
+    ["schedule.failing", "resolved", "nightly"],
   ]);
 });
 

@@ -61,6 +61,7 @@ export function linkOf(
       return of("jobs/", last.subject);
     case "schedule.missed":
     case "schedule.paused":
+    case "schedule.failing":
       return labels.schedule === undefined ? of("schedules") : of("schedules/", labels.schedule);
     case "queue.backlog":
     case "failure-rate":
@@ -83,6 +84,7 @@ const SEVERITIES: Readonly<Record<AlertKind, Severity>> = {
   "sla.finish": "warning",
   "schedule.missed": "error",
   "schedule.paused": "error",
+  "schedule.failing": "error",
   "queue.backlog": "warning",
   "failure-rate": "error",
   "node.lost": "critical",
@@ -108,6 +110,7 @@ const HEADLINES: Readonly<Record<AlertKind, string>> = {
   "sla.finish": "A job did not finish on time",
   "schedule.missed": "A scheduled run was missed",
   "schedule.paused": "A schedule was paused",
+  "schedule.failing": "A schedule keeps failing",
   "queue.backlog": "Jobs are waiting",
   "failure-rate": "Many jobs are failing",
   "node.lost": "A node is down",

@@ -4,7 +4,13 @@
  * Not here: how rules are read (config/alerts/), what an incident makes of its events (incident/).
  * @module
  */
-import type { AlertEvent, AlertKind, AlertLabels, LabelName } from "./event.ts";
+import {
+  type AlertEvent,
+  type AlertKind,
+  type AlertLabels,
+  LABEL_NAMES,
+  type LabelName,
+} from "./event.ts";
 import type { SilentSpan } from "./silence.ts";
 
 /** One rule, with every default filled in. */
@@ -49,6 +55,7 @@ const GROUPED_BY: Readonly<Record<AlertKind, readonly LabelName[]>> = {
   "sla.finish": BY_JOB,
   "schedule.missed": ["schedule"],
   "schedule.paused": ["schedule"],
+  "schedule.failing": ["schedule"],
   "queue.backlog": ["queue"],
   "failure-rate": ["queue"],
   "node.lost": ["node"],
@@ -66,6 +73,19 @@ export function concerns(
   return Object.entries(rule.match).every(([name, patterns]) => {
     const texts = name === "tag" ? tags : [labels[name as LabelName]];
     return texts.some((text) => text !== undefined && patterns.some((one) => fits(text, one)));
+  });
+}
+
+/** Tells whether `rule`, which may have changed, can still send events to an incident with this kind and labels. */
+export function coversIncident(
+  rule: AlertRule,
+  { kind, labels }: Pick<AlertEvent, "kind" | "labels">,
+): boolean {
+  return rule.on.includes(kind) && LABEL_NAMES.every((name) => {
+    const text = labels[name];
+    return text === undefined ||
+      groupingOf(rule, kind).includes(name) &&
+        (rule.match[name]?.some((pattern) => fits(text, pattern)) ?? true);
   });
 }
 

@@ -10,17 +10,12 @@ import { everyMinute, ID, MINUTE_MS, specOf } from "../schedule/testing/samples.
 import { Timetable } from "../schedule/timetable.ts";
 import type { AlertEvent } from "./event.ts";
 import { draftOfAlertEvents } from "./outbox.ts";
-import { missedEvent } from "./schedule_alert_events.ts";
 
 /** What a schedule brings about when it is woken `minutes` after its creation, with nobody there in between. */
 function wakeAfter(minutes: number, spec: ScheduleSpec, waiting: ScheduleState["waiting"] = []) {
   const behaviour = scheduleBehaviour(
     ({ jitterMs }, { id, anchorMs }) => new Timetable(everyMinute(anchorMs), { id, jitterMs }),
-    {
-      reportMissed: (fires, context) => [
-        draftOfAlertEvents([missedEvent(fires, context)], context),
-      ],
-    },
+    { report: (events, context) => [draftOfAlertEvents(events, context)] },
   );
   const draft = draftOfSchedule(spec, { id: ID, nowMs: NOW_MS });
   const begun = behaviour.decode({ ...draft, shard: 0 as ShardId, version: 1 });

@@ -3,13 +3,14 @@
  * whole-day events.
  *
  * Intuition: if a holiday is missed, a job runs on it. So a file with anything that cannot be parsed is refused, with
- * the line; only cancelled events are skipped.
+ * the line; only cancelled events, and those that a filter leaves out, are skipped.
  * Not here: reading files; the parts of iCalendar (ics.ts).
  * @module
  */
 import { LINE_END, trimmed } from "../../runtime/files/text.ts";
 import { CalendarTextError } from "./ics.ts";
-import { icsDays } from "./ics_days.ts";
+import { icsDays, icsEvents, type ListedEvent } from "./ics_days.ts";
+import type { EventFilter } from "./ics_filter.ts";
 import { CALENDAR_DATES_MAX, inOrder, isDate } from "./state.ts";
 
 /** The dates, in order, or the problem as text. */
@@ -21,24 +22,49 @@ export type CalendarRead =
  * Reads the text of a calendar file; its format follows from the file's extension: `.ics`, `.json`, `.csv` or `.txt`. 1
  * to `CALENDAR_DATES_MAX` dates.
  */
-export function readCalendar(path: string, text: string): CalendarRead {
+export function readCalendar(path: string, text: string, filter: EventFilter = {}): CalendarRead {
   try {
-    const dates = inOrder(datesOf(path, text.replace(/^\uFEFF/, "")));
+    const dates = inOrder(datesOf(path, withoutMark(text), filter));
     if (dates.length > CALENDAR_DATES_MAX) {
       return wrong(`has ${dates.length} dates; at most ${CALENDAR_DATES_MAX} are taken`);
     }
-    return dates.length > 0 ? { ok: true, dates } : wrong("has no date");
+    if (dates.length > 0) return { ok: true, dates };
+    return wrong(isFiltering(filter) ? "has no date among the chosen events" : "has no date");
   } catch (error) {
     if (error instanceof CalendarTextError) return wrong(error.message);
     throw error;
   }
 }
 
-function datesOf(path: string, text: string): Iterable<string> {
+/** The events of an `.ics` file; undefined for other formats. Throws {@link CalendarTextError}. */
+export function listEvents(
+  path: string,
+  text: string,
+  filter: EventFilter,
+): readonly ListedEvent[] | undefined {
+  return isIcs(path) ? icsEvents(withoutMark(text), filter) : undefined;
+}
+
+function isIcs(path: string): boolean {
+  return /\.ics$/i.test(path);
+}
+
+function isFiltering({ include, exclude }: EventFilter): boolean {
+  return Object.values({ ...include, ...exclude }).some((texts) => texts !== undefined);
+}
+
+function withoutMark(text: string): string {
+  return text.replace(/^\uFEFF/, "");
+}
+
+function datesOf(path: string, text: string, filter: EventFilter): Iterable<string> {
+  if (isFiltering(filter) && !isIcs(path)) {
+    throw new CalendarTextError("has no events to include or exclude: that needs an .ics file");
+  }
   const [, ending] = /\.([a-z]+)$/i.exec(path) ?? [];
   switch (ending?.toLowerCase()) {
     case "ics":
-      return icsDays(text);
+      return icsDays(text, filter);
     case "json":
       return fromJson(text);
     case "csv":

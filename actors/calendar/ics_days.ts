@@ -13,6 +13,13 @@ import { InvalidRuleError } from "../schedule/recurrence/occurrence.ts";
 import { parseRrule } from "../schedule/recurrence/rrule.ts";
 import { DAY_MS, timeZone } from "../schedule/recurrence/zone.ts";
 import { CalendarTextError, type IcsFile, parseIcs, type Property } from "./ics.ts";
+import {
+  checkIncluded,
+  type EventFilter,
+  type EventTexts,
+  isChosen,
+  textsOf,
+} from "./ics_filter.ts";
 import { CALENDAR_DATES_MAX } from "./state.ts";
 
 const REPEATS_FROM_MS = Date.UTC(2020, 0, 1);
@@ -22,12 +29,47 @@ const NEARLY_MS = 60_000;
 
 type Event = readonly Property[];
 
-/** The days of every event, in the file's order. Throws {@link CalendarTextError}. */
-export function* icsDays(text: string): Generator<string> {
+/** An event as users are shown it, so that they can choose. */
+export interface ListedEvent extends EventTexts {
+  /** Its first date; empty if it has none. */
+  readonly start: string;
+  readonly chosen: boolean;
+}
+
+/** All events that are not cancelled, also those whose days can't be read. Throws {@link CalendarTextError}. */
+export function icsEvents(text: string, filter: EventFilter): readonly ListedEvent[] {
+  const file = parseIcs(text);
+  return heldEvents(file).map((event) => {
+    const texts = textsOf(event);
+    return { start: startOf(event, file), ...texts, chosen: isChosen(texts, filter) };
+  });
+}
+
+function startOf(event: Event, file: IcsFile): string {
+  const start = find(event, "DTSTART");
+  if (start === undefined) return "";
+  try {
+    return new Date(dayOf(start.value.trim(), start, file)).toISOString().slice(
+      0,
+      "yyyy-mm-dd".length,
+    );
+  } catch {
+    return start.value.trim().replace(/^(\d{4})(\d\d)(\d\d).*/, "$1-$2-$3");
+  }
+}
+
+function heldEvents({ events }: IcsFile): readonly Event[] {
+  return events.filter((event) => valueOf(event, "STATUS")?.toUpperCase() !== "CANCELLED");
+}
+
+/** The days of every chosen event, in the file's order. Throws {@link CalendarTextError}. */
+export function* icsDays(text: string, filter: EventFilter = {}): Generator<string> {
   const file = parseIcs(text);
   const replaced = replacedDays(file);
-  for (const event of file.events) {
-    if (valueOf(event, "STATUS")?.toUpperCase() === "CANCELLED") continue;
+  const events = heldEvents(file);
+  checkIncluded(events.map(textsOf), filter);
+  for (const event of events) {
+    if (!isChosen(textsOf(event), filter)) continue;
     const start = find(event, "DTSTART");
     if (start === undefined) {
       throw new CalendarTextError("the event has no DTSTART", event[0]?.line);

@@ -13,6 +13,7 @@
  */
 import type { Behaviour, ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
+import type { ReportEvents } from "../alert/event.ts";
 import {
   decodeFlow,
   encodeFlow,
@@ -23,24 +24,33 @@ import {
 } from "./codec.ts";
 import { forget, forgottenOf } from "./forget.ts";
 import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
+import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
 import { type FlowStep, FlowTransition } from "./transition.ts";
 
-/** The flow as a kind of actor. */
-export const flowBehaviour: Behaviour<FlowState, FlowMessage, FlowReply, FlowEffect> = {
-  kind: FLOW_KIND,
-  decode: decodeFlow,
-  encode: encodeFlow,
-  receive,
-  cached: true,
-  wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-  adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
-  reindexes: {
-    among: FLOW_STATES.map(flowStateLabel),
-    isOld: isWithoutQueue,
-    message: { kind: "reindex" },
-  },
-};
+/** The flow as a kind of actor; `report` takes the alert events of scheduled flows. */
+export function flowBehaviourWith(
+  report: ReportEvents,
+): Behaviour<FlowState, FlowMessage, FlowReply, FlowEffect> {
+  return {
+    kind: FLOW_KIND,
+    decode: decodeFlow,
+    encode: encodeFlow,
+    receive: (flow, message, context) =>
+      withScheduleDuties(receive(flow, message, context), flow, { context, report }),
+    cached: true,
+    wakes: { wake: () => ({ kind: "wake" }), overdue: null },
+    adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
+    reindexes: {
+      among: FLOW_STATES.map(flowStateLabel),
+      isOld: isWithoutQueue,
+      message: { kind: "reindex" },
+    },
+  };
+}
+
+/** The same without alerts. */
+export const flowBehaviour = flowBehaviourWith(() => []);
 
 function receive(flow: FlowState, message: FlowMessage, context: ReducerContext): FlowStep {
   const turn = new FlowTransition(flow, context);

@@ -19,6 +19,7 @@ import { flowActorId } from "./ids.ts";
 import {
   EDGE_POLICIES,
   type FlowEdge,
+  type FlowFire,
   type FlowJob,
   type FlowJobPlan,
   type FlowNode,
@@ -38,13 +39,17 @@ export const LABEL_UNDER_WAY = "ended=no";
 type Head = Omit<FlowState, "spec" | "graph" | "createdAtMs">;
 /** A job's length in the body, 1 when its time is relative, and 1 when its payload was dropped. */
 type Cut = readonly [number, 0 | 1, 1?];
-/** n nodes: key, cut, edges (parent × 3 + policy) · f policy · c callback · k retention · i fingerprint */
+/**
+ * n nodes: key, cut, edges (parent × 3 + policy) · f policy · c callback · k retention · i fingerprint ·
+ * s the schedule's fire, which 0.2.0 ignores
+ */
 interface Shape {
   readonly n: readonly (readonly [string, Cut, readonly number[]])[];
   readonly f: number;
   readonly c: Cut | null;
   readonly k: readonly [number, number];
   readonly i: string | null;
+  readonly s?: FlowFire;
 }
 
 /** The label of flows in one state. */
@@ -52,14 +57,10 @@ export function flowStateLabel(state: FlowStateName): string {
   return `state=${state}`;
 }
 
-/** The draft of a flow at `nowMs`: it is woken at once, or at `beginAtMs`, and creates its first jobs. */
+/** The draft of a flow at `nowMs`: it is woken at once, or when its fire is due, and creates its first jobs. */
 export function draftOfFlow(
   plan: FlowPlan,
-  { id, nowMs, beginAtMs = nowMs }: {
-    readonly id: string;
-    readonly nowMs: number;
-    readonly beginAtMs?: number;
-  },
+  { id, nowMs }: { readonly id: string; readonly nowMs: number },
 ): Omit<Draft, "shard"> {
   const spec = specOf(plan, nowMs);
   const flow: Omit<FlowState, "graph"> = {
@@ -68,7 +69,7 @@ export function draftOfFlow(
     state: "running",
     nodes: "w".repeat(spec.nodes.length),
     run: 1,
-    wakeAtMs: beginAtMs,
+    wakeAtMs: Math.max(nowMs, plan.fire?.dueAtMs ?? nowMs),
     quiet: 0,
     endedAtMs: null,
   };
@@ -89,6 +90,14 @@ export function readFlowJob(
   return decodeBody(text, relative ? nowMs : createdAtMs);
 }
 
+/** The flow's first job, which has its schedule's id and stands for it in lists and alerts. */
+export function firstJobOf(
+  { spec, createdAtMs }: Pick<FlowState, "spec" | "createdAtMs">,
+): JobSpec {
+  const [first] = spec.nodes as [FlowNode, ...FlowNode[]];
+  return readFlowJob(first.job, { createdAtMs, nowMs: createdAtMs });
+}
+
 /** Reads a flow's snapshot; throws a `corrupt` fault. */
 export function decodeFlow(snapshot: Snapshot): FlowState {
   try {
@@ -103,11 +112,12 @@ export function decodeFlow(snapshot: Snapshot): FlowState {
 
 /** Writes the part of a flow that changes with every step. */
 export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
-  const { state, nodes, run, wakeAtMs, quiet, endedAtMs, taken, by } = flow;
+  const { state, nodes, run, wakeAtMs, quiet, endedAtMs, taken, by, late } = flow;
   const head: Head = {
     ...{ state, nodes, run, wakeAtMs, quiet, endedAtMs },
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
+    ...(late && { late }),
   };
   return { head: JSON.stringify(head), index: indexingOf(flow) };
 }
@@ -122,6 +132,7 @@ export function encodeFlowBody(spec: FlowSpec): string {
     c: spec.callback && cutOf(spec.callback),
     k: [spec.retention.completedMs, spec.retention.failedMs],
     i: spec.fingerprint,
+    ...(spec.fire && { s: spec.fire }),
   };
   const text = JSON.stringify(shape);
   return `[${[text.length, text, ...jobs.map(({ text }) => text)].join(",")}]`;
@@ -152,6 +163,7 @@ function decodeFlowBody(body: string): FlowSpec {
     callback: shape.c && jobOf(shape.c),
     retention: { completedMs, failedMs },
     fingerprint: shape.i,
+    ...(shape.s && { fire: shape.s }),
   };
 }
 
@@ -174,6 +186,7 @@ function specOf(plan: FlowPlan, nowMs: number): FlowSpec {
     nodes: nodes.map((node) => ({ key: node.key, edges: node.edges, job: keep(node) })),
     callback: callback && keep(callback),
     ...{ onFailure, retention, fingerprint },
+    ...(plan.fire && { fire: plan.fire }),
   };
 }
 
@@ -199,19 +212,20 @@ function policyOf(number: number) {
 
 /** A flow is indexed by the queue of its first job: a caller who may see all jobs may see that one. */
 function indexingOf(
-  { state, spec, createdAtMs, wakeAtMs, endedAtMs }: Omit<FlowState, "graph">,
+  flow: Omit<FlowState, "graph">,
 ): Indexing {
+  const { state, spec, wakeAtMs, endedAtMs } = flow;
   const { completedMs, failedMs } = spec.retention;
   const keptMs = state === "completed" ? completedMs : failedMs;
-  const [first] = spec.nodes as [FlowNode, ...FlowNode[]];
-  const { queue } = readFlowJob(first.job, { createdAtMs, nowMs: createdAtMs });
+  const { queue } = firstJobOf(flow);
   const labels = [flowStateLabel(state), label.queue(queue)];
   if (!hasEnded(state)) labels.push(LABEL_UNDER_WAY);
   return {
     wakeAtMs,
     lane: FLOW_LANE,
     rank: 0,
-    expireAtMs: endedAtMs === null ? null : endedAtMs + keptMs,
+    // A failed flow still wakes up for its deadline.
+    expireAtMs: endedAtMs === null || wakeAtMs !== null ? null : endedAtMs + keptMs,
     labels,
     tally: tallyOf(queue, state),
   };

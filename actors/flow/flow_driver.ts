@@ -45,6 +45,8 @@ export interface FlowDriverOptions {
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   /** Sends a flow a message about its own work. */
   readonly send: (flow: ActorId, message: FlowMessage) => void;
+  /** Tells a schedule that this flow of it has ended. */
+  readonly notifySchedule?: (scheduleId: string, flow: ActorId) => void;
   /** Sends a message to a job. */
   readonly sendToJob: (
     job: ActorId,
@@ -84,6 +86,8 @@ export class FlowDriver {
       }
       case "retry":
         return this.#retry(effect, snapshot);
+      case "notify-schedule":
+        return this.options.notifySchedule?.(effect.scheduleId, snapshot.id);
       default:
         return unreachable(effect);
     }

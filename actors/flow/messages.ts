@@ -69,6 +69,8 @@ export type FlowEffect =
     readonly open: readonly NodeJob[];
     readonly children: readonly ChildQuery[];
   }
+  /** Tell its schedule that it has ended. */
+  | { readonly kind: "notify-schedule"; readonly scheduleId: string }
   /** Cancel these jobs. */
   | { readonly kind: "cancel"; readonly jobIds: readonly ActorId[]; readonly by?: string }
   /** Run this node's job again, with these outcomes of its parents, and reply with `retried`. */

@@ -60,6 +60,18 @@ export interface FlowPlan {
   readonly fingerprint: string | null;
   /** The schedule that created it; absent: a user submitted it. */
   readonly scheduleId?: string;
+  /** Absent: a user submitted it, or a node of 0.2.0 started it. */
+  readonly fire?: FlowFire;
+}
+
+/** The times of the schedule's fire that started a flow, ms. */
+export interface FlowFire {
+  /** `ctx.scheduledFor` of all its jobs. */
+  readonly nominalAtMs: number;
+  /** No job runs before. */
+  readonly dueAtMs: number;
+  /** When the flow must have completed; null: no deadline. */
+  readonly succeedByMs: number | null;
 }
 
 /** All jobs of a flow, its callback last. */

@@ -45,6 +45,8 @@ export interface FlowState {
   readonly taken?: readonly number[];
   /** The user who cancelled or retried it last, for its jobs. Absent: unknown. */
   readonly by?: string;
+  /** It has missed its schedule's `succeedBy`, and has reported that. */
+  readonly late?: true;
 }
 
 /** The error of a node whose job could not be created. */

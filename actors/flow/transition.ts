@@ -226,7 +226,9 @@ export class FlowTransition {
       ...results,
       observer: this.context.id,
     });
-    if (this.#inserts.length + drafts.length > ATOMIC_INSERTS_MAX) return false;
+    // One insert is kept free for the alert of a missed deadline (scheduled.ts).
+    const reserved = this.#state.spec.fire?.succeedByMs == null ? 0 : 1;
+    if (this.#inserts.length + drafts.length + reserved > ATOMIC_INSERTS_MAX) return false;
     this.#made++;
     this.#nodes.set(node, "o");
     for (const { body } of drafts) this.#chars += body.length;
@@ -244,8 +246,10 @@ export class FlowTransition {
   }
 
   #read(job: Parameters<typeof readFlowJob>[0]): JobSpec {
-    const { createdAtMs } = this.#state;
-    return readFlowJob(job, { createdAtMs, nowMs: this.context.nowMs });
+    const { createdAtMs, spec: { fire } } = this.#state;
+    const nowMs = Math.max(this.context.nowMs, fire?.dueAtMs ?? 0);
+    const spec = readFlowJob(job, { createdAtMs, nowMs });
+    return fire === undefined ? spec : { ...spec, nominalAtMs: fire.nominalAtMs };
   }
 
   /** Ends the flow (flow.F5). */

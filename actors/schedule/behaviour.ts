@@ -14,6 +14,7 @@
  */
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
+import type { ReportEvents } from "../alert/event.ts";
 import type { QuotaCheck } from "../quota/quota_counter.ts";
 import type { BeginTrace } from "../trace/job_trace.ts";
 import {
@@ -29,7 +30,7 @@ import type {
   ScheduleMessage,
   ScheduleReply,
 } from "./messages.ts";
-import type { ReportMissed, ReportPaused, ScheduleContext, TimetableOf } from "./context.ts";
+import type { ScheduleContext, TimetableOf } from "./context.ts";
 import { NO_STREAK } from "./run/streak.ts";
 import type { ScheduleState } from "./state.ts";
 import { type ScheduleStep, ScheduleTransition } from "./transition.ts";
@@ -44,10 +45,8 @@ export type ScheduleBehaviour = Behaviour<
 
 /** Callbacks and quotas for schedules. */
 export interface ScheduleHooks {
-  /** Absent: missed fires cause no alerts. */
-  readonly reportMissed?: ReportMissed | undefined;
-  /** Absent: nor do pauses after failures. */
-  readonly reportPaused?: ReportPaused | undefined;
+  /** Absent: there are no alerts. */
+  readonly report?: ReportEvents | undefined;
   /** Absent: fires are not traced. */
   readonly beginTrace?: BeginTrace | undefined;
   /** Absent: there are no quotas. */
@@ -57,16 +56,14 @@ export interface ScheduleHooks {
 /** The behaviour of schedules. */
 export function scheduleBehaviour(
   timetableOf: TimetableOf,
-  { reportMissed = () => [], reportPaused = () => [], beginTrace, quotas }: ScheduleHooks = {},
+  { report = () => [], beginTrace, quotas }: ScheduleHooks = {},
 ): ScheduleBehaviour {
   return {
     kind: SCHEDULE_KIND,
     decode: decodeSchedule,
     encode: encodeSchedule,
     receive: (state, message, context) =>
-      receive(state, message, {
-        ...{ context, timetableOf, reportMissed, reportPaused, beginTrace, quotas },
-      }),
+      receive(state, message, { context, timetableOf, report, beginTrace, quotas }),
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
     reindexes: { among: [LABEL_KEPT], isOld: isWithoutQueue, message: { kind: "reindex" } },
   };
@@ -139,7 +136,10 @@ function replaced(
 ): ScheduleStep {
   settleWhatIsDue(turn);
   turn.decideAhead();
-  const { state } = turn.state;
+  const { state, spec: before } = turn.state;
+  if (before.alertAfterFailures !== undefined && spec.alertAfterFailures === undefined) {
+    turn.closeIncidents("no longer has alertAfterFailures", ["schedule.failing"]);
+  }
   turn.respecify(spec);
   if (state === "deleted") {
     // Starts again, except for runs that may go on: they stay open (schedule.H3).
@@ -165,6 +165,7 @@ function commanded(
       turn.decide(); // (schedule.H5)
       turn.passOver();
       if (turn.state.state === "active") countAnew(turn);
+      turn.closeIncidents("was paused by hand");
       turn.set({ state: "paused", pauseNote: command.note ?? turn.state.pauseNote });
       return turn.step();
     case "resume":
@@ -188,6 +189,7 @@ function deleted(turn: ScheduleTransition, nowMs: number): ScheduleStep {
   settleWhatIsDue(turn);
   turn.dropWaiting("skipped-overlap");
   turn.tellPaused("resolved");
+  turn.closeIncidents("was deleted");
   turn.set({ state: "deleted", deletedAtMs: nowMs, pauseNote: null });
   return turn.step();
 }

@@ -10,7 +10,7 @@ import type { TimedOccurrence } from "./timetable.ts";
 export const MISSED_AFTER_MS = 10_000;
 
 /** Tells whether a fire was missed. */
-export function isMissed({ dueAtMs }: TimedOccurrence, nowMs: number): boolean {
+export function isMissed({ dueAtMs }: Pick<TimedOccurrence, "dueAtMs">, nowMs: number): boolean {
   return nowMs - dueAtMs > MISSED_AFTER_MS;
 }
 

@@ -81,6 +81,9 @@ export interface ScheduleSpec {
   readonly startAtMs: number | null;
   /** Nothing fires after; null: no end. */
   readonly endAtMs: number | null;
+  /** `startAt` and `endAt` as local times, only if the clock skips them: no instant has such a time. */
+  readonly startLocalMs?: number;
+  readonly endLocalMs?: number;
   /** Fires in all; null: no bound. */
   readonly count: number | null;
   /** The maximum delay of each fire, ms: always the same for the same fire. */
@@ -95,6 +98,8 @@ export interface ScheduleSpec {
     readonly dates: readonly string[];
     /** Names of calendars. */
     readonly calendars: readonly string[];
+    /** True: Saturdays and Sundays are excluded dates. */
+    readonly weekends?: boolean;
     /** Where times on excluded dates are moved; absent: nowhere. */
     readonly move?: "next-workday" | "previous-workday";
   };
@@ -105,6 +110,8 @@ export interface ScheduleSpec {
   readonly succeedByMinute?: number;
   /** Number of failed runs in a row that pauses it; absent: none. */
   readonly pauseAfterFailures?: number;
+  /** Number of failed runs in a row that raises `schedule.failing`; absent: none. */
+  readonly alertAfterFailures?: number;
   readonly job: JobTemplate;
   /** What each fire creates instead of a job; `job` is then its first one, without payload. */
   readonly flow?: FlowPlan;
@@ -143,7 +150,7 @@ export const SCHEDULE_DEFAULTS: Pick<
 export const EVERY_MS_MIN = 1_000;
 /** Largest `max` of a catch-up. */
 export const CATCH_UP_MAX = 1_000;
-/** Largest `pauseAfterFailures`. */
+/** Largest `pauseAfterFailures` and `alertAfterFailures`. */
 export const FAILURES_MAX = 1_000;
 /** Dates and calendars that one schedule may exclude. */
 export const EXCLUDED_DATES_MAX = 1_000;
@@ -151,6 +158,11 @@ export const EXCLUDED_DATES_MAX = 1_000;
 export const EXCLUDED_CALENDARS_MAX = 20;
 /** Characters of a schedule's id: the remaining part of a job's id after a time and a mark are added. */
 export const SCHEDULE_ID_CHARS_MAX = 150;
+
+/** Tells whether the schedule counts its failed runs in a row. */
+export function countsFailures({ pauseAfterFailures, alertAfterFailures }: ScheduleSpec): boolean {
+  return pauseAfterFailures !== undefined || alertAfterFailures !== undefined;
+}
 
 /** Tells whether fires of this schedule may have to wait for earlier runs. */
 export function mayWait({ overlap, misfire }: ScheduleSpec): boolean {

@@ -43,7 +43,7 @@ export interface ScheduleState {
   readonly waiting: readonly WaitingFire[];
   /** The first fire of a catch-up, until all its fires and those behind them have ended; absent or null: none. */
   readonly catchUpFromMs?: number | null;
-  /** How its runs ended, if failures can pause it; absent: nothing was counted. Above 0 while paused: they did. */
+  /** How its runs ended, if failures can pause it or raise an alert; absent: nothing was counted. Above 0 while paused: they did. */
   readonly streak?: Streak;
 }
 
@@ -58,7 +58,7 @@ export const WAITING_MAX = 1_000;
 export const LOOK_EVERY_MS = 5_000;
 /** How often a schedule with an unreadable rule tries again, ms: another node, or version, may read it. */
 export const READ_AGAIN_MS = 60_000;
-/** Alert outbox entries for missed fires in one transition. */
+/** Alert outbox entries in one transition. */
 export const REPORTS_MAX = 1;
 
 /** Tells whether two states are equal. */

@@ -28,6 +28,7 @@
 import type { Step } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import { ScheduleEvents } from "../alert/schedule_alert_events.ts";
 import { flowActorId } from "../flow/ids.ts";
 import { encodeBody } from "./codec.ts";
 import { fireId, scheduleIdOf } from "./ids.ts";
@@ -40,7 +41,7 @@ import type { ScheduleEffect, ScheduleReply } from "./messages.ts";
 import { isMissed, madeUpFor } from "./misfire.ts";
 import type { SkipReason } from "./recurrence/occurrence.ts";
 import type { ScheduleContext } from "./context.ts";
-import { mayWait, type ScheduleSpec } from "./spec.ts";
+import { countsFailures, mayWait, type ScheduleSpec } from "./spec.ts";
 import {
   BEHIND_MAX,
   LOOK_EVERY_MS,
@@ -65,7 +66,7 @@ export class ScheduleTransition {
 
   constructor(private readonly before: ScheduleState, private readonly scene: ScheduleContext) {
     this.#state = before;
-    this.#notes = new Notes(scene.context);
+    this.#notes = new Notes(scene.context, scene.report);
     this.#id = scheduleIdOf(scene.context.id);
   }
 
@@ -112,27 +113,36 @@ export class ScheduleTransition {
     this.#effects.push({ kind: "look", jobIds, quotas: this.#isHeld });
   }
 
-  /** Counts runs that ended, and pauses after too many failures in a row (schedule.H7). */
+  /** Counts runs that ended; after too many failures in a row it raises an alert, or pauses (schedule.H7). */
   count(ends: RunEnds): void {
-    const { state, spec: { pauseAfterFailures = Infinity }, streak: before } = this.#state;
-    if (state !== "active" || before === undefined) return;
+    const { state, spec, streak: before } = this.#state;
+    if (state === "paused" || state === "deleted" || before === undefined) return;
+    const { pauseAfterFailures = Infinity, alertAfterFailures = Infinity } = spec;
     const streak = withEnds(before, ends);
     this.set({ streak });
-    if (streak.failures < pauseAfterFailures || streak.failures <= before.failures) return;
+    const { failures } = streak;
+    if (failures <= before.failures) return;
+    if (failures >= alertAfterFailures) this.#notes.events.push(this.#events.failing(failures));
+    if (failures < pauseAfterFailures || state !== "active") return;
     const { nowMs: atMs } = this.scene.context;
     const lastId = before.running.findLast((id) => ends.failed?.includes(id)) ?? null;
     this.#notes.decided({ atMs, dueAtMs: atMs }, "auto-paused", lastId);
     this.passOver();
-    this.set({ state: "paused", pauseNote: `paused after ${streak.failures} failures` });
+    this.set({ state: "paused", pauseNote: `paused after ${failures} failures` });
     this.tellPaused("firing");
   }
 
   /** Reports to alerts that it paused after failures, or that this pause ended. */
   tellPaused(status: "firing" | "resolved"): void {
-    const { state, spec: { job }, streak = NO_STREAK } = this.#state;
-    if (state !== "paused" || streak.failures === 0) return;
-    const pause = { scheduleId: this.#id, job, status, failures: streak.failures };
-    this.#notes.inserts.push(...this.scene.reportPaused(pause, this.scene.context));
+    const { state, streak: { failures } = NO_STREAK } = this.#state;
+    if (state !== "paused" || failures === 0) return;
+    const events = this.#events;
+    this.#notes.events.push(status === "firing" ? events.paused(failures) : events.unpaused());
+  }
+
+  /** Closes the incidents that wait for a successful run. */
+  closeIncidents(...reason: Parameters<ScheduleEvents["closed"]>): void {
+    this.#notes.events.push(...this.#events.closed(...reason));
   }
 
   /** Decides everything that is due, and creates the jobs that are possible (schedule.H1). */
@@ -181,9 +191,7 @@ export class ScheduleTransition {
   #report(missed: readonly TimedOccurrence[], madeUp: number): void {
     const latestMs = missed.at(-1)?.atMs;
     if (latestMs === undefined) return;
-    const { job } = this.#state.spec;
-    const fires = { scheduleId: this.#id, job, missed: missed.length, madeUp, latestMs };
-    this.#notes.inserts.push(...this.scene.reportMissed(fires, this.scene.context));
+    this.#notes.events.push(this.#events.missed(missed.length, madeUp, latestMs));
   }
 
   /** Records all nominal times up to now, and waiting fires, as paused. */
@@ -270,6 +278,11 @@ export class ScheduleTransition {
     return isNear && this.#isBlocked ? decideAtMs + ARM_AHEAD_MS + 1 : decideAtMs;
   }
 
+  get #events(): ScheduleEvents {
+    const { job } = this.#state.spec;
+    return new ScheduleEvents({ scheduleId: this.#id, job }, this.scene.context);
+  }
+
   get #coming(): Coming {
     return new Coming(this.#id, this.#state, this.scene);
   }
@@ -279,7 +292,7 @@ export class ScheduleTransition {
     return { untilMs: this.scene.context.nowMs + ARM_AHEAD_MS };
   }
 
-  /** Room for one more job, besides an alert outbox entry for missed fires. */
+  /** Room for one more job, besides an alert outbox entry. */
   get #hasRoom(): boolean {
     const drafts = runDraftCount(this.#state.spec);
     return this.#notes.inserts.length + drafts + REPORTS_MAX <= ATOMIC_INSERTS_MAX;
@@ -380,10 +393,13 @@ export class ScheduleTransition {
   ): void {
     const { spec, open } = this.#state;
     const tracked = spec.overlap !== "allow" && decision !== "backfilled";
-    const counts = spec.pauseAfterFailures !== undefined && decision !== "backfilled";
+    const counts = countsFailures(spec) && decision !== "backfilled";
     const observed = counts || tracked && mayWait(spec);
+    const isCaughtUp = spec.misfire.policy === "catch-up" &&
+      isMissed(fire, this.scene.context.nowMs);
+    const belated = decision === "backfilled" || isCaughtUp;
     this.#notes.inserts.push(
-      ...draftsOfRun(fire, { id, scheduleId: this.#id, spec, observed, ...this.scene }),
+      ...draftsOfRun(fire, { id, scheduleId: this.#id, spec, observed, belated, ...this.scene }),
     );
     this.#notes.decided({ ...fire, atMs: fire.nominalAtMs }, decision, id);
     if (counts) this.set({ streak: withRun(this.#state.streak ?? NO_STREAK, id) });

@@ -110,6 +110,30 @@ const TABLE = {
     title: "pausing all queues at once",
     queue: ({ name, paused }) => paused && isQueuePattern(name),
   },
+  "failing-alert": {
+    since: "0.3.0",
+    title: "alertAfterFailures, or an alert rule for schedule.failing",
+    schedule: ({ alertAfterFailures }) => alertAfterFailures !== undefined,
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).rules.some(({ on }) => on.includes("schedule.failing")),
+    },
+  },
+  "flow-succeed-by": {
+    since: "0.3.0",
+    title: "succeedBy for a flow",
+    schedule: ({ flow, succeedByMinute }) => flow !== undefined && succeedByMinute !== undefined,
+  },
+  "weekends": {
+    since: "0.3.0",
+    title: "exclude.weekends",
+    schedule: ({ exclude }) => exclude.weekends === true,
+  },
+  "skipped-bound": {
+    since: "0.3.0",
+    title: "a startAt or endAt in an hour that the clock skips",
+    schedule: ({ startLocalMs, endLocalMs }) => (startLocalMs ?? endLocalMs) !== undefined,
+  },
 } as const satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof TABLE;

@@ -96,6 +96,7 @@ export const OPTIONS = {
   "jitter": text("30s", "each is late by up to this"),
   "succeed-by": text("06:00", "alert when a run has not succeeded by this local time"),
   "pause-after-failures": text("N", "pause it after so many failures in a row"),
+  "alert-after-failures": text("N", "raise schedule.failing after so many failures in a row"),
   "daily": text("09:30-12:00", "only in this part of each day; --every begins anew with it"),
   "overlap": text(
     "skip|queue-one|queue-all|allow|cancel-previous",
@@ -108,6 +109,11 @@ export const OPTIONS = {
   "dst-overlap": text("auto|first|last|both", "a local time that comes twice"),
   "exclude": list("DATE", "a local date on which nothing fires"),
   "move": text("next-workday|previous-workday", "where times of excluded dates go; else nowhere"),
+  "exclude-weekends": flag("Saturdays and Sundays are excluded dates too"),
+  "include": list(
+    "FIELD=TEXT",
+    "only events of an .ics file with this summary, category, location or description",
+  ),
   "exclude-calendar": list("NAME", "a calendar on whose dates nothing fires"),
   "note": text("WHY", "kept with it, for people"),
   "pause": flag("start no more of its jobs"),

@@ -322,6 +322,8 @@ export interface ScheduleTiming {
   readonly succeedBy?: string;
   /** So many runs that fail in a row pause it; resuming counts anew. */
   readonly pauseAfterFailures?: number;
+  /** So many runs that fail in a row raise `schedule.failing`; the next success resolves it. */
+  readonly alertAfterFailures?: number;
   /** Each fire is late by up to this, at most a day; the same one always by the same. */
   readonly jitter?: number | string;
   /** The part of each day in which it fires, both ends included; an `every` begins anew with it. */
@@ -348,6 +350,8 @@ export interface ScheduleTiming {
     readonly dates?: readonly string[];
     /** Names of calendars, on whose dates nothing fires. */
     readonly calendars?: readonly string[];
+    /** True: Saturdays and Sundays are excluded dates too. */
+    readonly weekends?: boolean;
     /** Where times of excluded dates go: to the nearest day from Monday to Friday that is not excluded. */
     readonly move?: "next-workday" | "previous-workday";
   };

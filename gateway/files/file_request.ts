@@ -2,6 +2,7 @@
  * FileRequest: a file that is sent to be read, and what is found in it.
  * @module
  */
+import { eventFilterShape } from "../../config/event_filter.ts";
 import { z } from "../../deps.ts";
 import { userDefinedName } from "../schemas/fields.ts";
 
@@ -59,7 +60,26 @@ export const jobFileResponseSchema = z.strictObject({
 export const calendarFileSchema = z.strictObject({
   content,
   fileName: title.meta({ description: "Ends in .ics, .json, .csv or .txt." }),
+  ...eventFilterShape,
+  preview: z.boolean().optional().meta({
+    description:
+      "True: if the chosen events give no dates, return `problem` and the events instead of 400.",
+  }),
 }).meta({ id: "CalendarFile" });
+
+/** What a calendar file holds. */
+export const calendarFileResponseSchema = z.strictObject({
+  dates: z.array(z.string()),
+  events: z.array(z.strictObject({
+    start: z.string(),
+    summary: z.string(),
+    categories: z.array(z.string()),
+    location: z.string(),
+    description: z.string(),
+    chosen: z.boolean(),
+  })).optional().meta({ description: "With `preview`: all events of an .ics file." }),
+  problem: z.string().optional().meta({ description: "With `preview`: why there are no dates." }),
+}).meta({ id: "CalendarFileRead" });
 
 /** A file, and what it should be. */
 export type FileRequest =

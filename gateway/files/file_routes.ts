@@ -9,8 +9,8 @@ import { invalid, Problem } from "../http/problem.ts";
 import { JsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { calendarRequestSchema } from "../calendars/calendar_request.ts";
 import {
+  calendarFileResponseSchema,
   calendarFileSchema,
   FILE_BYTES_MAX,
   type FileRequest,
@@ -51,7 +51,7 @@ export function fileRoutes(clock: Clock): Route[] {
       ...{ id: "readCalendarFile", tag: "calendars" },
       summary: "Read the dates of a file, and store nothing",
       body: { schema: calendarFileSchema, bytesMax },
-      responses: { 200: { description: "Its dates", schema: calendarRequestSchema } },
+      responses: { 200: { description: "Its dates", schema: calendarFileResponseSchema } },
       handle: ({ body }) => read({ kind: "calendar", ...body }),
     }),
   ];

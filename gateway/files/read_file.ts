@@ -2,7 +2,7 @@
  * ReadFile: what a sent file holds, by the readers of the command line.
  * @module
  */
-import { readCalendar } from "../../actors/calendar/file.ts";
+import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
@@ -37,8 +37,13 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
   try {
     const bytes = orFileError("is not base64", () => Uint8Array.fromBase64(request.content));
     if (request.kind === "jobs") return { json: await readJobs(bytes, request) };
-    const read = readCalendar(request.fileName, plainly(() => textOf(bytes)));
-    return read.ok ? { json: JSON.stringify({ dates: read.dates }) } : { problem: read.problem };
+    const { fileName, preview } = request;
+    const text = plainly(() => textOf(bytes));
+    const read = readCalendar(fileName, text, request);
+    const { ok: _, ...found } = read;
+    if (!preview) return read.ok ? { json: JSON.stringify(found) } : { problem: read.problem };
+    const events = listEvents(fileName, text, request);
+    return { json: JSON.stringify({ dates: [], ...found, events }) };
   } catch (error) {
     if (error instanceof FileError || error instanceof TextError) return { problem: error.message };
     return { problem: `can't be read: ${error instanceof Error ? error.message : error}` };

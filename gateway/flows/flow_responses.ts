@@ -25,6 +25,10 @@ const summaryShape = {
   }),
   onFailure,
   callbackJobId: jobId.nullable(),
+  scheduleId: z.string().optional().meta({ description: "The schedule that started it." }),
+  scheduledFor: moment.optional().meta({ description: "The time of that fire." }),
+  succeedBy: moment.optional().meta({ description: "When it must have completed." }),
+  late: z.boolean().optional().meta({ description: "Whether it has missed `succeedBy`." }),
   version: z.int().meta({ description: "One more with every change." }),
 };
 

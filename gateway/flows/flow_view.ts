@@ -2,7 +2,7 @@
  * FlowView: a flow as users see it: in short for lists, and with its jobs.
  * @module
  */
-import { readFlowJob } from "../../actors/flow/codec.ts";
+import { firstJobOf, readFlowJob } from "../../actors/flow/codec.ts";
 import { callbackId, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowNode } from "../../actors/flow/spec.ts";
 import {
@@ -28,7 +28,20 @@ export function flowSummaryView({ id, version, flow }: FlowRecord) {
     counts: countsOf(nodes),
     onFailure: spec.onFailure,
     callbackJobId: ended ? callbackId(id, run) : null,
+    ...scheduleView(flow),
     version,
+  };
+}
+
+/** Only for a flow that a schedule started. */
+function scheduleView(flow: FlowState) {
+  const { scheduleId } = firstJobOf(flow);
+  const { fire } = flow.spec;
+  return {
+    ...(scheduleId !== undefined && { scheduleId }),
+    ...(fire && { scheduledFor: iso(fire.nominalAtMs) }),
+    ...(fire?.succeedByMs != null &&
+      { succeedBy: iso(fire.succeedByMs), late: flow.late ?? false }),
   };
 }
 

@@ -99,11 +99,19 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       const { id, timing, spec } = asked;
       const known = id === null ? undefined : (await schedules.get(id))?.schedule;
       const options = nextOptions(query, clock.wallMs());
-      const preview = schedules.preview(timing, { ...options, ...(known && { known }) });
+      const preview = schedules.preview(timing, {
+        ...options,
+        ...(known && { known }),
+        ...(id !== null && { id }),
+      });
       if (preview.kind !== "occurrences") {
         return invalid([{ path: preview.path, message: preview.message }]);
       }
-      const warnings = [...warningsOf(timing), ...scheduleWarnings(sent)];
+      const warnings = [
+        ...warningsOf(timing),
+        ...preview.warnings ?? [],
+        ...scheduleWarnings(sent),
+      ];
       return {
         next: preview.occurrences.map(occurrenceView),
         ...(id !== null && spec !== null && { change: changeBy(spec, known) }),

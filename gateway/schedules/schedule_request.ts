@@ -64,14 +64,7 @@ export const scheduleRequestSchema = z.strictObject({
   flow,
 }).superRefine((request, context) => {
   checkTiming(request, context);
-  const { job, flow, succeedBy } = request;
-  if (flow !== undefined && succeedBy !== undefined) {
-    context.addIssue({
-      code: "custom",
-      path: ["succeedBy"],
-      message: "is for a job, not for a flow",
-    });
-  }
+  const { job, flow } = request;
   if ((job === undefined) !== (flow === undefined)) return;
   const message = job === undefined ? "is required, or a flow" : "job and flow exclude each other";
   context.addIssue({ code: "custom", path: [job === undefined ? "job" : "flow"], message });

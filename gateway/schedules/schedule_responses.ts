@@ -36,6 +36,10 @@ const template = z.strictObject({
   }),
 }).meta({ id: "JobTemplate" });
 
+const bound = z.string().meta({
+  description: "In UTC, or as a local time without a zone if the clock skips that time.",
+});
+
 /** What a fire made. */
 const made = {
   jobId: jobId.nullable(),
@@ -53,8 +57,8 @@ export const scheduleResponseSchema = z.strictObject({
   every: ms.optional(),
   rrule: z.string().optional(),
   timezone: z.string(),
-  startAt: moment.optional(),
-  endAt: moment.optional(),
+  startAt: bound.optional(),
+  endAt: bound.optional(),
   count: z.int().optional(),
   jitter: ms,
   overlap: z.enum(["skip", "queue-one", "queue-all", "allow", "cancel-previous"]),
@@ -69,10 +73,12 @@ export const scheduleResponseSchema = z.strictObject({
   }),
   succeedBy: z.string().optional(),
   pauseAfterFailures: z.int().optional(),
+  alertAfterFailures: z.int().optional(),
   daily: z.strictObject({ from: z.string(), to: z.string() }).optional(),
   exclude: z.strictObject({
     dates: z.array(z.string()),
     calendars: z.array(z.string()),
+    weekends: z.boolean().optional(),
     move: z.enum(["next-workday", "previous-workday"]).optional(),
   }),
   job: template.optional(),
@@ -94,7 +100,9 @@ export const scheduleResponseSchema = z.strictObject({
     .meta({ description: "The latest job that it made." }),
   waiting: z.int().meta({ description: "Fires that wait for the run before them." }),
   failures: z.int().optional()
-    .meta({ description: "Runs that failed in a row, where `pauseAfterFailures` counts them." }),
+    .meta({
+      description: "Runs that failed in a row, with `pauseAfterFailures` or `alertAfterFailures`.",
+    }),
   version: z.int().meta({ description: "One more with every change." }),
   warnings,
 }).meta({ id: "Schedule" });

@@ -22,7 +22,7 @@ function scheduleWithWarnings(
   record: ScheduleRecord,
   warnings: readonly string[],
 ): JsonText<ScheduleView> {
-  const all = [...warningsOf(record.schedule.spec), ...warnings];
+  const all = [...warningsOf(record.schedule.spec), ...record.warnings ?? [], ...warnings];
   return new JsonText(withWarnings(scheduleText(record), all));
 }
 

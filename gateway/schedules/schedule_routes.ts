@@ -11,7 +11,7 @@
 import { z } from "../../deps.ts";
 import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
-import { JsonText } from "../http/reply.ts";
+import { JsonText, withWarnings } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import type { ScheduleParser } from "./schedule_parser.ts";
 import {
@@ -78,7 +78,8 @@ function getRoute(): Route {
     responses: { 200: { description: "The schedule", schema: scheduleResponseSchema } },
     handle: async ({ params: { id } }, { schedules }) => {
       const record = await schedules.get(id);
-      return record === undefined ? missing("schedule", id) : new JsonText(scheduleText(record));
+      if (record === undefined) return missing("schedule", id);
+      return new JsonText(withWarnings(scheduleText(record), record.warnings ?? []));
     },
   });
 }

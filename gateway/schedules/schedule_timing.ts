@@ -105,6 +105,10 @@ export const timingShape = {
   }),
   pauseAfterFailures: whole(1, FAILURES_MAX).optional()
     .meta({ description: "So many runs that fail in a row pause it; resuming counts anew." }),
+  alertAfterFailures: whole(1, FAILURES_MAX).optional().meta({
+    description:
+      "So many runs that fail in a row raise `schedule.failing`; the next success resolves it.",
+  }),
   jitter: duration({ maxMs: JITTER_MS_MAX }).optional()
     .meta({
       description:
@@ -139,6 +143,8 @@ export const timingShape = {
     calendars: z.array(simpleName)
       .max(EXCLUDED_CALENDARS_MAX, `must be at most ${EXCLUDED_CALENDARS_MAX} calendars`)
       .optional().meta({ description: "Names of calendars, on whose dates nothing fires." }),
+    weekends: z.boolean("must be true or false").optional()
+      .meta({ description: "True: Saturdays and Sundays are excluded dates too." }),
     move: z.enum(["next-workday", "previous-workday"], "must be next-workday or previous-workday")
       .optional().meta({
         description:
@@ -184,7 +190,7 @@ export const scheduleTimingSchema = z.strictObject(timingShape).superRefine(chec
 
 /** Fills in every default. */
 export function scheduleTiming(timing: TimingRequest): ScheduleTiming {
-  const { exclude, daily, pauseAfterFailures } = timing;
+  const { exclude, daily, pauseAfterFailures, alertAfterFailures } = timing;
   const dst = timing.reading === 1 ? SCHEDULE_DEFAULTS.dst : DST_AUTO;
   return {
     ...(timing.reading !== 1 && { reading: READING }),
@@ -202,28 +208,45 @@ export function scheduleTiming(timing: TimingRequest): ScheduleTiming {
     dst: { gap: timing.dst?.gap ?? dst.gap, overlap: timing.dst?.overlap ?? dst.overlap },
     ...(timing.succeedBy !== undefined && { succeedByMinute: timing.succeedBy }),
     ...(pauseAfterFailures !== undefined && { pauseAfterFailures }),
+    ...(alertAfterFailures !== undefined && { alertAfterFailures }),
     ...(daily !== undefined && { daily: { fromMinute: daily.from, toMinute: daily.to } }),
     exclude: {
       ...{ dates: exclude?.dates ?? [], calendars: exclude?.calendars ?? [] },
+      ...(exclude?.weekends !== undefined && { weekends: exclude.weekends }),
       ...(exclude?.move !== undefined && { move: exclude.move }),
     },
   };
 }
 
-/** A local time that comes twice is the earlier one as a start, the later one as an end. */
+/**
+ * A local time that comes twice is the earlier one as a start, the later one as an end. One that the clock skips becomes
+ * the end of the gap, and is also kept as it was written, because rules take their time of day from it.
+ */
 function boundsOf(
-  { startAt, endAt, timezone = SCHEDULE_DEFAULTS.timezone }: TimingRequest,
-): Pick<ScheduleSpec, "startAtMs" | "endAtMs"> {
-  const atMs = (moment: number | LocalMoment | undefined, which: 0 | -1) => {
-    if (moment === undefined || typeof moment === "number") return moment ?? null;
+  { startAt, endAt, reading, timezone = SCHEDULE_DEFAULTS.timezone }: TimingRequest,
+): Pick<ScheduleSpec, "startAtMs" | "endAtMs" | "startLocalMs" | "endLocalMs"> {
+  const read = (
+    moment: number | LocalMoment | undefined,
+    which: 0 | -1,
+  ): { atMs: number | null; skippedMs?: number } => {
+    if (moment === undefined || typeof moment === "number") return { atMs: moment ?? null };
+    const { localMs } = moment;
     try {
       const zone = namedZone(timezone);
-      return zone.instantsOf(moment.localMs).at(which) ?? firstInstantOf(moment.localMs, zone);
+      const atMs = zone.instantsOf(localMs).at(which);
+      if (atMs !== undefined) return { atMs };
+      return { atMs: firstInstantOf(localMs, zone), ...(reading !== 1 && { skippedMs: localMs }) };
     } catch {
-      return moment.localMs; // The zone is refused when its rule is read.
+      return { atMs: localMs }; // The zone is refused when its rule is read.
     }
   };
-  return { startAtMs: atMs(startAt, 0), endAtMs: atMs(endAt, -1) };
+  const [start, end] = [read(startAt, 0), read(endAt, -1)];
+  return {
+    startAtMs: start.atMs,
+    endAtMs: end.atMs,
+    ...(start.skippedMs !== undefined && { startLocalMs: start.skippedMs }),
+    ...(end.skippedMs !== undefined && { endLocalMs: end.skippedMs }),
+  };
 }
 
 function ruleOf({ cron, dialect = "crontab", every, rrule }: TimingRequest): ScheduleRule {

@@ -10,13 +10,18 @@
  * are the default's in every field count as none when they are sent again.
  * @module
  */
-import { dayCaution } from "../../actors/schedule/recurrence/cron.ts";
+import { dayCaution, weekdayStepCaution } from "../../actors/schedule/recurrence/cron.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { hourCaution } from "../../actors/schedule/recurrence/rrule.ts";
 import { zoneCaution } from "../../actors/schedule/recurrence/zone.ts";
-import type { FlowJobPlan, FlowPlan } from "../../actors/flow/spec.ts";
+import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { namedRun } from "../../actors/schedule/run/run.ts";
-import type { JobTemplate, ScheduleRule, ScheduleSpec } from "../../actors/schedule/spec.ts";
+import {
+  countsFailures,
+  type JobTemplate,
+  type ScheduleRule,
+  type ScheduleSpec,
+} from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
 import { termsView } from "../jobs/job_view.ts";
@@ -69,7 +74,10 @@ function timingView(spec: ScheduleSpec) {
     reading: spec.reading ?? 1,
     ...ruleView(spec.rule),
     timezone: spec.timezone,
-    ...given({ startAt: isoOrNull(spec.startAtMs), endAt: isoOrNull(spec.endAtMs) }),
+    ...given({
+      startAt: boundText(spec.startAtMs, spec.startLocalMs),
+      endAt: boundText(spec.endAtMs, spec.endLocalMs),
+    }),
     ...given({ count: spec.count }),
     jitter: spec.jitterMs,
     ...(spec.succeedByMinute !== undefined && { succeedBy: timeOfDay(spec.succeedByMinute) }),
@@ -77,11 +85,21 @@ function timingView(spec: ScheduleSpec) {
       daily: { from: timeOfDay(spec.daily.fromMinute), to: timeOfDay(spec.daily.toMinute) },
     }),
     ...given({ pauseAfterFailures: spec.pauseAfterFailures ?? null }),
+    ...given({ alertAfterFailures: spec.alertAfterFailures ?? null }),
     overlap: spec.overlap,
     misfire: { policy, ...given({ window: windowMs }), max },
     dst: spec.dst,
     exclude: spec.exclude,
   };
+}
+
+/** A local time that the clock skips is shown as it was written: no instant would mean the same (gateway.V4). */
+function boundText(atMs: number | null, skippedMs: number | undefined): string | null {
+  return skippedMs === undefined ? isoOrNull(atMs) : localText(skippedMs);
+}
+
+function localText(localMs: number): string {
+  return new Date(localMs).toISOString().replace(/(\.000)?Z$/, "");
 }
 
 function timeOfDay(minutes: number): string {
@@ -129,13 +147,13 @@ function stateView(schedule: ScheduleState, lastState: ScheduleRecord["lastState
     fired,
     last: last && { nominalAt: iso(last.nominalAtMs), ...namedRun(last.jobId), state: lastState },
     waiting: waiting.length,
-    ...(spec.pauseAfterFailures !== undefined && { failures: streak?.failures ?? 0 }),
+    ...(countsFailures(spec) && { failures: streak?.failures ?? 0 }),
   };
 }
 
 /** One coming time. `local` is the wall clock's, seconds and where there are any milliseconds. */
 export function occurrenceView({ atMs, localMs, note, fires }: Occurrence) {
-  const local = new Date(localMs).toISOString().replace(/(\.000)?Z$/, "");
+  const local = localText(localMs);
   return { at: iso(atMs), local, fires, ...(note !== null && { note }) };
 }
 
@@ -152,18 +170,31 @@ export function entryView({ n, entry }: LedgerLine) {
   };
 }
 
-/** What may surprise whoever asked for it. */
-export function warningsOf(
-  { reading, rule, timezone, startAtMs }: Pick<
-    ScheduleSpec,
-    "reading" | "rule" | "timezone" | "startAtMs"
-  >,
-): readonly string[] {
+/** What may surprise whoever asked for it, as far as the request alone shows. */
+export function warningsOf(spec: Omit<ScheduleSpec, "job">): readonly string[] {
+  const { reading, rule, timezone, startAtMs, startLocalMs } = spec;
   const cautions = reading === undefined ? [] : ruleCautions(rule, startAtMs === null);
   const zone = zoneCaution(timezone);
   return [
     ...cautions.map((caution) => `${rule.kind}: ${caution}`),
     ...(zone === null ? [] : [`timezone: ${zone}`]),
+    ...(startLocalMs === undefined ? [] : [
+      `startAt: the clocks in ${timezone} skip ${
+        localText(startLocalMs)
+      }, so check the first fires`,
+    ]),
+    ...(spec.flow === undefined ? [] : fixedTimeCautions(spec.flow)),
+  ];
+}
+
+/** A flow's jobs may have absolute times, which suit one run only. */
+function fixedTimeCautions(flow: FlowPlan): readonly string[] {
+  const isFixed = ({ job: { expiry }, runAtMs }: FlowJobPlan) =>
+    runAtMs !== null || expiry !== undefined && "atMs" in expiry;
+  if (!jobsOfPlan(flow).some(isFixed)) return [];
+  return [
+    "flow: a job has a fixed time in runAt or expires, which is the same for every run; " +
+    "use delay, and a duration for expires",
   ];
 }
 
@@ -171,7 +202,11 @@ function ruleCautions(rule: ScheduleRule, isWithoutStart: boolean): readonly str
   if (rule.kind === "rrule" && isWithoutStart) {
     return rule.text.split("\n").flatMap((text) => hourCaution(text) ?? []);
   }
-  // Other dialects have one of the two days at most.
-  const isCrontab = rule.kind === "cron" && (rule.dialect ?? "crontab") === "crontab";
-  return isCrontab ? rule.text.split(/[;\n]/).flatMap((text) => dayCaution(text) ?? []) : [];
+  if (rule.kind !== "cron") return [];
+  const { text, dialect = "crontab" } = rule;
+  return text.split(/[;\n]/).flatMap((one) => [
+    // Other dialects have one of the two days at most.
+    dialect === "crontab" ? dayCaution(one) : null,
+    weekdayStepCaution(one, dialect),
+  ]).filter((caution) => caution !== null);
 }

@@ -45,6 +45,8 @@ export interface AlertSettingsDeps {
   /** Reads what notifications need, before stored settings are used. */
   readonly prepare?: () => Promise<void>;
   readonly changed?: () => void;
+  /** Rejects for a rule that some node of the cluster is too old for. */
+  readonly checkRule?: (rule: AlertRule) => Promise<void>;
 }
 
 /** What became of a change. */
@@ -124,6 +126,7 @@ export class AlertSettingsService {
 
   async putRule(rule: AlertRule): Promise<SettingsOutcome> {
     if (this.isInFile("rule", rule.name)) return IN_THE_FILE;
+    await this.deps.checkRule?.(rule);
     return await this.#ask({
       kind: "put-rule",
       rule,

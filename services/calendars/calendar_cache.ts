@@ -38,6 +38,8 @@ export function calendarUpdateOf(snapshot: Snapshot): CalendarUpdate {
 export class CalendarCache {
   readonly #stored = new Map<string, Stored>();
   readonly #missing = new Set<string>();
+  /** The calendars that schedules have consulted, with the last date for which each was reported as run out. */
+  readonly #used = new Map<string, string | null>();
   #files: ReadonlyMap<string, ReadonlySet<string>> = new Map();
 
   constructor(private readonly onMissing: (name: string) => void = () => {}) {}
@@ -45,7 +47,10 @@ export class CalendarCache {
   /** Whether the calendar excludes a local date (`2027-12-25`); one that nobody knows excludes none. */
   readonly isExcluded = (name: string, date: string): boolean => {
     const dates = this.#datesOf(name);
-    if (dates !== undefined) return dates.has(date);
+    if (dates !== undefined) {
+      if (!this.#used.has(name)) this.#used.set(name, null);
+      return dates.has(date);
+    }
     if (!this.#missing.has(name)) this.onMissing(name);
     this.#missing.add(name);
     return false;
@@ -59,6 +64,22 @@ export class CalendarCache {
   /** Whether a schedule can go by it. */
   has(name: string): boolean {
     return this.#datesOf(name) !== undefined;
+  }
+
+  /** Its last date; null: it has none; undefined: there is no such calendar. */
+  lastDateOf(name: string): string | null | undefined {
+    const dates = this.#datesOf(name);
+    return dates && ([...dates].at(-1) ?? null);
+  }
+
+  /** Calendars in use here whose dates are all before `today`. Each is returned once for its last date. */
+  newlyRunOut(today: string): readonly { readonly name: string; readonly lastDate: string }[] {
+    return [...this.#used].flatMap(([name, reported]) => {
+      const lastDate = this.lastDateOf(name);
+      if (lastDate == null || lastDate >= today || lastDate === reported) return [];
+      this.#used.set(name, lastDate);
+      return { name, lastDate };
+    });
   }
 
   get(name: string): CalendarView | undefined {

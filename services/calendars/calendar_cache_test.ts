@@ -59,3 +59,12 @@ Deno.test("CalendarBook.load() reads every calendar, page by page, and forgets w
   assert.equal(book.storedCount, 5);
   for (let n = 0; n < 5; n++) assert.equal(book.isExcluded(`calendar-${n}`, XMAS), true);
 });
+
+Deno.test("a calendar in use is reported once when its dates have run out", () => {
+  const cache = new CalendarCache();
+  cache.setFiles(new Map([["used", ["2027-01-01", "2027-12-25"]], ["unused", ["2020-01-01"]]]));
+  cache.isExcluded("used", "2027-06-01");
+  assert.deepEqual(cache.newlyRunOut("2027-12-25"), []);
+  assert.deepEqual(cache.newlyRunOut("2027-12-26"), [{ name: "used", lastDate: "2027-12-25" }]);
+  assert.deepEqual(cache.newlyRunOut("2027-12-27"), []);
+});

@@ -5,6 +5,7 @@
  * where only committed states are.
  * @module
  */
+import type { AlertRule } from "../../actors/alert/rule.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
 import type { QuotaCheck } from "../../actors/quota/quota_counter.ts";
 import {
@@ -45,6 +46,7 @@ import type {
   ScheduleRecord,
   ScheduleService,
 } from "./service.ts";
+import { scheduleWarnings, type WarningContext } from "./warnings.ts";
 
 /** Tries to find a free generated id, or to catch a schedule that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
@@ -70,7 +72,9 @@ export interface ScheduleServiceDeps {
   readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
   readonly recurrences: Recurrences;
-  readonly calendars: { has(name: string): boolean };
+  readonly calendars: { has(name: string): boolean; lastDateOf: WarningContext["lastDateOf"] };
+  /** Absent: there are none. */
+  readonly alertRules?: () => readonly AlertRule[];
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaCheck | undefined;
 }
@@ -98,7 +102,7 @@ class Schedules implements ScheduleService {
       const name = id ?? ids.next(nowMs);
       const made = await system.create(draftOfSchedule(spec, { id: name, nowMs }));
       if (made.kind === "created") {
-        return { kind: "created", record: this.#recordOf(made.snapshot) };
+        return { kind: "created", record: this.#withWarnings(this.#recordOf(made.snapshot)) };
       }
       const there = await system.read(scheduleActorId(name));
       if (there === undefined || id === null) continue;
@@ -132,7 +136,7 @@ class Schedules implements ScheduleService {
     if (snapshot === undefined) return undefined;
     const record = this.#recordOf(snapshot);
     if (record.schedule.state === "deleted") return undefined;
-    return (await withLastStates([record], this.deps.system))[0];
+    return (await withLastStates([this.#withWarnings(record)], this.deps.system))[0];
   }
 
   async list(
@@ -244,9 +248,11 @@ class Schedules implements ScheduleService {
       const message = `there is no calendar ${unknown}: PUT /calendar/${unknown} makes one`;
       return { kind: "unreadable", path: "exclude.calendars", message };
     }
-    const { known, ...wanted } = options;
+    const { known, id = "", ...wanted } = options;
     const anchorMs = known?.createdAtMs ?? clock.wallMs();
-    return this.#preview(spec, { ...wanted, anchorMs, left: leftOf(spec, known) });
+    const preview = this.#preview(spec, { ...wanted, anchorMs, left: leftOf(spec, known) });
+    if (preview.kind !== "occurrences") return preview;
+    return { ...preview, ...this.#warnings(spec, id, anchorMs) };
   }
 
   async occurrences(
@@ -302,6 +308,26 @@ class Schedules implements ScheduleService {
     return { id: scheduleIdOf(id), version, schedule, nextAtMs: this.#nextAtMs(schedule) };
   }
 
+  #withWarnings(record: ScheduleRecord): ScheduleRecord {
+    const { spec, state, createdAtMs } = record.schedule;
+    if (state === "ended" || state === "deleted") return record;
+    return { ...record, ...this.#warnings(spec, record.id, createdAtMs) };
+  }
+
+  #warnings(spec: ScheduleSpec, id: string, anchorMs: number): Pick<ScheduleRecord, "warnings"> {
+    const { recurrences, clock, calendars, alertRules } = this.deps;
+    const recurrence = recurrences.ifReadable(spec, anchorMs);
+    if (recurrence === null) return {};
+    const warnings = scheduleWarnings(spec, {
+      id,
+      recurrence,
+      nowMs: clock.wallMs(),
+      lastDateOf: (name) => calendars.lastDateOf(name),
+      rules: alertRules?.() ?? [],
+    });
+    return warnings.length === 0 ? {} : { warnings };
+  }
+
   /** Its next fire, unless it is paused or none is left. */
   #nextAtMs(
     { spec, createdAtMs, state, decidedToMs, fired, waiting }: ScheduleState,
@@ -321,7 +347,8 @@ class Schedules implements ScheduleService {
     const outcome = await this.#ask(id, message);
     if (outcome.kind !== "replied") return unanswered(outcome);
     const { reply, snapshot } = outcome;
-    return reply.kind === "refused" ? reply : { kind: "done", record: this.#recordOf(snapshot) };
+    if (reply.kind === "refused") return reply;
+    return { kind: "done", record: this.#withWarnings(this.#recordOf(snapshot)) };
   }
 
   async #fire(id: string, message: ScheduleCommand): Promise<FiredOutcome> {

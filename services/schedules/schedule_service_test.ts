@@ -13,7 +13,7 @@ import { createScheduleService } from "./schedule_service.ts";
 const SPEC = specOf({ overlap: "allow" });
 
 function setup() {
-  const calendars = { has: (name: string) => name === "known" };
+  const calendars = { has: (name: string) => name === "known", lastDateOf: () => "2199-12-25" };
   const recurrences = new Recurrences();
   const system = new FakeSystem(NOW_MS).host(
     scheduleBehaviour((spec, { id, anchorMs }) =>

@@ -21,6 +21,8 @@ export interface ScheduleRecord {
   readonly nextAtMs: number | null;
   /** Of its latest job or flow; absent: there is none, it is not kept any more, or it was not read. */
   readonly lastState?: RunState;
+  /** See warnings.ts; absent in lists, and when there are none. */
+  readonly warnings?: readonly string[];
 }
 
 /** What became of a request to one schedule. */
@@ -53,7 +55,11 @@ export interface LedgerLine {
 
 /** What a spec that nobody has stored would do. */
 export type Preview =
-  | { readonly kind: "occurrences"; readonly occurrences: readonly Occurrence[] }
+  | {
+    readonly kind: "occurrences";
+    readonly occurrences: readonly Occurrence[];
+    readonly warnings?: readonly string[];
+  }
   /** Its rule or zone is not understood, or a calendar unknown: which field, and why, for people. */
   | { readonly kind: "unreadable"; readonly path: string; readonly message: string };
 
@@ -105,6 +111,8 @@ export interface ScheduleService {
       readonly afterMs: number;
       readonly limit: number;
       readonly known?: ScheduleState;
+      /** The id that it has or will get, which alert rules may match. */
+      readonly id?: string;
     },
   ): Preview;
   /** The ledger after line `after`, oldest first; undefined when there is no such schedule. */

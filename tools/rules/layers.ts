@@ -66,6 +66,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/job/failure/group.ts",
       "actors/alert/settings/*.ts",
       "config/alerts/*.ts",
+      "config/event_filter.ts",
       "actors/limiter/*.ts",
       "actors/queue/*.ts",
       "actors/quota/quota_counter.ts",

@@ -10,7 +10,7 @@
 import type { Behaviour } from "../../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../../runtime/fault.ts";
 import type { BeginTrace } from "../../trace/job_trace.ts";
-import type { AlertRule } from "../rule.ts";
+import { type AlertRule, coversIncident } from "../rule.ts";
 import { decodeIncident, encodeIncident, INCIDENT_KIND } from "./codec.ts";
 import type { IncidentEffect, IncidentMessage, IncidentReply } from "./messages.ts";
 import type { IncidentState } from "./state.ts";
@@ -36,7 +36,10 @@ export function incidentBehaviour(
     receive: (state, message, context) =>
       receive(state, message, {
         ...{ context, beginTrace, installation: installation?.() },
-        ...{ rules: rules(), rule: rules().find(({ name }) => name === state.subject.rule) },
+        rules: rules(),
+        rule: rules().find((rule) =>
+          rule.name === state.subject.rule && coversIncident(rule, state.subject)
+        ),
       }),
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   };
@@ -51,6 +54,7 @@ function receive(
   switch (message.kind) {
     case "wake":
       turn.checkJobs();
+      turn.recheck();
       return turn.step();
     case "events":
       turn.events(message.events);

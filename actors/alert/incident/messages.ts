@@ -2,7 +2,7 @@
  * Messages: what an incident can be told, what it answers, and what it asks of the world.
  * @module
  */
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent, AlertKind } from "../event.ts";
 
 /** What an incident receives. */
 export type IncidentMessage =
@@ -32,8 +32,15 @@ export interface JobEnds {
 /** What an incident answers. */
 export type IncidentReply = { readonly kind: "done" };
 
-/** What an incident asks of the world: find out which of these jobs are over, and tell it by `looked`. */
-export interface IncidentEffect {
-  readonly kind: "look";
-  readonly jobIds: readonly string[];
-}
+/** What an incident asks of the world. */
+export type IncidentEffect =
+  /** Find out which of these jobs are over, and tell it by `looked`. */
+  | { readonly kind: "look"; readonly jobIds: readonly string[] }
+  /** Find out which subjects are no longer affected, and tell it by `events` (recheck_driver.ts). */
+  | {
+    readonly kind: "recheck";
+    readonly alert: AlertKind;
+    readonly subjects: readonly string[];
+    /** When its latest event happened, ms. */
+    readonly sinceMs: number;
+  };

@@ -83,5 +83,14 @@ export const INCIDENT_KEPT_MS = 7 * 86_400_000;
 export const RENOTIFY_AFTER_MS = 15 * 60_000;
 /** How often jobs that tell channels are looked after, ms. */
 export const CHECK_JOBS_EVERY_MS = 60_000;
-/** How often an incident that lasts looks whether its rule is still there, ms. */
-export const LASTING_LOOK_MS = 3_600_000;
+
+/**
+ * When an incident that lasts next checks its rule and its subjects, ms: after about a minute at first, after ten once
+ * it is an hour old, and hourly after a day. These are no whole minutes, so that it doesn't always meet a schedule at the
+ * same point of its run.
+ */
+export function nextRecheckMs({ openedAtMs }: IncidentState, nowMs: number): number {
+  const ageMs = Math.max(0, nowMs - openedAtMs);
+  const everyMs = ageMs < 3_600_000 ? 67_000 : ageMs < 86_400_000 ? 607_000 : 3_547_000;
+  return nowMs + everyMs - ageMs % everyMs;
+}

@@ -39,7 +39,7 @@ import {
   CHECK_JOBS_EVERY_MS,
   INCIDENT_KEPT_MS,
   type IncidentState,
-  LASTING_LOOK_MS,
+  nextRecheckMs,
   OPEN_KEPT_MAX,
   RENOTIFY_AFTER_MS,
   SEEN_CHARS,
@@ -49,7 +49,7 @@ import {
 /** What a reducer of the incident returns. */
 export type IncidentStep = Step<IncidentState, IncidentReply, IncidentEffect>;
 
-/** The world around one message; `rule` undefined: it is in the configuration no longer. */
+/** The world around one message; `rule` undefined: it was deleted, or no longer covers the incident. */
 export interface IncidentContext {
   readonly context: Pick<ReducerContext, "id" | "nowMs" | "nextVersion">;
   readonly rule: AlertRule | undefined;
@@ -77,6 +77,8 @@ export class IncidentTransition {
     for (const event of events) {
       const mark = fingerprint(event.id).slice(0, SEEN_CHARS);
       if (this.#state.seen.includes(mark)) continue;
+      // Every successful run of a schedule is reported; most of them are no news and need no commit.
+      if (event.status === "resolved" && !this.#state.open.includes(event.subject)) continue;
       this.#set({ seen: [...this.#state.seen, mark].slice(-SEEN_KEPT_MAX) });
       if (event.status === "firing") this.#fired(event);
       else this.#recovered(event);
@@ -129,6 +131,18 @@ export class IncidentTransition {
     if (lookAtMs === null || nowMs < lookAtMs) return;
     this.#effects.push({ kind: "look", jobIds: this.#jobs });
     this.#set({ lookAtMs: nowMs + CHECK_JOBS_EVERY_MS });
+  }
+
+  /** Asks whether the subjects of a lasting incident are still affected. */
+  recheck(): void {
+    const { status, lasts, subject, open, last } = this.#state;
+    if (status !== "firing" || lasts !== true || last === null) return;
+    this.#effects.push({
+      kind: "recheck",
+      alert: subject.kind,
+      subjects: open,
+      sinceMs: last.atMs,
+    });
   }
 
   /** Silent until then; null: no longer. */
@@ -184,7 +198,9 @@ export class IncidentTransition {
     this.#set({ open });
     const { status, openMore } = this.#state;
     const over = open.length === 0 && openMore === 0;
-    if (over && status === "firing") this.#resolve(sampleOf(event));
+    if (!over || status !== "firing") return;
+    this.#resolve(sampleOf(event));
+    if (event.closes) this.#set({ quieted: true });
   }
 
   /** A new episode. */
@@ -214,7 +230,7 @@ export class IncidentTransition {
     const { subject, status } = this.#state;
     if (rule === undefined) {
       if (status === "firing") {
-        this.#resolve(this.#sample("its rule is in the configuration no longer"));
+        this.#resolve(this.#sample("its rule was deleted, or no longer covers it"));
         this.#set({ quieted: true });
       }
       return;
@@ -347,9 +363,8 @@ export class IncidentTransition {
       if (untold && againAtMs < lastAtMs + INCIDENT_KEPT_MS) yield againAtMs;
     }
     if (status === "resolved") return;
-    const quietAtMs = this.#quietAtMs(rule);
-    // What lasts may outlive its rule.
-    yield quietAtMs === Infinity ? this.scene.context.nowMs + LASTING_LOOK_MS : quietAtMs;
+    yield this.#quietAtMs(rule);
+    if (this.#state.lasts === true) yield nextRecheckMs(this.#state, this.scene.context.nowMs);
     const silentUntilMs = this.#silentUntil;
     if (silentUntilMs !== null) yield silentUntilMs;
     for (const channel of Object.values(channels)) {

@@ -165,7 +165,9 @@ export class HostedIncident {
     for (const [name, { job }] of Object.entries(this.state.channels)) {
       if (job === null || (channel ?? name) !== name) continue;
       this.tell({ kind: "job-over", jobId: job.id });
-      for (const { jobIds } of this.effects) {
+      for (const effect of this.effects) {
+        if (effect.kind !== "look") continue;
+        const { jobIds } = effect;
         const keys = key === undefined ? {} : { [job.id]: key };
         this.tell({ kind: "looked", over: jobIds, failed: failed ? jobIds : [], keys });
       }

@@ -67,6 +67,20 @@ export function dayCaution(text: string): string | null {
     "if either is to be enough, write a range in its place, as in 1-31/2";
 }
 
+/** A warning about a weekday with a step, such as `1/2`, which people write for "every other Monday". Never throws. */
+export function weekdayStepCaution(text: string, dialect: CronDialect = "crontab"): string | null {
+  try {
+    const item = fieldTexts(text, dialect).weekday.split(",").find((one) => /^\w+\/\d+$/.test(one));
+    if (item === undefined) return null;
+    const kind = fieldKinds(dialect).weekday;
+    const days = new Set(numbersOf(item, kind).map((day) => kind.names?.[(day - kind.min) % 7]));
+    return `day of week "${quoted(item)}" means ${[...days].join(", ")} of every week; ` +
+      'to skip weeks, use an rrule such as "FREQ=WEEKLY;INTERVAL=2;BYDAY=MO"';
+  } catch {
+    return null; // The text is refused when its times are read.
+  }
+}
+
 function patternOf(
   fields: FieldTexts,
   kinds: Readonly<Record<FieldName, FieldKind>>,

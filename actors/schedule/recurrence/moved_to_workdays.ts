@@ -71,6 +71,7 @@ function dayOf(localMs: number): number {
   return Math.floor(localMs / DAY_MS) * DAY_MS;
 }
 
-function isWeekend(localMs: number): boolean {
+/** Tells whether a local time is on a Saturday or Sunday. */
+export function isWeekend(localMs: number): boolean {
   return weekdayOf(Math.floor(localMs / DAY_MS)) >= 5;
 }

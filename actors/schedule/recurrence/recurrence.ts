@@ -15,7 +15,7 @@
  * @module
  */
 import type { DstPolicy, ScheduleSpec } from "../spec.ts";
-import { withMovedToWorkdays } from "./moved_to_workdays.ts";
+import { isWeekend, withMovedToWorkdays } from "./moved_to_workdays.ts";
 import type { Occurrence, Recurrence, RuleTimes } from "./occurrence.ts";
 import { type NamedTimes, ruleTimes } from "./rule_times.ts";
 import { namedZone, type TimeZone, timeZone } from "./zone.ts";
@@ -29,7 +29,16 @@ const LATEST_MS = Date.UTC(3000, 0, 1) - 1;
 /** The fields that determine the times. */
 export type RecurrenceSpec = Pick<
   ScheduleSpec,
-  "reading" | "rule" | "timezone" | "startAtMs" | "endAtMs" | "daily" | "dst" | "exclude"
+  | "reading"
+  | "rule"
+  | "timezone"
+  | "startAtMs"
+  | "endAtMs"
+  | "startLocalMs"
+  | "endLocalMs"
+  | "daily"
+  | "dst"
+  | "exclude"
 >;
 
 /** The information that is not in the spec. */
@@ -56,7 +65,8 @@ export function recurrenceOf(spec: RecurrenceSpec, context: RecurrenceContext): 
   const parts = ruleTimes(spec.rule, { ...spec, zone, anchorMs }).map((named) => {
     const recurrence = recurrenceBy(named, { spec, zone, exclusion });
     const lastMs = Math.min(spec.endAtMs ?? LATEST_MS, named.times.lastMs ?? Infinity);
-    return bounded(recurrence, { firstMs: spec.startAtMs ?? EARLIEST_MS, lastMs });
+    const lastLocalMs = spec.endLocalMs ?? Infinity;
+    return bounded(recurrence, { firstMs: spec.startAtMs ?? EARLIEST_MS, lastMs, lastLocalMs });
   });
   const [first, ...others] = parts;
   return first !== undefined && others.length === 0 ? first : united(parts);
@@ -68,15 +78,16 @@ function exclusionOf(
 ): Exclusion {
   const dates = new Set(exclude.dates);
   const timed = exclude.dates.some((date) => date.includes("T"));
-  const isOut = (text: string) => {
+  const isOut = (localMs: number, text: string) => {
+    if (exclude.weekends === true && isWeekend(localMs)) return true;
     const date = text.slice(0, "yyyy-mm-dd".length);
     return dates.has(date) || context.excluded(date);
   };
   return {
-    date: (localMs) => isOut(new Date(localMs).toISOString()),
+    date: (localMs) => isOut(localMs, new Date(localMs).toISOString()),
     time: (localMs) => {
       const text = new Date(localMs).toISOString();
-      return isOut(text) || timed && dates.has(text.slice(0, "yyyy-mm-ddThh:mm".length));
+      return isOut(localMs, text) || timed && dates.has(text.slice(0, "yyyy-mm-ddThh:mm".length));
     },
   };
 }
@@ -143,7 +154,7 @@ function united(parts: readonly Recurrence[]): Recurrence {
 /** `recurrence` within these bounds and the general ones (recurrence.T2). */
 function bounded(
   recurrence: Recurrence,
-  bounds: { readonly firstMs: number; readonly lastMs: number },
+  bounds: { readonly firstMs: number; readonly lastMs: number; readonly lastLocalMs: number },
 ): Recurrence {
   const firstMs = Math.max(bounds.firstMs, EARLIEST_MS);
   const lastMs = Math.min(bounds.lastMs, LATEST_MS);
@@ -152,7 +163,8 @@ function bounded(
       const fromMs = Math.max(afterMs, firstMs - 1);
       if (fromMs >= lastMs) return null;
       const occurrence = recurrence.after(fromMs);
-      return occurrence === null || occurrence.atMs > lastMs ? null : occurrence;
+      if (occurrence === null || occurrence.atMs > lastMs) return null;
+      return occurrence.localMs > bounds.lastLocalMs ? null : occurrence;
     },
   };
 }

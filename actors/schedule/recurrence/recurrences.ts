@@ -51,10 +51,9 @@ export class Recurrences {
 }
 
 /** All fields that determine a recurrence; cron texts don't depend on the schedule's creation. */
-function keyOf(
-  { reading, rule, timezone, startAtMs, endAtMs, daily, dst, exclude }: ScheduleSpec,
-  anchorMs: number,
-): string {
+function keyOf(spec: ScheduleSpec, anchorMs: number): string {
+  const { reading, rule, timezone, startAtMs, endAtMs, daily, dst, exclude } = spec;
   const anchor = rule.kind === "cron" ? 0 : startAtMs ?? anchorMs;
-  return JSON.stringify([reading, rule, timezone, startAtMs, endAtMs, daily, dst, exclude, anchor]);
+  const bounds = [startAtMs, endAtMs, spec.startLocalMs, spec.endLocalMs];
+  return JSON.stringify([reading, rule, timezone, bounds, daily, dst, exclude, anchor]);
 }

@@ -18,7 +18,8 @@ import { parseRrule } from "./rrule.ts";
 import { DAY_MS, OFFSET_MS_MAX, type TimeZone } from "./zone.ts";
 
 /** The context of a rule's times. */
-export interface RuleContext extends Pick<ScheduleSpec, "reading" | "startAtMs" | "daily"> {
+export interface RuleContext
+  extends Pick<ScheduleSpec, "reading" | "startAtMs" | "startLocalMs" | "daily"> {
   readonly zone: TimeZone;
   /** When the schedule was created, ms. */
   readonly anchorMs: number;
@@ -36,7 +37,7 @@ export function ruleTimes(rule: ScheduleRule, context: RuleContext): readonly Na
   if (rule.kind === "every") {
     const { everyMs } = rule;
     if (daily !== undefined) return [{ times: everyWithin(everyMs, daily), local: true }];
-    const firstMs = startAtMs ?? anchorMs + everyMs;
+    const firstMs = startAtMs === null ? anchorMs + everyMs : intervalStart(startAtMs, context);
     return [{ times: everyTimes({ firstMs, everyMs }), local: false }];
   }
   const within = (times: RuleTimes): NamedTimes => ({
@@ -49,6 +50,12 @@ export function ruleTimes(rule: ScheduleRule, context: RuleContext): readonly Na
     .map((line) =>
       within(rule.kind === "cron" ? cronTimes(line, rule.dialect) : rruleTimes(line, context))
     );
+}
+
+/** An interval that starts in a skipped hour counts as if the clock had not changed yet: 02:30 is 03:30. */
+function intervalStart(startAtMs: number, { startLocalMs, zone }: RuleContext): number {
+  if (startLocalMs === undefined) return startAtMs;
+  return startLocalMs - zone.stretchAt(startAtMs - 1).offsetMs;
 }
 
 /** For schedules stored without a reading. */
@@ -64,8 +71,9 @@ function legacyTimes(
 }
 
 /** An UNTIL in UTC is an instant, with which the last local time is compared. */
-function rruleTimes(text: string, { zone, startAtMs, anchorMs }: RuleContext): RuleTimes {
-  const fromLocalMs = zone.localOf(startAtMs ?? anchorMs);
+function rruleTimes(text: string, context: RuleContext): RuleTimes {
+  const { zone, startAtMs, startLocalMs, anchorMs } = context;
+  const fromLocalMs = startLocalMs ?? zone.localOf(startAtMs ?? anchorMs);
   let lastMs = Infinity;
   const times = parseRrule(text, {
     startLocalMs: startAtMs === null ? Math.floor(fromLocalMs / DAY_MS) * DAY_MS : fromLocalMs,

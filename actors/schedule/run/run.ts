@@ -65,31 +65,40 @@ export function runDraftCount({ flow, job, succeedByMinute }: ScheduleSpec): 1 |
   return succeedByMinute === undefined ? draftCountOf(job) : 2;
 }
 
-/** The drafts of a run. `observed`: its job notifies the schedule of its end; flows are checked instead. */
+/**
+ * The drafts of a run. `observed`: its job notifies the schedule of its end, as flows always do. `belated`: it is a
+ * backfill or a catch-up, whose deadlines count from now, because they may have passed before it existed.
+ */
 export function draftsOfRun(
-  { nominalAtMs, dueAtMs }: WaitingFire,
-  { id, scheduleId, spec, observed, context, beginTrace }: {
+  fire: WaitingFire,
+  { id, scheduleId, spec, observed, belated = false, context, beginTrace }: {
     readonly id: ActorId;
     readonly scheduleId: string;
     readonly spec: ScheduleSpec;
     readonly observed: boolean;
+    readonly belated?: boolean;
     readonly context: ReducerContext;
     readonly beginTrace?: BeginTrace | undefined;
   },
 ): readonly Omit<Draft, "shard">[] {
   const { job, flow, madeBy } = spec;
+  const { nominalAtMs, dueAtMs } = fire;
   const { nowMs } = context;
   const { name, queue } = job;
   const trace = beginTrace?.({ operation: "fire", jobId: id, name, queue, cause: madeBy });
+  const fromMs = belated ? Math.max(dueAtMs, nowMs) : dueAtMs;
+  const succeedByMs = succeedByOf(spec, fire, fromMs);
   if (flow !== undefined) {
-    const plan = { ...flow, ...trace, scheduleId };
-    return [draftOfFlow(plan, { id: flowIdOf(id), nowMs, beginAtMs: Math.max(nowMs, dueAtMs) })];
+    const plan = { ...flow, ...trace, scheduleId, fire: { nominalAtMs, dueAtMs, succeedByMs } };
+    return [draftOfFlow(plan, { id: flowIdOf(id), nowMs })];
   }
+  // Deadlines count from a job's time. A job without any keeps its place in the queue.
+  const runAtMs = runDraftCount(spec) > 1 ? fromMs : dueAtMs;
   return draftsOfJob({
     ...job,
-    sla: slaOf(spec, { nominalAtMs, dueAtMs }),
-    runAtMs: dueAtMs,
-    ...(dueAtMs !== nominalAtMs && { nominalAtMs }),
+    sla: succeedByMs === null ? job.sla : withSuccessWithin(job.sla, succeedByMs - runAtMs),
+    runAtMs,
+    ...(runAtMs !== nominalAtMs && { nominalAtMs }),
     scheduleId,
     traceId: null,
     fingerprint: null,
@@ -98,15 +107,24 @@ export function draftsOfRun(
   }, { id, nowMs });
 }
 
-/** The job's own deadlines, and the schedule's time of day, whichever is first. */
-function slaOf(
-  { job: { sla }, succeedByMinute, timezone }: ScheduleSpec,
+/**
+ * By when a run must have succeeded, ms; null: it has no such deadline. If that had passed by `fromMs`, the run gets
+ * as much time from then on as a punctual one has.
+ */
+function succeedByOf(
+  { succeedByMinute, timezone }: ScheduleSpec,
   { nominalAtMs, dueAtMs }: WaitingFire,
-): SlaSpec {
-  if (succeedByMinute === undefined) return sla;
+  fromMs: number,
+): number | null {
+  if (succeedByMinute === undefined) return null;
   const zone = timeZone(timezone);
   const localMs = zone.localOf(nominalAtMs);
-  const byMs = localMs + DAY_MS - modulo(localMs - succeedByMinute * 60_000, DAY_MS);
-  const withinMs = Math.max(0, firstInstantOf(byMs, zone) - dueAtMs);
+  const byLocalMs = localMs + DAY_MS - modulo(localMs - succeedByMinute * 60_000, DAY_MS);
+  const byMs = Math.max(dueAtMs, firstInstantOf(byLocalMs, zone));
+  return byMs > fromMs ? byMs : fromMs + byMs - dueAtMs;
+}
+
+/** The job's own deadline for success, or this one, whichever is first. */
+function withSuccessWithin(sla: SlaSpec, withinMs: number): SlaSpec {
   return { ...sla, succeedWithinMs: Math.min(withinMs, sla.succeedWithinMs ?? Infinity) };
 }

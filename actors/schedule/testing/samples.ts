@@ -70,8 +70,12 @@ export class HostedSchedule {
       return new Timetable(this.readable ? recurrence : null, { id, jitterMs });
     }, {
       quotas,
-      reportPaused: ({ status, failures }) => {
-        this.pauses.push(`${status} ${failures}`);
+      report: (events) => {
+        const { failures } = this.state.streak ?? {};
+        for (const { kind, status, message } of events) {
+          if (kind !== "schedule.paused") continue;
+          this.pauses.push(`${status} ${/\d+/.exec(message)?.[0] ?? failures}`);
+        }
         return [];
       },
     });

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { planned as plannedOf, problemOf } from "../testing/planned.ts";
 
+const ICS = [
+  "BEGIN:VCALENDAR",
+  "BEGIN:VEVENT\nDTSTART:20270101\nSUMMARY:New Year\nEND:VEVENT",
+  "BEGIN:VEVENT\nDTSTART:20270102T090000\nSUMMARY:Inventory\nEND:VEVENT",
+  "END:VCALENDAR",
+].join("\n");
+
 function readText(path: string): string {
+  if (path === "days.ics") return ICS;
   if (path === "de.txt") return "2027-12-26\n2027-12-25 # Christmas\n";
   if (path === "broken.ics") return "BEGIN:VEVENT";
   throw new Error(`no such file: ${path}`);
@@ -40,4 +48,16 @@ Deno.test("calendars are listed, shown and deleted", () => {
   assert.equal(get.show({ dates: ["2027-12-25", "2027-12-26"] }), "2027-12-25\n2027-12-26");
   const { method, path } = planned("calendar", "delete", "a:b");
   assert.deepEqual([method, path], ["DELETE", "/calendar/a%3Ab"]);
+});
+
+Deno.test("calendar put chooses events of an .ics file", () => {
+  const put = ["calendar", "put", "de", "days.ics"];
+  for (const options of [["--include", "summary=new year"], ["--exclude", "summary=Inventory"]]) {
+    assert.equal(planned(...put, ...options).body, '{"dates":["2027-01-01"]}');
+  }
+  assert.match(problem(...put, "--include", "Bayern"), /takes FIELD=TEXT/);
+  assert.match(
+    problem("calendar", "put", "de", "2027-01-01", "--exclude", "summary=x"),
+    /not dates/,
+  );
 });

@@ -10,6 +10,7 @@ import {
   given,
   givenAny,
   jsonBody,
+  optionalNumber,
   queryText,
   readNumber,
   type Request,
@@ -32,10 +33,11 @@ const TIMING = [
     "jitter",
     "succeed-by",
     "pause-after-failures",
+    "alert-after-failures",
     "daily",
   ],
   ...["overlap", "misfire", "misfire-window", "misfire-max", "dst-gap", "dst-overlap"],
-  ...["exclude", "exclude-calendar", "move"],
+  ...["exclude", "exclude-calendar", "exclude-weekends", "move"],
 ] as const satisfies readonly OptionName[];
 
 const AFTER = "only times after this one, as in 2027-01-01T00:00:00Z";
@@ -181,6 +183,7 @@ function timing(values: Values): Record<string, unknown> {
     pauseAfterFailures: failures === undefined
       ? undefined
       : readNumber("pause-after-failures", failures),
+    alertAfterFailures: optionalNumber("alert-after-failures", values["alert-after-failures"]),
     startAt: values["start-at"],
     endAt: values["end-at"],
     count: count === undefined ? undefined : readNumber("count", count),
@@ -190,7 +193,12 @@ function timing(values: Values): Record<string, unknown> {
       max: max === undefined ? undefined : readNumber("misfire-max", max),
     }),
     dst: givenAny({ gap: values["dst-gap"], overlap: values["dst-overlap"] }),
-    exclude: givenAny({ dates: exclude, calendars: values["exclude-calendar"], move }),
+    exclude: givenAny({
+      dates: exclude,
+      calendars: values["exclude-calendar"],
+      weekends: values["exclude-weekends"],
+      move,
+    }),
     daily: givenAny({ from, to }),
   });
 }

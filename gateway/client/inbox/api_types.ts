@@ -54,7 +54,7 @@ export interface AlertRule {
   readonly name: string;
   /** Those of the file can't be changed here. */
   readonly source: "file" | "api";
-  readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down")[];
+  readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down")[];
   readonly match: Readonly<Record<string, readonly string[]>>;
   readonly channels: readonly string[];
   readonly threshold: {
@@ -107,7 +107,7 @@ export interface AlertRuleRequest {
   /** The rule's name, by default made of `on` and `channels`. Changing it starts new incidents. */
   readonly name?: string;
   /** Which events it is for. */
-  readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down")[];
+  readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down")[];
   /** Only for events with these labels: `queue`, `name`, `schedule`, `node`, `tag`, each a pattern with `*` or a list of patterns. */
   readonly match?: {
     readonly queue?: string | readonly string[];

@@ -1,0 +1,168 @@
+import assert from "node:assert/strict";
+import { virtualNode } from "../support/virtual_node.ts";
+
+const NOW = "2027-01-10T12:00:00Z";
+const NIGHTLY = "0 2 * * *";
+/** It collects events for so long that nothing is sent. */
+const ALERTS = {
+  channels: { ops: { type: "slack", urlEnv: "ORRERY_NOT_SET" } },
+  rules: [{
+    on: ["schedule.missed", "schedule.failing", "schedule.paused", "sla.start", "sla.finish"],
+    channels: ["ops"],
+    group: "1d",
+    silence: [{ from: "2027-01-01T00:00:00Z", to: "2028-01-01T00:00:00Z" }],
+  }],
+};
+/** The same work as a job and as a flow; `work` is the handler that decides about its success. */
+const RUNS = {
+  job: (fields = {}) => ({ job: { name: "work", ...fields } }),
+  flow: (fields = {}) => ({
+    flow: {
+      jobs: [
+        { key: "first", job: { name: "other", ...fields } },
+        { key: "second", job: { name: "work", ...fields }, dependsOn: ["first"] },
+      ],
+      callback: { name: "other" },
+    },
+  }),
+};
+
+function nodeWithAlerts() {
+  const node = virtualNode(NOW, { alerts: ALERTS });
+  const incidents = async () =>
+    (await node.ask<{ alerts: { kind: string; status: string }[] }>("GET /alerts")).alerts
+      .map(({ kind, status }) => `${kind} ${status}`).sort();
+  return { ...node, incidents, until: (time: string) => node.pass(new Date(`2027-01-${time}Z`)) };
+}
+
+Deno.test("every job of a scheduled flow gets the time of the fire, and none runs before it", async () => {
+  const { ask, pass, runs } = virtualNode(NOW);
+  await ask("PUT /schedule/report", {
+    cron: NIGHTLY,
+    jitter: "10m",
+    ...RUNS.flow({ delay: "1h" }),
+  });
+  await ask("POST /schedule/report/backfill", {
+    from: "2026-12-01T00:00:00Z",
+    to: "2026-12-02T23:00:00Z",
+  });
+  await ask("POST /schedule/report/trigger");
+  await pass("1d");
+  assert.equal(runs.length, 4 * 3);
+  for (const { id, scheduledFor } of runs) {
+    assert.equal(Date.parse(scheduledFor), Date.parse(/\d{4}-[^Z]+Z/.exec(id)![0]), id);
+  }
+  const flow = await ask("GET /flow/report@2026-12-01T02:00:00Z");
+  assert.deepEqual([flow["scheduleId"], flow["scheduledFor"]], [
+    "report",
+    "2026-12-01T02:00:00.000Z",
+  ]);
+
+  await ask("PUT /schedule/report", { cron: NIGHTLY, ...RUNS.flow() });
+  await pass("1d");
+  assert.deepEqual(runs.filter(({ at, scheduledFor }) => at < scheduledFor), []);
+});
+
+for (const [kind, run] of Object.entries(RUNS)) {
+  Deno.test(`a scheduled ${kind} that misses succeedBy raises an alert, which the next success resolves`, async () => {
+    const { ask, failing, incidents, until } = nodeWithAlerts();
+    await ask("PUT /schedule/report", { cron: NIGHTLY, succeedBy: "06:00", ...run() });
+    await until("11T12:00");
+    failing.add("work");
+    await until("12T05:59:59");
+    assert.deepEqual(await incidents(), []);
+    await until("12T06:00:01");
+    assert.deepEqual(await incidents(), ["schedule.missed firing"]);
+    await until("13T05:00");
+    assert.deepEqual(
+      await incidents(),
+      ["schedule.missed firing"],
+      "a failed run resolves nothing",
+    );
+    failing.clear();
+    await until("14T02:00:02");
+    assert.deepEqual(await incidents(), ["schedule.missed resolved"]);
+  });
+
+  Deno.test(`a scheduled ${kind} that still waits at succeedBy raises an alert`, async () => {
+    const { ask, incidents, until } = nodeWithAlerts();
+    await ask("PUT /queue/q", { paused: true });
+    await ask("PUT /schedule/report", {
+      cron: "55 29 2 * * *",
+      succeedBy: "02:30",
+      ...run({ queue: "q" }),
+    });
+    await until("11T02:30:01");
+    assert.deepEqual(await incidents(), ["schedule.missed firing"]);
+    await ask("PUT /queue/q", { paused: false });
+    await until("11T02:30:05");
+    assert.deepEqual(await incidents(), ["schedule.missed resolved"]);
+  });
+
+  Deno.test(`a scheduled ${kind} raises an alert after n failures in a row, and goes on`, async () => {
+    const { ask, failing, incidents, until } = nodeWithAlerts();
+    await ask("PUT /schedule/report", { cron: NIGHTLY, alertAfterFailures: 2, ...run() });
+    failing.add("work");
+    await until("11T12:00");
+    failing.clear();
+    await until("12T12:00");
+    failing.add("work");
+    await until("13T12:00");
+    assert.deepEqual(await incidents(), []);
+    await until("14T02:00:02");
+    assert.deepEqual(await incidents(), ["schedule.failing firing"]);
+    await until("15T12:00");
+    const { state, failures } = await ask("GET /schedule/report");
+    assert.deepEqual([state, failures, await incidents()], ["active", 3, [
+      "schedule.failing firing",
+    ]]);
+    failing.clear();
+    await until("16T02:00:02");
+    assert.deepEqual(await incidents(), ["schedule.failing resolved"]);
+  });
+
+  Deno.test(`a scheduled ${kind} pauses as soon as it has failed, and can raise both alerts`, async () => {
+    const { ask, failing, incidents, until } = nodeWithAlerts();
+    const limits = { pauseAfterFailures: 1, alertAfterFailures: 1 };
+    await ask("PUT /schedule/report", { cron: NIGHTLY, ...limits, ...run() });
+    failing.add("work");
+    await until("11T02:00:02");
+    const { state, last } = await ask<{ state: string; last: { state: string } }>(
+      "GET /schedule/report",
+    );
+    assert.deepEqual([state, last.state], ["paused", "failed"]);
+    assert.deepEqual(await incidents(), ["schedule.failing firing", "schedule.paused firing"]);
+  });
+
+  Deno.test(`the deadlines of a ${kind} count from its backfill, catch-up or trigger`, async () => {
+    const { ask, pass, runs, incidents, world } = nodeWithAlerts();
+    const sla = { startWithin: "1m", finishWithin: "5m", succeedWithin: "10m" };
+    await ask("PUT /schedule/report", {
+      cron: NIGHTLY,
+      succeedBy: "06:00",
+      misfire: { policy: "catch-up" },
+      ...run({ expires: "1h", sla }),
+    });
+    const days = () =>
+      runs.splice(0).filter(({ id }) => !/first|callback/.test(id))
+        .map(({ scheduledFor }) => scheduledFor.slice(8, 13)).sort();
+    await ask("POST /schedule/report/backfill", {
+      from: "2027-01-01T00:00:00Z",
+      to: "2027-01-02T23:00:00Z",
+    });
+    await ask("POST /schedule/report/trigger");
+    await pass("1h");
+    assert.deepEqual([days(), await incidents()], [["01T02", "02T02", "10T12"], []]);
+
+    world.clock.skipTo(Date.parse("2027-01-13T12:00:00Z"));
+    world.system.capacityFreed();
+    await pass("1m");
+    assert.deepEqual(days(), ["11T02", "12T02", "13T02"]);
+    const { alerts } = await ask<{ alerts: { status: string; count: number }[] }>("GET /alerts");
+    assert.deepEqual(
+      alerts.map(({ status, count }) => [status, count]),
+      [["resolved", 1]],
+      "only the outage",
+    );
+  });
+}
