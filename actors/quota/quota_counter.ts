@@ -7,9 +7,11 @@
  * Invariants: quota.QB1. Jobs without a quota are accepted without a count. quota.QB2. Of jobs in one request all are
  * accepted, or none. quota.QB3. Jobs accepted while a count was under way are added to it, whether it includes them or
  * not.
+ * quota.QB4. A change is refused only by a namespace that it makes larger.
  * Not here: the timing of counts (quotas_driver.ts).
  * @module
  */
+import { utf8Bytes } from "../../runtime/json/text.ts";
 import { parseTally } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { covers } from "../ownership/ownership.ts";
@@ -38,6 +40,17 @@ export interface QuotaCheck {
   count(): Promise<void>;
   /** Accepts the jobs of one request by the last count, or returns the quota that they exceed. */
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null;
+}
+
+/** A stored job, as far as its size counts. */
+export type SizedJob = Pick<JobSpec, "queue" | "payload">;
+
+/** Checks quotas for requests that may turn out to add no job, or to change one. */
+export interface QuotaAccount extends QuotaCheck {
+  /** Takes back jobs that were accepted by `take`, and then not stored. */
+  giveBack(jobs: readonly RequestedJob[]): void;
+  /** Accepts a job's change of payload or queue, or returns the quota that it exceeds (quota.QB4). */
+  change(before: SizedJob, after: SizedJob): QuotaExceeded | null;
 }
 
 interface QueueLoad {
@@ -92,16 +105,39 @@ export class QuotaCounter {
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     if (!jobs.some((job) => this.holds(job))) return null;
     const full = this.#fullStorage(jobs) ?? this.#fullWaiting(jobs);
-    if (full === null) { for (const job of jobs) this.#add(job); }
+    if (full === null) {
+      for (const job of jobs) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
+    }
     return full;
   }
 
-  #fullStorage(jobs: readonly RequestedJob[]): QuotaExceeded | null {
+  /** See {@link QuotaAccount.giveBack}. */
+  giveBack(jobs: readonly RequestedJob[]): void {
+    if (!jobs.some((job) => this.holds(job))) return;
+    for (const job of jobs) this.#add(job.queue, { waiting: -1, bytes: -bytesOf(job) });
+  }
+
+  /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
+  change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
+    const full = this.#fullStorage([after], [before]);
+    if (full !== null) return full;
+    const stays = this.storage.every(({ namespace }) =>
+      covers([namespace], before.queue) || !covers([namespace], after.queue)
+    );
+    const bytes = bytesOf(after) - (stays ? bytesOf(before) : 0);
+    if (bytes > 0) this.#add(after.queue, { waiting: 0, bytes });
+    return null;
+  }
+
+  #fullStorage(
+    jobs: readonly SizedJob[],
+    replaced: readonly SizedJob[] = [],
+  ): QuotaExceeded | null {
     for (const { namespace, mib } of this.storage) {
-      const own = jobs.filter(({ queue }) => covers([namespace], queue));
-      const there = own.length === 0 ? 0 : this.#sumOf([namespace]).bytes;
-      const coming = own.reduce((sum, job) => sum + bytesOf(job), 0);
-      if (own.length === 0 || there + coming <= mib * MIB) continue;
+      const coming = bytesIn(namespace, jobs) - bytesIn(namespace, replaced);
+      if (coming <= 0) continue;
+      const there = this.#sumOf([namespace]).bytes;
+      if (there + coming <= mib * MIB) continue;
       const detail = `jobs of the namespace ${namespace} may take ${mib} MiB, and take about ` +
         `${Math.ceil(there / MIB)}: delete finished ones (POST /jobs/purge), or keep them for a ` +
         "shorter time (retention)";
@@ -136,19 +172,22 @@ export class QuotaCounter {
     return sum;
   }
 
-  #add(job: RequestedJob): void {
-    const load = { waiting: 1, bytes: bytesOf(job) };
-    for (const loads of [this.#loads, this.#since]) add(loads, job.queue, load);
+  #add(queue: string, load: QueueLoad): void {
+    for (const loads of [this.#loads, this.#since]) add(loads, queue, load);
     for (const sum of this.#sums.values()) {
-      if (!covers(sum.namespaces ?? null, job.queue)) continue;
+      if (!covers(sum.namespaces ?? null, queue)) continue;
       sum.waiting += load.waiting;
       sum.bytes += load.bytes;
     }
   }
 }
 
-function bytesOf({ payload }: RequestedJob): number {
-  return payload.length + BYTES_BESIDE;
+function bytesOf({ payload }: SizedJob): number {
+  return utf8Bytes(payload) + BYTES_BESIDE;
+}
+
+function bytesIn(namespace: string, jobs: readonly SizedJob[]): number {
+  return jobs.reduce((sum, job) => sum + (covers([namespace], job.queue) ? bytesOf(job) : 0), 0);
 }
 
 function add(loads: Map<string, QueueLoad>, queue: string, { waiting, bytes }: QueueLoad): void {

@@ -7,10 +7,11 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import {
-  type QuotaCheck,
+  type QuotaAccount,
   QuotaCounter,
   type QuotaExceeded,
   type RequestedJob,
+  type SizedJob,
   type StorageQuota,
 } from "./quota_counter.ts";
 
@@ -24,7 +25,7 @@ export interface QuotasOptions {
   readonly tallies: () => Promise<ReadonlyMap<string, number>>;
 }
 
-export class Quotas implements QuotaCheck {
+export class Quotas implements QuotaAccount {
   readonly #options: QuotasOptions;
   readonly #counter: QuotaCounter;
   #counting: Promise<void> = Promise.resolve();
@@ -52,5 +53,13 @@ export class Quotas implements QuotaCheck {
 
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     return this.#counter.take(jobs);
+  }
+
+  giveBack(jobs: readonly RequestedJob[]): void {
+    this.#counter.giveBack(jobs);
+  }
+
+  change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
+    return this.#counter.change(before, after);
   }
 }

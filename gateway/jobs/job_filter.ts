@@ -114,6 +114,12 @@ export const logQuery = z.strictObject({
   limit: wholeText(1, LOG_LINES_MAX).optional(),
 });
 
+/** The query of `GET /job/{id}/steps`. Other parameters are passed over, as they have always been. */
+export const stepsQuery = z.object({
+  after: wholeText(0, Number.MAX_SAFE_INTEGER).optional()
+    .meta({ description: "Only steps after this number." }),
+});
+
 /** The query of `GET /jobs/counts`. Other parameters are passed over, as they have always been. */
 export const countsQuery = z.object({ queue: simpleName.optional() });
 

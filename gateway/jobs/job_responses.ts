@@ -89,4 +89,8 @@ export const logResponseSchema = z.strictObject({
 /** The steps of a job. */
 export const stepsResponseSchema = z.strictObject({
   steps: z.array(z.strictObject({ name: z.string(), result: z.unknown() })),
+  next: z.int().optional().meta({
+    description:
+      "Only if the page was cut at 8 MiB: pass it as `after` to get the following steps.",
+  }),
 }).meta({ id: "JobSteps" });

@@ -19,7 +19,7 @@ import { jobId } from "../schemas/fields.ts";
 import { jobWarnings } from "../schemas/request_warnings.ts";
 import { payloadText, retryRequestSchema } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
-import { logQuery } from "./job_filter.ts";
+import { logQuery, stepsQuery } from "./job_filter.ts";
 import type { CommandOutcome, RetryOptions } from "../../services/jobs/service.ts";
 import { jobJson, type JobView } from "./job_view.ts";
 
@@ -227,15 +227,17 @@ function stepsRoute(): Route {
     tag: "jobs",
     summary: "Steps that the job's attempts have completed, with their results",
     params: jobParams,
+    query: stepsQuery,
     responses: { 200: { description: "The steps, in their order", schema: stepsResponseSchema } },
-    handle: async ({ params: { id } }, { jobs }) => {
-      const steps = await jobs.steps(id);
-      if (steps === undefined) return missing("job", id);
+    handle: async ({ params: { id }, query: { after } }, { jobs }) => {
+      const page = await jobs.steps(id, after);
+      if (page === undefined) return missing("job", id);
       // Results are JSON text already, and are spliced.
-      const texts = steps.map(({ name, result }) =>
+      const texts = page.steps.map(({ name, result }) =>
         `{"name":${JSON.stringify(name)},"result":${result}}`
       );
-      return new JsonText(`{"steps":[${texts.join(",")}]}`);
+      const next = page.next === undefined ? "" : `,"next":${page.next}`;
+      return new JsonText(`{"steps":[${texts.join(",")}]${next}}`);
     },
   });
 }

@@ -212,8 +212,10 @@ export class FakeJobService implements JobService {
     });
   }
 
-  steps(id: string): Promise<readonly JobStep[] | undefined> {
-    return this.#reach(() => this.records.has(id) ? this.stepsOf.get(id) ?? [] : undefined);
+  steps(id: string): ReturnType<JobService["steps"]> {
+    return this.#reach(() =>
+      this.records.has(id) ? { steps: this.stepsOf.get(id) ?? [] } : undefined
+    );
   }
 
   queue(name: string): Promise<QueueSettings> {

@@ -16,7 +16,14 @@ import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, type InstanceId, type NodeName, shardOf } from "../../runtime/ids.ts";
 import type { ShardId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import type { FindQuery, FoundPage, JournalLine, LabelsQuery } from "../../runtime/store/port.ts";
+import type {
+  FindQuery,
+  FoundPage,
+  JournalLine,
+  JournalQuery,
+  LabelsQuery,
+} from "../../runtime/store/port.ts";
+import { linesWithin } from "../../runtime/store/batch.ts";
 import { countLabels } from "../../runtime/store/memory.ts";
 import type { ActorSystem, CreateOutcome, Readiness } from "../../runtime/system/actor_system.ts";
 
@@ -138,12 +145,11 @@ export class FakeSystem implements ActorSystem {
   }
 
   journal(
-    query: { id: ActorId; stream: string; after: number; limit: number },
+    query: JournalQuery,
   ): Promise<readonly JournalLine[]> {
     const lines = this.#journals.get(`${query.stream} ${query.id}`) ?? [];
-    return Promise.resolve(
-      lines.map((text, at) => ({ n: at + 1, text })).slice(query.after).slice(0, query.limit),
-    );
+    const later = lines.map((text, at) => ({ n: at + 1, text })).slice(query.after);
+    return Promise.resolve(linesWithin(later.slice(0, query.limit), query.bytesMax));
   }
 
   append(entry: { id: ActorId; stream: string; lines: readonly string[] }): Promise<boolean> {

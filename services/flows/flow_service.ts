@@ -17,7 +17,7 @@ import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { FLOW_STATES } from "../../actors/flow/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
-import type { QuotaCheck } from "../../actors/quota/quota_counter.ts";
+import type { QuotaAccount } from "../../actors/quota/quota_counter.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -26,9 +26,9 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { IdempotentNaming, Naming, RequestedBy } from "../jobs/service.ts";
 import { firstTakenId } from "../jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../jobs/submit/fingerprint.ts";
-import { reserveQuota } from "../jobs/reserve_quota.ts";
+import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
-import { idempotentJobId } from "../jobs/submit/submission.ts";
+import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
 import { unanswered } from "../refused.ts";
 import type { FlowCreation, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
 
@@ -43,7 +43,7 @@ export interface FlowServiceDeps {
   readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
   /** Absent: there is room for whatever comes. */
-  readonly quotas?: QuotaCheck | undefined;
+  readonly quotas?: QuotaAccount | undefined;
 }
 
 /** The node's flow service. It holds no resources: nothing to close. */
@@ -54,8 +54,18 @@ export function createFlowService(deps: FlowServiceDeps): FlowService {
 class Flows implements FlowService {
   constructor(private readonly deps: FlowServiceDeps) {}
 
-  async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
-    await reserveQuota(this.deps.quotas, jobsOfPlan(plan).map(({ job }) => job));
+  create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
+    return createWithinQuota(this.deps.quotas, {
+      jobs: jobsOfPlan(plan).map(({ job }) => job),
+      create: () => this.#create(plan, naming),
+      exists: async () => {
+        const id = namedId(naming);
+        return id !== undefined && await this.get(id) !== undefined;
+      },
+    });
+  }
+
+  async #create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     switch (naming.kind) {
       case "own":
         return await this.#createOwn(plan, naming.id);

@@ -14,7 +14,7 @@ import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply, JobStateName } from "../../actors/job/messages.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import { LOG_STREAM } from "../../actors/job/state.ts";
-import type { QuotaCheck } from "../../actors/quota/quota_counter.ts";
+import { ownJob } from "../../actors/ownership/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
   type QueueMessage,
@@ -25,15 +25,17 @@ import {
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { STEPS_PAGE_BYTES_MAX } from "../limits.ts";
 import { unanswered } from "../refused.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf } from "./record.ts";
-import { reserveQuota } from "./reserve_quota.ts";
+import { reserveChange } from "./reserve_quota.ts";
 import { type FailureGroups, type FailureQuery, Failures } from "./find/failures.ts";
 import { findJobs } from "./find/find_jobs.ts";
 import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
@@ -46,19 +48,17 @@ import type {
   JobPage,
   JobRecord,
   JobService,
-  JobStep,
   QueueSettings,
   QueueUse,
   RequestedBy,
   RetryOptions,
+  StepPage,
   SubmitOutcome,
 } from "./service.ts";
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
-  /** Absent: there is room for whatever comes. */
-  readonly quotas?: QuotaCheck | undefined;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   readonly refusalOf?: RecordContext["refusalOf"];
@@ -89,10 +89,7 @@ class Jobs implements JobService {
   }
 
   submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
-    const { quotas } = this.#deps;
-    const outcome = quotas?.holds(spec)
-      ? reserveQuota(quotas, [spec]).then(() => submit(this.#deps, spec, naming))
-      : submit(this.#deps, spec, naming);
+    const outcome = submit(this.#deps, spec, naming);
     this.#deps.submitted?.(outcome);
     return outcome;
   }
@@ -144,20 +141,36 @@ class Jobs implements JobService {
     return counts;
   }
 
-  command(
+  async command(
     id: string,
     command: "cancel" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
     const asked = askedBy(terms);
-    return this.#ask(
+    if (command === "retry") await this.#reserveChange(id, terms);
+    return await this.#ask(
       id,
       command === "retry" ? { kind: command, ...terms } : { kind: command, ...asked },
     );
   }
 
-  update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
-    return this.#ask(id, { kind: "update", changes, ...askedBy(asked) });
+  async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
+    await this.#reserveChange(id, { ...changes, ...asked });
+    return await this.#ask(id, { kind: "update", changes, ...askedBy(asked) });
+  }
+
+  /** Asks for the room that a job needs with another payload, or in another queue. */
+  async #reserveChange(
+    id: string,
+    { payload, queue, onBehalfOf = {} }: Pick<JobChanges, "payload" | "queue"> & RequestedBy,
+  ): Promise<void> {
+    const { quotas } = this.#deps;
+    if (quotas === undefined || (payload ?? queue) === undefined || !isJobId(id)) return;
+    // A job that is missing, or another team's, is reported by the command itself.
+    const before = ownJob(await this.#system.read(id), onBehalfOf)?.spec;
+    if (before === undefined) return;
+    const after = { payload: payload ?? before.payload, queue: queue ?? before.queue };
+    await reserveChange(quotas, { before, after });
   }
 
   async purge(id: string, { onBehalfOf }: RequestedBy = {}): Promise<PurgeOutcome> {
@@ -194,16 +207,23 @@ class Jobs implements JobService {
     return snapshot?.kind === JOB_KIND ? lines : undefined;
   }
 
-  async steps(id: string): Promise<readonly JobStep[] | undefined> {
+  async steps(id: string, after = 0): Promise<StepPage | undefined> {
     const record = await this.get(id);
     if (record === undefined) return undefined;
     const lines = await this.#system.journal({
       id: actorId(id),
       stream: stepStream(record.job.run),
-      after: 0,
+      after,
       limit: JOURNAL_LINES_MAX,
+      bytesMax: STEPS_PAGE_BYTES_MAX,
     });
-    return lines.map(({ text }) => decodeStep(text)).map(([name, result]) => ({ name, result }));
+    const steps = lines.map(({ text }) => decodeStep(text)).map(([name, result]) => ({
+      name,
+      result,
+    }));
+    const isFull =
+      lines.reduce((sum, { text }) => sum + utf8Bytes(text), 0) >= STEPS_PAGE_BYTES_MAX;
+    return isFull ? { steps, next: lines.at(-1)!.n } : { steps };
   }
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {

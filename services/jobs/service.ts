@@ -201,6 +201,13 @@ export interface JobStep {
   readonly result: string;
 }
 
+/** Steps of a job; all of them, unless their results are very large. */
+export interface StepPage {
+  readonly steps: readonly JobStep[];
+  /** There may be more after this number. */
+  readonly next?: number;
+}
+
 /** The event feed: the latest `EVENTS_BUFFERED_MAX` changes of which this node heard, and the ones to come. */
 export interface JobFeed {
   /** Names this process start: part of global event ids. */
@@ -253,7 +260,7 @@ export interface JobService {
     query: { after: number; limit: number },
   ): Promise<readonly { n: number; text: string }[] | undefined>;
   /** The durable steps that a job's attempts completed, in their order; undefined when there is no such job. */
-  steps(id: string): Promise<readonly JobStep[] | undefined>;
+  steps(id: string, after?: number): Promise<StepPage | undefined>;
   queue(name: string): Promise<QueueSettings>;
   /** The queues that are configured or were ever set. */
   queueSettings(): Promise<readonly QueueSettings[]>;

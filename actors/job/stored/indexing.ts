@@ -2,6 +2,7 @@
  * Indexing of a job: its wake-up time, its lane, its labels and its tally.
  * @module
  */
+import { utf8Bytes } from "../../../runtime/json/text.ts";
 import {
   baseLane,
   type Indexing,
@@ -119,7 +120,7 @@ export function tallyOf(queue: string, state: string): string {
   return `${queue}/${state}`;
 }
 
-/** Jobs of up to 2^10 characters are small. */
+/** Jobs of up to 2^10 bytes are small. */
 const SMALL_EXPONENT = 10;
 
 /**
@@ -129,8 +130,8 @@ const SMALL_EXPONENT = 10;
 function sizeMark({ state, spec, result, checkpoint }: JobState): string {
   if (state === "running") return "";
   const { payload, parents = "" } = spec;
-  const chars = payload.length + parents.length + result.length + checkpoint.length;
-  return chars <= 2 ** SMALL_EXPONENT ? "" : `/${32 - Math.clz32(chars - 1)}`;
+  const bytes = utf8Bytes(payload) + utf8Bytes(parents) + utf8Bytes(result) + utf8Bytes(checkpoint);
+  return bytes <= 2 ** SMALL_EXPONENT ? "" : `/${32 - Math.clz32(bytes - 1)}`;
 }
 
 /** The meaning of a tally. */

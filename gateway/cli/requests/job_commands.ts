@@ -91,14 +91,15 @@ export const JOB_COMMANDS: Commands = {
   "steps": {
     takes: "ID",
     summary: "show the steps that a job has completed",
+    options: ["after"],
     examples: ["steps order-7"],
-    request: ([id]) => ({
-      path: `${job(id)}/steps`,
-      show: ({ steps }) =>
+    request: ([id], { after }) => ({
+      path: `${job(id)}/steps${queryText({ after })}`,
+      show: ({ steps, next }) =>
         table(
           (steps as Answer[]).map(({ name, result }) => [String(name), JSON.stringify(result)]),
           ["STEP", "RESULT"],
-        ),
+        ) + (next === undefined ? "" : `\nFor the following steps, add --after ${next}`),
     }),
   },
   "counts": {

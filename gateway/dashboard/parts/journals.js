@@ -52,14 +52,18 @@ export function logCard(id, signal) {
  */
 export function stepsCard(id, signal) {
   const list = el("ol", { class: "steps" });
+  const rest = el("p", {});
   const node = card(
     "Steps",
     { aside: el("span", {}, "done once, whatever happens to attempts") },
-    list,
+    el("div", {}, list, rest),
   );
   node.hidden = true;
   const more = async () => {
-    const { steps } = await get(`/job/${part(id)}/steps`, {}, signal);
+    const { steps, next } = await get(`/job/${part(id)}/steps`, {}, signal);
+    rest.hidden = next === undefined;
+    rest.textContent =
+      `The results are large. For the following steps, run: orrery steps ${id} --after ${next}`;
     if (steps.length === list.childElementCount) return;
     node.hidden = false;
     show(

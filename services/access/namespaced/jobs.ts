@@ -151,8 +151,8 @@ export class NamespacedJobs implements JobService {
     return await this.get(id) === undefined ? undefined : await this.jobs.logs(id, query);
   }
 
-  async steps(id: string): ReturnType<JobService["steps"]> {
-    return await this.get(id) === undefined ? undefined : await this.jobs.steps(id);
+  async steps(id: string, after?: number): ReturnType<JobService["steps"]> {
+    return await this.get(id) === undefined ? undefined : await this.jobs.steps(id, after);
   }
 
   async queue(name: string): Promise<QueueSettings> {

@@ -37,6 +37,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobRecord, SubmitOutcome } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
+import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./submission.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
@@ -120,8 +121,12 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
   switch (verdict.kind) {
     case "admit":
-      return await admit(deps, gated, { found, verdict });
+      return await createWithinQuota(deps.quotas, {
+        jobs: [spec],
+        create: () => admit(deps, gated, { found, verdict }),
+      });
     case "merge":
+      if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
       return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
     case "wait":
       // Nothing starts in a paused queue.

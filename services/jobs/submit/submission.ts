@@ -15,18 +15,20 @@ import { draftOfState, newJob } from "../../../actors/job/codec.ts";
 import { isOwn, ownJob } from "../../../actors/ownership/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import type { QuotaAccount } from "../../../actors/quota/quota_counter.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
-import type { IdempotentNaming, JobNaming, JobRecord, SubmitOutcome } from "../service.ts";
+import type { IdempotentNaming, JobNaming, JobRecord, Naming, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { whyReserved } from "./job_ids.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { recordOf, recordOfState } from "../record.ts";
+import { createWithinQuota } from "../reserve_quota.ts";
 
 /** Tries to find a free generated id, or to catch a job that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
@@ -38,10 +40,35 @@ export interface SubmissionDeps {
   readonly ids: { next(nowMs: number): ActorId };
   readonly feed: WritableJobFeed;
   readonly queues: QueueSettingsCache;
+  /** Absent: there is room for whatever comes. */
+  readonly quotas?: QuotaAccount | undefined;
 }
 
-/** Accepts `spec` under the name that `naming` gives it (submit.U1, submit.U2). Rejects with `Fault`. */
+/** Accepts `spec` under the name that `naming` gives it (submit.U1, submit.U2). Rejects with `Fault`, or with `Refused` at a full quota. */
 export function submit(
+  deps: SubmissionDeps,
+  spec: JobSpec,
+  naming: JobNaming,
+): Promise<SubmitOutcome> {
+  // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
+  if (naming.kind === "gated" || !deps.quotas?.holds(spec)) return submitNamed(deps, spec, naming);
+  return createWithinQuota(deps.quotas, {
+    jobs: [spec],
+    create: () => submitNamed(deps, spec, naming),
+    exists: async () => {
+      const id = namedId(naming);
+      return id !== undefined && isActorId(id) && await deps.system.read(id) !== undefined;
+    },
+  });
+}
+
+/** The id that a request names, itself or by its Idempotency-Key; undefined: it gets a new one. */
+export function namedId(naming: Naming): string | undefined {
+  if (naming.kind === "generated") return undefined;
+  return naming.kind === "own" ? naming.id : idempotentJobId(naming.key);
+}
+
+function submitNamed(
   deps: SubmissionDeps,
   spec: JobSpec,
   naming: JobNaming,
