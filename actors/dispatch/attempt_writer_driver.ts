@@ -27,6 +27,8 @@ import { LOG_STREAM } from "../job/state.ts";
 /** A write that takes this long has waited for the store, even if it never failed, ms. */
 export const SLOW_WRITE_MS = 1_000;
 
+const OUTDATED = "the attempt is no longer the job's current one";
+
 /** Sends a job a message about its own work. */
 export type SignalJob = (
   id: ActorId,
@@ -64,15 +66,20 @@ export class AttemptWriter {
   #steps = 0;
   /** The latest checkpoint: one that is repeated must not overwrite a later one. */
   #checkpoint = "null";
-  /** Log lines that wait, with their numbers in the order of the calls; null: none do. */
-  #backlog: (Batch & { readonly number: number })[] | null = null;
-  #logCalls = 0;
+  /** Log lines that are not stored yet, oldest first. */
+  #backlog: Batch[] = [];
+  /** `waiting`: the last write of log lines failed. */
+  #logState: "idle" | "writing" | "waiting" = "idle";
+  /** Some lines of the backlog were never sent to the store. */
+  #hasUnsentLines = false;
   /** Steps and checkpoints that are not stored yet. */
   #pending = 0;
   /** Since when there have been any (monotonic, ms). */
   #pendingSinceMs = 0;
   #hasWaited = false;
-  #whenStored: (() => void) | null = null;
+  #end:
+    | { readonly outcome: AttemptOutcome; readonly report: (outcome: AttemptOutcome) => void }
+    | null = null;
   #asking: Promise<Standing> | null = null;
   #isOutdated = false;
   #hasReportedEnd = false;
@@ -111,16 +118,16 @@ export class AttemptWriter {
     );
   }
 
-  /** Adds lines to the job's log: at once, or in their order as soon as that is possible. */
+  /** Adds lines to the job's log, in their order, as soon as that is possible. */
   log(lines: readonly string[]): void {
-    const batch = { lines, mayBeStored: false, number: this.#logCalls++ };
-    if (this.#backlog !== null || this.#options.isProvisional(this.key.token)) {
-      return this.#logLater(batch); // (dispatch.AW5)
+    this.#backlog.push({ lines, mayBeStored: false });
+    this.#hasUnsentLines = true;
+    // The journal would drop the oldest lines anyway.
+    let count = this.#backlog.reduce((sum, batch) => sum + batch.lines.length, 0);
+    while (count - this.#backlog[0]!.lines.length >= JOURNAL_LINES_MAX) {
+      count -= this.#backlog.shift()!.lines.length;
     }
-    this.#append(LOG_STREAM, [batch]).then(
-      (isStored) => isStored || this.#logLater(batch),
-      (error) => this.#options.logLost(this.key, error),
-    );
+    if (this.#logState === "idle") void this.#writeLog();
   }
 
   /** Asks the job whether this attempt is its current one. That also commits a provisional start (dispatch.AW5). */
@@ -132,12 +139,19 @@ export class AttemptWriter {
 
   /** The attempt has ended: calls `report` with the outcome that its job should get (dispatch.AW3, dispatch.AW4). */
   end(outcome: AttemptOutcome, report: (outcome: AttemptOutcome) => void): void {
-    const finish = () => {
-      this.#hasReportedEnd = true;
-      report(outcome.kind === "timeout" && this.#hasWaited ? TIMED_OUT_WAITING : outcome);
-    };
-    if (this.#pending === 0 || outcome.kind === "ok" || outcome.kind === "cancelled") finish();
-    else this.#whenStored = finish;
+    this.#end = { outcome, report };
+    this.#reportEndIfReady();
+  }
+
+  #reportEndIfReady(): void {
+    if (this.#end === null || this.#hasReportedEnd) return;
+    const { outcome, report } = this.#end;
+    const mayBeRepeated = outcome.kind !== "ok" && outcome.kind !== "cancelled";
+    if (mayBeRepeated && this.#pending > 0) return;
+    // Whoever sees the job finished expects its whole log.
+    if (this.#logState === "writing" && this.#hasUnsentLines) return;
+    this.#hasReportedEnd = true;
+    report(outcome.kind === "timeout" && this.#hasWaited ? TIMED_OUT_WAITING : outcome);
   }
 
   /** Repeats `write` until it returns true. */
@@ -147,7 +161,7 @@ export class AttemptWriter {
     try {
       for (let failures = 0; !await write(); failures++) {
         if (this.#isOutdated || this.#hasReportedEnd) {
-          throw new Error("the attempt is no longer the job's current one");
+          throw new Error(OUTDATED);
         }
         this.#hasWaited = true;
         await this.#pause(failures);
@@ -155,40 +169,45 @@ export class AttemptWriter {
     } finally {
       this.#hasWaited ||= clock.monotonicMs() - this.#pendingSinceMs >= SLOW_WRITE_MS;
       this.#pendingSinceMs = clock.monotonicMs();
-      if (--this.#pending === 0) this.#whenStored?.();
+      this.#pending--;
+      this.#reportEndIfReady();
     }
   }
 
-  #logLater(batch: Batch & { readonly number: number }): void {
-    const isFlushing = this.#backlog !== null;
-    const backlog = this.#backlog ??= [];
-    backlog.splice(backlog.findLastIndex(({ number }) => number < batch.number) + 1, 0, batch);
-    // The journal would drop the oldest lines anyway.
-    let lines = backlog.reduce((sum, { lines }) => sum + lines.length, 0);
-    while (lines - backlog[0]!.lines.length >= JOURNAL_LINES_MAX) {
-      lines -= backlog.shift()!.lines.length;
-    }
-    if (isFlushing) return;
-    this.#flushLog().catch((error) => {
-      this.#backlog = null;
-      this.#options.logLost(this.key, error);
-    });
-  }
-
-  async #flushLog(): Promise<void> {
+  /** Writes the backlog. One write is under way at a time: a later one could overtake one that has to be repeated. */
+  async #writeLog(): Promise<void> {
     let failures = 0;
-    while (this.#backlog?.length) {
-      const standing = await this.check();
-      // A job that has handled the attempt's own end calls it outdated, too: then its last lines get one more try.
-      const mayWrite = standing !== "unknown" && !this.#isOutdated;
-      const batches = [...this.#backlog];
-      if (mayWrite && await this.#append(LOG_STREAM, batches)) {
-        this.#backlog = this.#backlog.filter((batch) => !batches.includes(batch));
-      } else if (standing === "outdated") {
-        throw new Error("the attempt is no longer the job's current one");
-      } else await this.#pause(failures++);
+    try {
+      while (this.#backlog.length > 0) {
+        if (failures === 0) this.#logState = "writing";
+        const mustAsk = failures > 0 || this.#options.isProvisional(this.key.token); // (dispatch.AW5)
+        const standing = mustAsk ? await this.check() : "current";
+        // A job that has handled the attempt's own end calls it outdated, too: then its last lines get one more try.
+        if (standing !== "unknown" && !this.#isOutdated && await this.#appendBacklog()) {
+          failures = 0;
+          continue;
+        }
+        if (standing === "outdated" || this.#isOutdated) throw new Error(OUTDATED);
+        this.#logState = "waiting";
+        this.#reportEndIfReady();
+        await this.#pause(failures++);
+      }
+    } catch (error) {
+      this.#backlog = [];
+      this.#options.logLost(this.key, error);
     }
-    this.#backlog = null;
+    this.#logState = "idle";
+    this.#reportEndIfReady();
+  }
+
+  async #appendBacklog(): Promise<boolean> {
+    const batches = [...this.#backlog];
+    const appended = this.#append(LOG_STREAM, batches);
+    this.#hasUnsentLines = false;
+    this.#reportEndIfReady();
+    if (!await appended) return false;
+    this.#backlog = this.#backlog.filter((batch) => !batches.includes(batch));
+    return true;
   }
 
   /** One try to add `batches` to a journal; false: it has to be repeated (dispatch.AW2). */

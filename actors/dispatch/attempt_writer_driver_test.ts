@@ -154,3 +154,20 @@ Deno.test("the latest log lines of an attempt that ended during an outage are st
   await clock.pass(1_000);
   assert.deepEqual([journals.log, seen.logsLost], [lines.slice(5), 0]);
 });
+
+Deno.test("log lines keep their order when only the first write fails, and are all sent before the end", async () => {
+  const { clock, world, journals, seen, writer, end } = setup();
+  Object.assign(world, { fault: "unavailable", appendMs: 10 });
+  writer.log(["1"]);
+  await clock.pass(5);
+  writer.log(["2"]);
+  await clock.pass(6);
+  world.fault = null;
+  await clock.pass(1_000);
+  writer.log(["3"]);
+  writer.log(["4"]);
+  end({ kind: "ok", result: "1" });
+  assert.deepEqual(seen.ends, []);
+  await clock.pass(100);
+  assert.deepEqual([journals.log, seen.ends], [["1", "2", "3", "4"], ["ok"]]);
+});

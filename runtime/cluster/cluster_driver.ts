@@ -211,7 +211,7 @@ export class Cluster implements RemoteNodes {
   }
 
   isAlive(boot: InstanceId): boolean {
-    return this.#owners.isLive(boot);
+    return this.#owners.isAlive(boot);
   }
 
   #noteVersions(): void {

@@ -4,11 +4,17 @@
  * Intuition: the view is at most a second old. It says where to send a message and when a takeover is worth trying;
  * whether a takeover is allowed is decided by the fence in the store alone.
  *
- * Invariant: cluster.OW1. An observation that is older than the last one, shard by shard, changes nothing.
+ * Invariants: cluster.OW1. An observation that is older than the last one, shard by shard, changes nothing.
+ * cluster.OW2. An outage of the store lets all sessions lapse. So after a gap in the observations, an instance that was
+ *   alive before has `LAPSE_GRACE_MS` to renew its session before it counts as ended and loses its attempts and permits.
  * @module
  */
 import type { InstanceId, NodeName, ShardId } from "../ids.ts";
+import { LAPSE_GRACE_MS, SESSION_RENEW_MS } from "../limits.ts";
 import type { Fence, Session } from "../store/port.ts";
+
+/** Observations that are further apart than this have a gap between them: a renewal was missed, ms. */
+const GAP_MS = 2 * SESSION_RENEW_MS;
 
 /** An owner of a shard. */
 export interface Owner {
@@ -26,16 +32,28 @@ export interface SessionsReading {
 export class OwnershipView {
   readonly #fences = new Map<ShardId, Fence>();
   #live: ReadonlyMap<InstanceId, NodeName> = new Map();
+  /** Those with live sessions, and those that still have time to renew theirs (cluster.OW2). */
+  #alive: ReadonlyMap<InstanceId, NodeName> = new Map();
+  #observedMs = -Infinity;
+  #graceUntilMs = -Infinity;
 
-  /** Takes in what was read; returns the instances whose sessions were live before and are not any more. */
+  /** Takes in what was read; returns the instances that were alive before and have ended. */
   observe(fences: readonly Fence[], { sessions, storeNowMs }: SessionsReading): InstanceId[] {
     for (const fence of fences) this.learn(fence);
-    const before = this.#live;
+    const before = this.#alive;
     this.#live = new Map(
       sessions.filter(({ leaseUntilMs }) => leaseUntilMs > storeNowMs)
         .map(({ boot, node }) => [boot, node]),
     );
-    return [...before.keys()].filter((boot) => !this.#live.has(boot));
+    if (storeNowMs - this.#observedMs > GAP_MS) this.#graceUntilMs = storeNowMs + LAPSE_GRACE_MS;
+    this.#observedMs = storeNowMs;
+    // An instance whose name has another live session was replaced.
+    const names = new Set(this.#live.values());
+    const awaited = storeNowMs < this.#graceUntilMs
+      ? [...before].filter(([, node]) => !names.has(node))
+      : [];
+    this.#alive = new Map([...this.#live, ...awaited]);
+    return [...before.keys()].filter((boot) => !this.#alive.has(boot));
   }
 
   /** Takes in one fence, such as one that came with a rejected write (cluster.OW1). */
@@ -66,6 +84,11 @@ export class OwnershipView {
   /** True when the session of `boot` had not lapsed when sessions were last read. */
   isLive(boot: InstanceId): boolean {
     return this.#live.has(boot);
+  }
+
+  /** True unless `boot` has ended, as far as is known (cluster.OW2). */
+  isAlive(boot: InstanceId): boolean {
+    return this.#alive.has(boot);
   }
 
   /** The names of the instances with live sessions. */

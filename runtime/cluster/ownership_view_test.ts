@@ -44,3 +44,16 @@ Deno.test("observe() tells once which session ended", () => {
   assert.deepEqual(owners.observe([], sessions(260, ["a2", 400])), []);
   assert.ok(owners.isLive("a2" as InstanceId));
 });
+
+Deno.test("after a gap in the observations, an instance has time to renew its session (cluster.OW2)", () => {
+  const owners = new OwnershipView();
+  owners.observe([], sessions(0, ["a1", 3_000], ["b1", 3_000], ["c1", 3_000], ["d1", 3_000]));
+  assert.deepEqual(owners.observe([], sessions(9_000, ["a1", 20_000], ["d2", 20_000])), ["d1"]);
+  const b1 = "b1" as InstanceId;
+  assert.deepEqual([owners.isLive(b1), owners.isAlive(b1)], [false, true]);
+  const ended = [10_000, 11_000, 12_000]
+    .map((atMs) =>
+      owners.observe([], sessions(atMs, ["a1", 20_000], ["b1", 20_000], ["d2", 20_000]))
+    );
+  assert.deepEqual(ended, [[], [], ["c1"]]);
+});

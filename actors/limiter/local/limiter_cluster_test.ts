@@ -26,6 +26,7 @@ class Worker {
   running = 0;
   backlog = 0;
   lane = LINE;
+  jobMs = JOB_MS;
   endedMs = Infinity;
   /** When its jobs started, by the cluster's clock. */
   readonly starts: number[] = [];
@@ -62,7 +63,7 @@ class Worker {
       this.backlog--;
       this.running++;
       this.starts.push(this.testCluster.clock.monotonicMs());
-      this.testCluster.clock.after(JOB_MS, () => {
+      this.testCluster.clock.after(this.jobMs, () => {
         if (this.endedMs < Infinity) return;
         this.running--;
         this.permits.freed(this.lane);
@@ -246,3 +247,19 @@ for (const whose of ["queue", "perKey", "keys"] as const) {
     assert.equal((await under({ concurrency: 3 })).most, 3);
   });
 }
+
+Deno.test("long attempts keep their permits through an outage of the store, whichever node is back first (cluster.OW2)", async () => {
+  const { workers, watch, owner } = await setup({ concurrency: 3 });
+  for (const worker of workers) Object.assign(worker, { backlog: 1, jobMs: 600_000 });
+  assert.equal((await watch(3_000, 3)).most, 3);
+  for (const worker of workers) worker.backlog = 10;
+  const keeper = await owner();
+  for (const first of [keeper, workers.find((each) => each !== keeper)!]) {
+    for (const { node } of workers) node.storeFaults = () => ({ fault: "unavailable" });
+    await watch(4_000, 3);
+    first.node.storeFaults = () => ({});
+    await watch(1_500, 3);
+    for (const { node } of workers) node.storeFaults = () => ({});
+    await watch(6_000, 3);
+  }
+});
