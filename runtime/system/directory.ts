@@ -228,6 +228,17 @@ export class Directory {
     done(snapshot);
   }
 
+  /** Resolves when no earlier write to `shard` can take effect any more; waits for the store (store.S1). */
+  async fence(shard: ShardId): Promise<void> {
+    for (;;) {
+      try {
+        return void await this.#reacquire(shard);
+      } catch {
+        await new Promise<void>((resume) => this.#options.clock.after(STORE_RETRY_MIN_MS, resume));
+      }
+    }
+  }
+
   /** One re-acquisition per shard at a time, however many of its actors need it. */
   #reacquire(shard: ShardId): Promise<boolean> {
     let under = this.#reacquiring.get(shard);

@@ -4,8 +4,9 @@
  * Intuition: a sender names an actor, never a node. Messages for actors in this node's shards go to the directory, all
  * others through {@link RemoteNodes} to the owner.
  *
- * Invariant: system.N2. A write that was refused because this node has re-acquired the shard since is repeated under
- * the new epoch.
+ * Invariants: system.N2. A write that was refused because this node has re-acquired the shard since is repeated under
+ * the new epoch. system.N3. An unknown outcome of an append is reported only when the write can no longer take effect, so
+ * that a read of the journal settles it.
  * @module
  */
 import type { ActorRef, AskOutcome } from "../actor/behaviour.ts";
@@ -80,13 +81,16 @@ export class MessageRouter {
 
   /** The same for an actor of this node; false when the node does not own it. */
   appendHere(entry: JournalAppend): Promise<boolean> {
-    const { ownership, commits, shards } = this.options;
+    const { ownership, commits, directory, shards } = this.options;
     const shard = shardOf(entry.id, shards);
     const epoch = ownership.epochOf(shard);
     if (epoch === undefined) return Promise.resolve(false);
     return new Promise((resolve, reject) => {
       commits.submit({ kind: "append", ...entry, shard, epoch }, (outcome) => {
-        if (outcome instanceof Fault) return reject(outcome);
+        if (outcome instanceof Fault) {
+          if (!outcome.ambiguous) return reject(outcome);
+          return void directory.fence(shard).then(() => reject(outcome)); // (system.N3)
+        }
         if (outcome.kind !== "fenced") return resolve(outcome.kind === "applied");
         // This node has re-acquired the shard meanwhile: once more under the new epoch (system.N2).
         ownership.fenced(shard, epoch);
