@@ -16,6 +16,10 @@ export interface HandlerCode {
   readonly texts: Readonly<Record<string, string>>;
   /** URLs of modules that only Deno can load: packages, CommonJS and binary files. Each new worker reads them. */
   readonly imports: readonly string[];
+  /** It may load further own files while it runs, by `require` or by computed names: each reload renews it. */
+  readonly open?: true;
+  /** Changes with the files that `texts` lacks; absent: there are none. */
+  readonly version?: string;
   /** The project with its packages; absent: none of its own. */
   readonly project?: Project;
 }
@@ -32,7 +36,7 @@ export function bringsPackages({ imports, project }: HandlerCode): boolean {
 export function isSameCode(one: HandlerCode, other: HandlerCode): boolean {
   const urls = Object.keys(one.texts);
   return isSameProject(one, other) && urls.length === Object.keys(other.texts).length &&
-    one.imports.length === other.imports.length &&
+    one.version === other.version && one.imports.length === other.imports.length &&
     urls.every((url) => one.texts[url] === other.texts[url]) &&
     one.imports.every((url) => other.imports.includes(url));
 }

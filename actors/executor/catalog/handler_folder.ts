@@ -159,6 +159,8 @@ export class HandlerFolder {
       return writtenAtMs > entry.begunAtMs + WRITE_TIME_MS ? "read" : null;
     }
     if (entry.stamps === null) return "read";
+    const isOpen = entry.outcome?.kind === "described" && entry.outcome.code.open === true;
+    if (isOpen && entry.look < this.#scans) return "read";
     for (const [url, text] of entry.stamps) {
       if ((await this.#source.stampOf(url)).text === text) continue;
       entry.stamps = null;
@@ -240,8 +242,11 @@ export class HandlerFolder {
         async (url) => [url, await this.#source.stampOf(url)] as const,
       ),
     );
+    const version = code.open
+      ? `scan ${entry.look}`
+      : stamps.filter(([url]) => !own.has(url)).map(([, { text }]) => text).join("|");
     const outcome: FoundModule["outcome"] = result.kind === "described"
-      ? { ...result, code: this.#shared(entry, result.code) }
+      ? { ...result, code: this.#shared(entry, version === "" ? code : { ...code, version }) }
       : await this.#source.explain(file, result);
     if (entry.reading !== reading) return; // (executor.B2)
     entry.reading = null;

@@ -7,12 +7,10 @@
  * their own names.
  * @module
  */
-import { registerHooks } from "node:module";
-import { fileURLToPath } from "node:url";
+import Module, { registerHooks } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { isPackage, type Loaded, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";
-
-type Hooks = Parameters<typeof registerHooks>[0];
-type Loaded = ReturnType<NonNullable<Hooks["load"]>>;
 
 /** A host's settings for the modules that its workers import. */
 export interface ModuleOptions {
@@ -30,8 +28,6 @@ export interface ModuleHooks {
   uses?(by: string, specifier: string, url: string): void;
 }
 
-/** Leaves the module to Deno. */
-const NATIVE = { source: null, format: "builtin", shortCircuit: true } as unknown as Loaded;
 /** A statement that only ES modules have, at the beginning of a line or behind a comment. */
 const MODULE_SYNTAX = /(?:^|\*\/|;)\s*(?:import(?!\s*\()|export)\b/m;
 
@@ -39,9 +35,6 @@ const MODULE_SYNTAX = /(?:^|\*\/|;)\s*(?:import(?!\s*\()|export)\b/m;
 export const isOwnFile = (url: string | undefined, { cache }: ModuleOptions): url is string =>
   url !== undefined && url.startsWith("file:") && !url.includes("/node_modules/") &&
   !url.startsWith(cache);
-/** Names neither a file nor a module of the platform. */
-export const isPackage = (specifier: string): boolean =>
-  !/^(\.{0,2}\/|file:|data:|node:)/.test(specifier);
 
 /** Handles every module that is imported from now on. */
 export function hookModules({ load, uses }: ModuleHooks, options: ModuleOptions): void {
@@ -57,6 +50,9 @@ export function hookModules({ load, uses }: ModuleHooks, options: ModuleOptions)
     if (name !== file) files.set(name, file);
     return name;
   };
+  if (uses) {
+    watchRequires((by, specifier, url) => isOwn(by) && uses(files.get(by) ?? by, specifier, url));
+  }
   registerHooks({
     resolve(specifier, context, next) {
       if (specifier === "orrery") return { url: ORRERY_URL, shortCircuit: true };
@@ -91,4 +87,27 @@ export function hookModules({ load, uses }: ModuleHooks, options: ModuleOptions)
       return { ...loaded, source };
     },
   });
+}
+
+/** The used part of Node's CommonJS loader. */
+interface CommonJsLoader {
+  _load(specifier: string, parent?: Requirer, ...rest: unknown[]): unknown;
+  _resolveFilename(specifier: string, parent?: Requirer): string;
+}
+
+interface Requirer {
+  readonly filename?: string;
+}
+
+/** Reports every `require` of a file. The hooks miss those of a file that was already required from the same folder. */
+function watchRequires(used: NonNullable<ModuleHooks["uses"]>): void {
+  const loader = Module as unknown as CommonJsLoader;
+  const load = loader._load;
+  loader._load = function (specifier, parent, ...rest) {
+    const exports = load.call(this, specifier, parent, ...rest);
+    if (!parent?.filename || isPackage(specifier) || specifier.startsWith("node:")) return exports;
+    const file = loader._resolveFilename(specifier, parent);
+    used(pathToFileURL(parent.filename).href, specifier, pathToFileURL(file).href);
+    return exports;
+  };
 }

@@ -8,23 +8,30 @@
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import {
-  hookModules,
-  isOwnFile,
-  isPackage,
-  type ModuleHooks,
-  type ModuleOptions,
-} from "./module_hooks.ts";
+import { hookModules, isOwnFile, type ModuleHooks, type ModuleOptions } from "./module_hooks.ts";
+import { COMMON_JS, isPackage } from "./module_kinds.ts";
 
 /** An `import()` with a literal target: a module that handlers load only when they run. */
 const LATE_IMPORT = /\bimport\(\s*["'`]([^"'`$]+)["'`]\s*[,)]/g;
-/** Deno itself converts CommonJS files. */
-const COMMON_JS = /\.c[jt]s$/;
+/** An import or export statement with its target. */
+const STATIC_IMPORT = /\b(?:from|import)\s*["']([^"'\n]+)["']/g;
+/** A `require` of a file with a literal target. */
+const REQUIRED_FILE = /\brequire\(\s*["'`](\.{0,2}\/[^"'`$]+)["'`]\s*\)/g;
+/** A `require` that is made for another path than its module's own. */
+const REQUIRE_ELSEWHERE = /\bcreateRequire\((?!\s*import\.meta\.(?:url|filename)\s*\))/;
+/** An `import()` or `require` whose target is computed. */
+const COMPUTED_TARGET = /(?<![.\w$])(?:import|require)\((?!\s*(?:["'`][^"'`$]*["'`]\s*[,)]|\)))/;
 
 /** One of the handlers' own modules. */
 interface Noted {
   /** Null: only Deno can load it. */
   text: string | null;
+  /** Its text, also if only Deno can load it; null: it was not read. */
+  source: string | null;
+  /** It was only found in the text of another, and has not been loaded. */
+  late: boolean;
+  /** The targets that it has imported or required, as written. */
+  readonly specifiers: Set<string>;
   /** URLs of its imports that are own modules. */
   readonly own: Set<string>;
   /** Its other imports. */
@@ -35,30 +42,50 @@ interface Noted {
 export function noteModules(options: ModuleOptions): (url: string) => HandlerCode {
   const modules = new Map<string, Noted>();
   const moduleAt = (url: string): Noted => {
-    let noted = modules.get(url);
-    if (!noted) modules.set(url, noted = { text: null, own: new Set(), packages: new Set() });
+    const noted = modules.get(url) ?? {
+      text: null,
+      source: null,
+      late: false,
+      specifiers: new Set(),
+      own: new Set(),
+      packages: new Set(),
+    };
+    modules.set(url, noted);
     return noted;
   };
+  /** Files that were required through a `createRequire` for a path that is no module. */
+  const unowned = new Set<string>();
   const use = (by: string, specifier: string, url: string) => {
-    if (isOwnFile(url, options)) moduleAt(by).own.add(url);
-    // A package is found by its name in the project's configuration, or by its place relative to the file.
-    else if (isPackage(specifier)) moduleAt(by).packages.add(specifier).add(url);
+    const user = moduleAt(by);
+    user.specifiers.add(specifier);
+    if (!isOwnFile(url, options)) {
+      // A package is found by its name in the project's configuration, or by its place relative to the file.
+      if (isPackage(specifier)) user.packages.add(specifier).add(url);
+      return;
+    }
+    user.own.add(url);
+    if (user.source === null && !COMMON_JS.test(by)) unowned.add(url);
   };
   const load: ModuleHooks["load"] = (url, read) => {
     const loaded = read(url);
     const noted = moduleAt(url);
-    if (noted.text !== null || typeof loaded.source !== "string" || COMMON_JS.test(url)) {
-      return loaded;
-    }
+    if (noted.source !== null) return loaded;
+    noted.source = typeof loaded.source === "string" ? loaded.source : textOnDisk(url);
+    if (typeof loaded.source !== "string" || COMMON_JS.test(url)) return loaded;
     noted.text = loaded.source;
-    for (const [, target = ""] of noted.text.matchAll(LATE_IMPORT)) {
-      if (isPackage(target)) noted.packages.add(target);
-      else noteLate(url, new URL(target, url).href, read);
+    const late = [...noted.text.matchAll(LATE_IMPORT)];
+    // Deno does not see the imports of a module that it has not loaded.
+    if (noted.late) late.push(...noted.text.matchAll(STATIC_IMPORT));
+    for (const [found, target = ""] of late) {
+      if (!isPackage(target)) noteLate(url, new URL(target, url).href, read);
+      else if (found.startsWith("import(")) noted.packages.add(target);
     }
     return loaded;
   };
   const noteLate = (by: string, url: string, read: Parameters<typeof load>[1]) => {
+    if (!isOwnFile(url, options)) return;
     try {
+      moduleAt(url).late ||= moduleAt(url).source === null;
       load(url, read);
       moduleAt(by).own.add(url);
     } catch {
@@ -66,22 +93,50 @@ export function noteModules(options: ModuleOptions): (url: string) => HandlerCod
     }
   };
   hookModules({ load, uses: use }, options);
-  return (url) => codeOf(url, modules);
+  return (url) => codeOf(url, { modules, unowned });
+}
+
+/** The text of a CommonJS file, which Deno does not give to hooks; null for other files, and without the permission. */
+function textOnDisk(url: string): string | null {
+  try {
+    return /\.c?[jt]s$/.test(url) ? Deno.readTextFileSync(new URL(url)) : null;
+  } catch {
+    return null;
+  }
 }
 
 /** The module at `url` with all its direct and indirect imports. */
-function codeOf(url: string, modules: ReadonlyMap<string, Noted>): HandlerCode {
+function codeOf(
+  url: string,
+  { modules, unowned }: {
+    readonly modules: ReadonlyMap<string, Noted>;
+    readonly unowned: ReadonlySet<string>;
+  },
+): HandlerCode {
   const texts: Record<string, string> = Object.create(null);
   const imports = new Set<string>();
   const seen = new Set([url]);
+  let open = false;
   for (const one of seen) {
-    const { text = null, own = [], packages = [] } = modules.get(one) ?? {};
+    const noted = modules.get(one);
+    const { text = null, own = [], packages = [] } = noted ?? {};
     if (text === null) imports.add(one);
     else texts[one] = text;
     for (const imported of own) seen.add(imported);
+    if (REQUIRE_ELSEWHERE.test(text ?? "")) { for (const required of unowned) seen.add(required); }
     for (const needed of packages) imports.add(needed);
+    open ||= noted !== undefined && !one.endsWith(".json") && mayLoadMore(one, noted);
   }
-  return { texts: { ...texts }, imports: [...imports].sort() };
+  return { texts: { ...texts }, imports: [...imports].sort(), ...(open && { open }) };
+}
+
+/** Tells whether the module at `url` may load own files later that were not recorded. */
+function mayLoadMore(url: string, { text, source, specifiers }: Noted): boolean {
+  if (source === null) return /\.c?[jt]s$/.test(url);
+  const later = [...source.matchAll(REQUIRED_FILE)];
+  if (text === null) later.push(...source.matchAll(LATE_IMPORT));
+  return COMPUTED_TARGET.test(source) ||
+    later.some(([, target = ""]) => !isPackage(target) && !specifiers.has(target));
 }
 
 /** Makes imports use `texts` in place of the files at their URLs. */
