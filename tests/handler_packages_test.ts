@@ -38,9 +38,14 @@ async function install(): Promise<string | null> {
   }
 }
 
-Deno.test("widely used packages work in handlers", async () => {
-  const project = await install();
-  if (project === null) return;
+// Before the test, so that it is reported as ignored when the packages are missing.
+const project = await install();
+if (project !== null) {
+  addEventListener("unload", () => Deno.removeSync(project, { recursive: true }));
+}
+
+Deno.test("widely used packages work in handlers", { ignore: project === null }, async () => {
+  assert.ok(project);
   const local = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
   await using server = Deno.serve(local, answerCloud);
   const addresses = { http: `http://127.0.0.1:${server.addr.port}` };
@@ -48,17 +53,13 @@ Deno.test("widely used packages work in handlers", async () => {
   const specified = 'import { nanoid } from "npm:nanoid@5.1.6"; import { z } from "zod";';
   const definition = '{ name: "specified", run: () => [nanoid(5).length, typeof z.object] }';
   await Deno.writeTextFile(`${project}/specified.ts`, `${specified} export default ${definition};`);
-  try {
-    await withExecutor({ handlersDir: project, workers: 1, heapMiB: 512 }, async (harness) => {
-      assert.deepEqual(harness.executor.status().problems, []);
-      const results = { ...RESULTS, specified: [5, "function"] };
-      for (const [name, expected] of Object.entries(results)) {
-        const outcome = await harness.run(name, addresses, { timeoutMs: 60_000 });
-        assert.equal(outcome.kind, "ok", `${name}: ${JSON.stringify(outcome)}`);
-        if (outcome.kind === "ok") assert.deepEqual(JSON.parse(outcome.result), expected, name);
-      }
-    });
-  } finally {
-    await Deno.remove(project, { recursive: true });
-  }
+  await withExecutor({ handlersDir: project, workers: 1, heapMiB: 512 }, async (harness) => {
+    assert.deepEqual(harness.executor.status().problems, []);
+    const results = { ...RESULTS, specified: [5, "function"] };
+    for (const [name, expected] of Object.entries(results)) {
+      const outcome = await harness.run(name, addresses, { timeoutMs: 60_000 });
+      assert.equal(outcome.kind, "ok", `${name}: ${JSON.stringify(outcome)}`);
+      if (outcome.kind === "ok") assert.deepEqual(JSON.parse(outcome.result), expected, name);
+    }
+  });
 });

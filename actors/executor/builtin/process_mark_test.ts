@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { carriesMark, reapMarked } from "./process_mark.ts";
+import { carriesMark, MARK_VARIABLE, reapMarked } from "./process_mark.ts";
 
 const marks = new Set(["one", "two"]);
 
@@ -21,7 +21,24 @@ Deno.test("carriesMark() only matches whole entries: a similar one belongs to an
   ) assert.equal(carriesMark(environ, marks), false, environ);
 });
 
-Deno.test("reapMarked() of no marks, or of marks that no process carries, kills nothing", async () => {
+Deno.test("reapMarked() kills the processes that carry one of the marks, and no others", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  const start = (mark: string) =>
+    new Deno.Command("sleep", { args: ["600"], env: { [MARK_VARIABLE]: mark } }).spawn();
+  const mark = crypto.randomUUID();
+  const [marked, similar] = [start(mark), start(`${mark}-other`)];
   await reapMarked(new Set());
   await reapMarked(new Set([crypto.randomUUID()]));
+  await reapMarked(new Set([mark]));
+  // The signal that ends a process tells who ended it.
+  for (const { pid } of [marked, similar]) {
+    try {
+      Deno.kill(pid, "SIGTERM");
+    } catch {
+      // It has been killed.
+    }
+  }
+  const ends = await Promise.all([marked.status, similar.status]);
+  assert.deepEqual(ends.map(({ signal }) => signal), ["SIGKILL", "SIGTERM"]);
 });
