@@ -12,6 +12,7 @@ import {
   loadKeys,
   type LoadOutcome,
 } from "./config/load.ts";
+import { platformProblem } from "./node/platform.ts";
 import { StartGivenUp } from "./node/store_retry.ts";
 import { configOfProcess, type Layout, LAYOUT_VARIABLE } from "./node/processes/layout.ts";
 import type { joinSupervisor } from "./node/processes/supervisor_driver.ts";
@@ -31,9 +32,14 @@ const EXIT_MISCONFIGURED = 2;
 /** A valid configuration. */
 type Configured = Extract<LoadOutcome, { readonly kind: "config" }>;
 
-/** The configuration; if it is invalid, prints its problems and ends the process. */
+/** The configuration; if it is invalid, or no node can run on this system, prints the problems and ends the process. */
 export function configure(sources: ConfigSources): Configured {
   const outcome = loadConfig(sources);
+  const unsupported = platformProblem(Deno.build.os);
+  if (unsupported !== null && outcome.kind !== "help") {
+    console.error(`orrery: ${unsupported}`);
+    return Deno.exit(EXIT_MISCONFIGURED);
+  }
   switch (outcome.kind) {
     case "config":
       return outcome;
