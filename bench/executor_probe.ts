@@ -27,6 +27,7 @@ const executor = createExecutor(
     permissionsCap: null,
     inlineAllowed: [],
     workers,
+    dedicatedWorkers: 32,
     heapMiB: 512,
     commandAllow: [],
     httpAllowPrivate: false,

@@ -131,6 +131,11 @@ const executors = z.strictObject({
     description: "Sandboxed workers for handlers with the same permissions.",
     unit: "workers",
   }),
+  dedicatedWorkers: field(z.int().min(1).max(4_096).default(32), {
+    description: "Jobs that run at once in a worker of their own: at-most-once jobs, and those " +
+      "of handlers that block their worker. Further ones wait, but each handler may run one.",
+    unit: "workers",
+  }),
   heapMiB: field(z.int().min(64).max(65_536).default(512), {
     description: "Memory of a worker. An attempt that needs more fails.",
     unit: "MiB",

@@ -28,6 +28,8 @@ export interface Harness {
   readonly steps: { jobId: string; name: string; result: string }[];
   readonly checkpoints: string[];
   readonly logs: string[];
+  /** What the hosts printed, as the node's log gets it. */
+  readonly printed: string[];
   readonly progress: number[];
   /** Outcomes for tokens that had ended or were never ordered: must stay empty (executor.E1). */
   readonly strays: string[];
@@ -53,6 +55,7 @@ export async function withExecutor(
     steps: [] as Harness["steps"],
     checkpoints: [] as string[],
     logs: [] as string[],
+    printed: [] as string[],
     progress: [] as number[],
     strays: [] as string[],
   };
@@ -80,6 +83,7 @@ export async function withExecutor(
       permissionsCap: null,
       inlineAllowed: [],
       workers: 1,
+      dedicatedWorkers: 32,
       heapMiB: 192,
       commandAllow: [],
       httpAllowPrivate: false,
@@ -88,7 +92,12 @@ export async function withExecutor(
       ...options,
     },
     reports,
-    { clock: systemClock, log: () => {} },
+    {
+      clock: systemClock,
+      log: (_level, message, { event }) => {
+        if (event === "handlers.output") seen.printed.push(message);
+      },
+    },
   );
   let sequence = 0;
   try {
@@ -99,11 +108,15 @@ export async function withExecutor(
       ...seen,
       run(name, payload, order = {}) {
         const token = order.key?.token ?? `token-${++sequence}`;
+        const key = { jobId: `job-${sequence}`, attempt: 1, token };
+        const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: 60_000 };
         return new Promise((resolve) => {
-          waiting.set(token, resolve);
-          const key = { jobId: `job-${sequence}`, attempt: 1, token };
-          const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: 60_000 };
-          executor.run(orderOf({ ...sent, ...order }));
+          // Like a job, it starts again when it was sent back because its worker was not up yet.
+          const start = () => {
+            waiting.set(token, (outcome) => "noWorker" in outcome ? start() : resolve(outcome));
+            executor.run(orderOf({ ...sent, ...order }));
+          };
+          start();
         });
       },
     });

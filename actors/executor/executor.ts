@@ -21,6 +21,7 @@ import { type InlineRun, InlineRunner } from "./inline.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions } from "./options.ts";
 import type { HandlerRetry } from "./define.ts";
+import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
 import { withEnds } from "./reports.ts";
 import type {
@@ -31,6 +32,7 @@ import type {
   Executor,
   HandlerInfo,
   HandlersStatus,
+  SandboxWorkers,
 } from "./port.ts";
 
 /** Attempts that an executor holds; the owner's slots are fewer. Beyond it an order ends as `interrupted`. */
@@ -89,11 +91,30 @@ class NodeExecutor implements Executor {
       file: null,
     }));
     this.#inline = new InlineRunner({ reports: heard, clock: env.clock, spans: env.spans });
-    const { workers, heapMiB } = options;
-    const pool = new Pools({ reports: heard, clock: env.clock, log: env.log, workers, heapMiB });
+    const { workers, dedicatedWorkers, heapMiB } = options;
+    const pool = new Pools({
+      reports: heard,
+      clock: env.clock,
+      log: env.log,
+      vacancy: () => env.vacancy?.(),
+      secrets: Object.values(options.secrets ?? {}).map(({ source }) => source),
+      workers,
+      dedicatedWorkers,
+      heapMiB,
+    });
     this.#pool = pool;
     this.#loader = new Loader({ options, env, pool, builtin: [...this.#builtins.keys()] });
   }
+
+  readonly workers: SandboxWorkers = {
+    claim: (job) => {
+      const handler = this.#loader.placement.get(job.name);
+      return handler === undefined || this.#pool.of(handler).claim(job, handler);
+    },
+    recall: (job) => this.#poolOf(job.name)?.recall(job),
+    release: (jobId) => this.#pool.release(jobId),
+    shortageOf: (name) => this.#poolOf(name)?.shortageOf(name) ?? null,
+  };
 
   run(order: AttemptOrder): void {
     const held = this.#waiting.size + this.#inline.load + this.#pool.load;
@@ -176,6 +197,12 @@ class NodeExecutor implements Executor {
     });
   }
 
+  /** The pool of the handler `name`; undefined when it does not run in workers. */
+  #poolOf(name: string): Pool | undefined {
+    const handler = this.#loader.placement.get(name);
+    return handler && this.#pool.of(handler);
+  }
+
   /** Starts a due attempt with the code that is loaded now. */
   #dispatch(order: AttemptOrder): void {
     const { name } = order;
@@ -193,7 +220,7 @@ class NodeExecutor implements Executor {
     if (inline) {
       const { run, bigint } = inline;
       this.#inline.start(order, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
-    } else if (handler) this.#pool.run(order, handler);
+    } else if (handler) this.#pool.of(handler).run(order, handler);
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }
 

@@ -5,7 +5,15 @@ import type { Pools } from "./pool/pools.ts";
 
 const OPTIONS: ExecutorOptions = {
   ...{ handlersDir: "/there/is/no/such/folder", permissionsCap: null, inlineAllowed: [] },
-  ...{ workers: 1, heapMiB: 64, commandAllow: [], httpAllowPrivate: false, node: "n", boot: "b" },
+  ...{
+    workers: 1,
+    dedicatedWorkers: 1,
+    heapMiB: 64,
+    commandAllow: [],
+    httpAllowPrivate: false,
+    node: "n",
+    boot: "b",
+  },
 };
 
 Deno.test("Loader puts nothing into use once it is closed", async () => {

@@ -21,6 +21,8 @@ export interface ExecutorOptions {
   readonly inlineAllowed: readonly string[];
   /** Workers that share the load of handlers with equal permissions, over all hosts. 0: handlers are described, none is run. */
   readonly workers: number;
+  /** Attempts that may each have a worker to themselves at once. */
+  readonly dedicatedWorkers: number;
   /** V8's bound on the heap of each worker, MiB. */
   readonly heapMiB: number;
   /** Programs that `command` jobs may run: exact names or absolute paths. */
@@ -54,6 +56,8 @@ export interface ExecutorEnv {
   readonly began?: ((order: AttemptOrder) => void) | undefined;
   /** Other handlers are in use, or the same with other code. */
   readonly loaded?: (() => void) | undefined;
+  /** Jobs that wait for a worker may get one now. */
+  readonly vacancy?: (() => void) | undefined;
   /** Absent: tracing is off. */
   readonly spans?: CodeSpans | undefined;
   /** Parses submissions of handlers; absent: they can submit nothing. */

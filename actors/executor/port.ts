@@ -62,8 +62,10 @@ export interface AttemptOrder {
   readonly checkpoint: string;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
-  /** True: an at-most-once attempt shares its worker with no other, so that no neighbour can end it. */
+  /** True: an at-most-once attempt shares its worker with no other, and its process with no other kind of attempt. */
   readonly exclusive: boolean;
+  /** If no worker has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */
+  readonly beginByMs?: number;
   /** The results of the job's parents: JSON text `{[key]: {state, result?, error?}}`; absent: it has none. */
   readonly parents?: string;
   /** The number of the job's run from scratch: each run has its own steps and idempotency key; absent: the first. */
@@ -124,17 +126,21 @@ export type AttemptOutcome =
   | { readonly kind: "timeout"; readonly error: ErrorReport; readonly retry?: HandlerRetry }
   /** It was cancelled on request. */
   | { readonly kind: "cancelled" }
-  /** Its worker or host died, for reasons that are not known to be its own. */
-  | { readonly kind: "lost"; readonly error: ErrorReport }
+  /**
+   * Its worker or host died, for reasons that are not known to be its own. `shared`: other attempts in it may be the
+   * cause, so the loss does not count against its job.
+   */
+  | { readonly kind: "lost"; readonly error: ErrorReport; readonly shared?: true }
   /**
    * It was stopped by a drain, or ended with a worker that a neighbour blocked. `begun: false` when its handler was
    * certainly never called: only then may an at-most-once job run again. `postponedToMs`: it ended by itself, and its
-   * job should run again at that time (ms, wall clock).
+   * job should run again at that time (ms, wall clock). `noWorker`: its job should wait until there is a worker for it.
    */
   | {
     readonly kind: "interrupted";
     readonly error: ErrorReport;
     readonly begun?: false;
+    readonly noWorker?: true;
     readonly postponedToMs?: number;
   }
   /** No handler of that name is loaded: it never ran. */
@@ -187,7 +193,29 @@ export interface HandlersStatus {
   readonly loading: readonly string[];
 }
 
+/** A due job whose start is about to be stored. */
+export interface StartingJob extends Pick<AttemptOrder, "name" | "exclusive"> {
+  readonly jobId: string;
+}
+
+/** The workers of sandboxed handlers, for which jobs may have to wait although they have a slot. */
+export interface SandboxWorkers {
+  /**
+   * Asks for a worker. True: one is held until the job's order comes, or it needs none. False: the job should wait in
+   * its queue. A promise: one may come within a moment; ask again when it resolves.
+   */
+  claim(job: StartingJob): boolean | Promise<void>;
+  /** Holds the worker that has become free for the waiting jobs of this handler, if any, for one of them. */
+  recall(job: Omit<StartingJob, "exclusive">): void;
+  /** Gives up the worker that is held for a job which has not been ordered. */
+  release(jobId: string): void;
+  /** Why the waiting jobs of this handler have no worker, for users; null: the next one may be woken. */
+  shortageOf(name: string): string | null;
+}
+
 export interface Executor {
+  /** Absent: no attempt has to wait for a worker. */
+  readonly workers?: SandboxWorkers | undefined;
   /** Accepts an order; its outcome goes to the receiver of the executor's reports (executor.E1). */
   run(order: AttemptOrder): void;
   /** Asks an attempt to stop: its signal fires, and it ends after its grace period. Unknown tokens are ignored. */

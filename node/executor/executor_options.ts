@@ -21,6 +21,7 @@ export function executorOptionsOf(
     permissionsCap: handlers.permissionsCap,
     inlineAllowed: handlers.inline,
     workers,
+    dedicatedWorkers: executors.dedicatedWorkers,
     heapMiB: executors.heapMiB,
     commandAllow: executors.command.allow,
     httpAllowPrivate: executors.http.allowPrivate === true,

@@ -52,13 +52,20 @@ export function neverBegan(why: string): AttemptOutcome {
   return { ...interrupted(why), begun: false };
 }
 
+/** No worker began it in time: its job waits for one. */
+export const NO_WORKER: AttemptOutcome = {
+  ...interrupted("no worker was ready for it"),
+  begun: false,
+  noWorker: true,
+};
+
 /** The outcome of an attempt that was stopped for `reason` before its handler was called. */
 export function stoppedBefore(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
   return reason === "drain" ? neverBegan("the node drains") : stopped(reason, timeoutMs);
 }
 
 /** Its worker or host ended, for an unknown reason. */
-export function lost(why: string): AttemptOutcome {
+export function lost(why: string): AttemptOutcome & { readonly kind: "lost" } {
   return { kind: "lost", error: { name: "AttemptLost", message: `the attempt was lost: ${why}` } };
 }
 
@@ -69,7 +76,7 @@ export function broke(name: string, message: string): AttemptOutcome {
 
 /**
  * Its host ended. `neighbour`: other attempts in it are suspected, so that this one is not blamed (executor.E3).
- * `alone`: if memory ran out, only this attempt can have used it.
+ * `alone`: only this attempt can be the cause; otherwise the loss does not count against its job.
  */
 export function hostDied(
   exit: { readonly memory: boolean; readonly description: string },
@@ -80,7 +87,8 @@ export function hostDied(
   },
 ): AttemptOutcome {
   if (neighbour) return interrupted(`another attempt is to blame: ${exit.description}`);
-  if (!alone || !exit.memory) return lost(exit.description);
+  if (!alone) return { ...lost(exit.description), shared: true };
+  if (!exit.memory) return lost(exit.description);
   return broke(
     "MemoryLimitExceeded",
     `the handler ended its process by taking more memory than its limit of ${heapMiB} MiB`,

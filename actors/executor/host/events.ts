@@ -2,13 +2,21 @@
  * Events: the input, the effects and the bounds of a host's scheduler.
  * @module
  */
-import type { HostCommand, HostEvent, WorkerCommand, WorkerEvent } from "../pool/protocol.ts";
+import type {
+  HostCommand,
+  HostEvent,
+  WireOrder,
+  WorkerCommand,
+  WorkerEvent,
+} from "../pool/protocol.ts";
 import type { WorkerGroupSize } from "./worker_group.ts";
 import type { WorkerRecord } from "./worker_record.ts";
 
 /** Input of the scheduler. */
 export type SchedulerEvent =
-  | Exclude<HostCommand, { kind: "describe" | "ping" }>
+  | Exclude<HostCommand, { kind: "describe" | "ping" | "run" }>
+  /** `beginWithinMs`: the time left until the order's `beginByMs`. */
+  | { readonly kind: "run"; readonly order: WireOrder; readonly beginWithinMs?: number }
   | { readonly kind: "seat-up"; readonly worker: number }
   | { readonly kind: "seat-down"; readonly worker: number; readonly problem: string }
   | {
@@ -31,7 +39,7 @@ export type SchedulerEffect =
 /** Bounds of one host. */
 export interface HostLimits {
   readonly size: WorkerGroupSize;
-  /** Workers that take attempts (executor.G3). */
+  /** Workers that take attempts; more start only for attempts that would have none (executor.G3). */
   readonly workersMax: number;
   /** Workers beyond them that only wait for their last attempts to end. */
   readonly retiringMax: number;
@@ -41,8 +49,10 @@ export interface HostLimits {
   readonly recycleAfter: number;
   /** V8's bound per worker. */
   readonly heapMiB: number;
-  /** The host runs one attempt at a time: no other can be the cause, or be affected. */
+  /** The host is for one handler or one group of jobs: an attempt that is alone in it can affect no other. */
   readonly solo: boolean;
+  /** It gets only processor time that others don't need; absent: no. */
+  readonly lowPriority?: boolean;
 }
 
 /** The start parameters of a host. */

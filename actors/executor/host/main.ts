@@ -22,10 +22,11 @@ import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
 import { describeAll } from "./describer.ts";
 import type { HostSettings, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { HostScheduler } from "./scheduler.ts";
+import { WorkerCensus } from "./worker_census.ts";
 import { WorkerLink } from "./worker_link.ts";
 
-/** For a solo host: low priority, but not starved. */
-const SOLO_NICENESS = 10;
+/** Low priority, but not starved. */
+const LOW_NICENESS = 10;
 const MIB = 1024 * 1024;
 
 /** The driver of one host. */
@@ -35,6 +36,7 @@ class Host {
   readonly #channel: Channel<HostEvent, HostCommand>;
   readonly #links = new Map<number, WorkerLink>();
   readonly #dirty = new Set<WorkerLink>();
+  readonly #census = new WorkerCensus();
   #timer: ReturnType<typeof setInterval> | undefined;
   #timerMs = 0;
   #ordered = 0;
@@ -62,8 +64,13 @@ class Host {
         return this.#channel.send({ kind: "pong" });
       case "describe":
         return void describeAll(command, (event) => this.#channel.send(event));
+      case "run": {
+        this.#ordered++;
+        const { beginByMs } = command.order;
+        if (beginByMs === undefined) return this.#step(command);
+        return this.#step({ ...command, beginWithinMs: beginByMs - Date.now() });
+      }
       default:
-        if (command.kind === "run") this.#ordered++;
         this.#step(command);
     }
   }
@@ -122,6 +129,9 @@ class Host {
   #flush(): void {
     for (const link of this.#dirty) link.flush();
     this.#dirty.clear();
+    for (const count of this.#census.changes(this.#scheduler.groups.values())) {
+      this.#channel.send(count);
+    }
   }
 
   /** Lets the watchdog check every `everyMs` from now on. */
@@ -147,8 +157,7 @@ export async function main(): Promise<never> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(signal, () => {});
   }
-  // An attempt in a solo host has disturbed others before: it gets only processor time that they don't need.
-  if (settings.limits.solo) (await import("node:os")).setPriority(SOLO_NICENESS);
+  if (settings.limits.lowPriority) (await import("node:os")).setPriority(LOW_NICENESS);
   const connection = await Deno.connect({ transport: "unix", path: settings.socketPath });
   await new Host(settings, new Channel(connection)).serve();
   Deno.exit(0);

@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
-import { hostWorld, PROFILE } from "./testing/host_world.ts";
+import { SLOTS_PER_WORKER } from "../pool/claims.ts";
+import { BEGIN_MS_MAX } from "./scheduler.ts";
+import { hostWorld, ORDER, PROFILE } from "./testing/host_world.ts";
+import { WorkerCensus } from "./worker_census.ts";
 
 const OTHER = { ...PROFILE, id: "q" };
 
-Deno.test("HostScheduler runs attempts that waited for room as soon as another profile's worker is idle (executor.G3)", () => {
+Deno.test("HostScheduler runs exclusive attempts that waited for room as soon as another profile's worker is idle (executor.G3)", () => {
   const world = hostWorld({ workersMax: 2, profiles: [PROFILE] });
   for (const ticket of [1, 2]) {
     world.order(ticket, { exclusive: true });
     world.claim(ticket);
   }
   world.step({ kind: "load", profiles: [OTHER] });
-  world.order(3, { profile: "q" });
+  world.order(3, { profile: "q", exclusive: true });
   assert.equal(world.workers.size, 2);
   world.end(1);
   world.pass(20);
@@ -48,4 +51,53 @@ Deno.test("HostScheduler ends no starting worker that an attempt waits for", () 
     world.pass(20);
   }
   assert.deepEqual([...world.ended], [[1, "ok"], [2, "ok"]]);
+});
+
+Deno.test("HostScheduler starts a worker for new code however many are busy with old code (executor.G3)", () => {
+  const world = hostWorld({ workersMax: 2, profiles: [] });
+  for (let reload = 1; reload <= 20; reload++) {
+    world.step({ kind: "load", profiles: [{ ...PROFILE, id: `${reload}` }] });
+    world.step({ kind: "unload", profiles: [`${reload - 1}`] });
+    world.order(reload, { profile: `${reload}` });
+    for (const id of world.scheduler.workers.keys()) world.step({ kind: "seat-up", worker: id });
+    world.claim(reload);
+  }
+  assert.equal(world.scheduler.workers.size, 20);
+});
+
+Deno.test("HostScheduler starts another worker when all are full (executor.G3)", () => {
+  const world = hostWorld({ workersMax: 2 });
+  const last = 2 * SLOTS_PER_WORKER + 1;
+  for (let ticket = 1; ticket <= last; ticket++) world.order(ticket);
+  world.step({ kind: "seat-up", worker: 3 });
+  assert.equal(world.place(last).worker.id, 3);
+});
+
+Deno.test("HostScheduler starts the workers that the node asks for, counts them, and ends unused ones", () => {
+  const part = { ...PROFILE, id: "part", partOf: "p", exclusive: true };
+  const world = hostWorld({ workersMax: 2, profiles: [part] });
+  const census = new WorkerCensus();
+  const counts = () => census.changes(world.scheduler.groups.values()).map(({ ready }) => ready);
+  assert.equal(world.workers.size, 0);
+  world.step({ kind: "want", profile: "part", count: 10 });
+  assert.deepEqual([world.workers.size, counts()], [8, []]);
+  world.pass(20_000, { stepMs: 500 });
+  for (const id of world.workers.keys()) world.step({ kind: "seat-up", worker: id });
+  world.pass(1_000, { stepMs: 500 });
+  assert.deepEqual([world.workers.size, counts(), counts()], [10, [10], []]);
+  world.pass(10_000, { stepMs: 500 });
+  assert.deepEqual(counts(), [0]);
+});
+
+Deno.test("HostScheduler sends an attempt back that has not begun by its deadline, or soon (executor.G5)", () => {
+  const world = hostWorld({ up: false });
+  for (const [ticket, beginWithinMs] of [[1, 0], [2, 100], [3, 60_000]] as const) {
+    world.step({ kind: "run", order: { ...ORDER, ticket }, beginWithinMs });
+  }
+  assert.deepEqual([...world.ended.keys()], [1]);
+  world.pass(100);
+  assert.deepEqual([...world.ended.keys()], [1, 2]);
+  world.pass(BEGIN_MS_MAX);
+  world.step({ kind: "seat-up", worker: 1 });
+  assert.deepEqual([[...world.ended.keys()], world.posted], [[1, 2, 3], []]);
 });

@@ -11,7 +11,8 @@
  *                                 → abandoned → gone
  *
  * Invariants: executor.G1. A ticket ends once (executor.E1). executor.G2. An attempt is revoked before it is offered
- * elsewhere (executor.E2). executor.G3. At most `workersMax` workers take attempts; further attempts wait. executor.G4.
+ * elsewhere (executor.E2). executor.G3. Beyond `workersMax`, a worker starts only if the node asks for it, or if
+ * shared attempts would have none. executor.G5. An attempt that has not begun in time is sent back. executor.G4.
  * Stopping an attempt does not affect others as long as their worker's event loop turns.
  * Not here: detecting what hangs (watchdog.ts), workers and messages (worker_link.ts).
  * @module
@@ -36,10 +37,19 @@ import {
   interrupted,
   lost,
   neverBegan,
+  NO_WORKER,
   stopped,
   stoppedBefore,
 } from "./attempt_outcomes.ts";
 import { Watchdog } from "./watchdog.ts";
+
+/**
+ * How long an attempt may wait here, ms. The node sends it only when a worker is up, but that may have been blocked or
+ * ended since, and the next one may take a minute to load.
+ */
+export const BEGIN_MS_MAX = 2_000;
+/** Share of V8's bound that a starting worker is taken to add to the host's memory. */
+const STARTING_HEAP_SHARE = 1 / 8;
 
 /** The scheduling core of one host. */
 export class HostScheduler {
@@ -75,8 +85,15 @@ export class HostScheduler {
         for (const id of event.profiles) this.#unload(id);
         break;
       case "run":
-        this.#run(event.order);
+        this.#run(event.order, event.beginWithinMs ?? Infinity);
         break;
+      case "want": {
+        const group = this.groups.get(event.profile);
+        if (!group) break;
+        group.wanted = event.count;
+        this.fill(group);
+        break;
+      }
       case "abort": {
         const attempt = this.#attempts.get(event.ticket);
         if (attempt) this.stop(attempt, event.reason);
@@ -142,6 +159,14 @@ export class HostScheduler {
     attempt.stopping = { reason, sinceMs: this.#nowMs };
     const { slot, sequence } = place;
     this.#post(place.worker, { kind: "abort", slot, sequence, reason });
+  }
+
+  /** Ends `attempt` so that its job waits in its queue, unless it has just begun (executor.G5). */
+  sendBack(attempt: HostedAttempt): void {
+    const { place } = attempt;
+    if (place !== null && !place.worker.table.revoke(place.slot, place.sequence)) return;
+    this.#dequeue(attempt);
+    this.end(attempt, NO_WORKER);
   }
 
   /** Ends `attempt`, which ignored its signal: together with its worker if there is no other attempt, else alone (executor.G4). */
@@ -227,6 +252,7 @@ export class HostScheduler {
       if (!worker) break;
       this.#offer(worker, group.sharedQueue.shift());
     }
+    if (group.wanted > 0 && (group.ready >= group.wanted || group.cannotStart)) group.wanted = 0;
     if (group.cannotStart && group.waiting === 0) return;
     for (let missing = group.missing(); missing > 0 && this.#haveRoom(group); missing--) {
       this.#spawn(group);
@@ -241,7 +267,7 @@ export class HostScheduler {
       if (known) known.replaced = false;
       if (known) continue;
       const warmNow = [...this.groups.values()].filter(({ warm }) => warm).length;
-      const warm = warmNow < this.limits.warmProfilesMax;
+      const warm = profile.partOf === undefined && warmNow < this.limits.warmProfilesMax;
       const group = new WorkerGroup(profile, { size: this.limits.size, warm });
       this.groups.set(profile.id, group);
       this.fill(group);
@@ -265,18 +291,22 @@ export class HostScheduler {
   }
 
   /** Accepts an attempt: from here on it must end (executor.G1). */
-  #run(order: WireOrder): void {
+  #run(order: WireOrder, beginWithinMs: number): void {
+    const group = this.groups.get(order.profile);
+    // Where workers fail to start, it stays for the next try: that gives its job the reason.
+    const waitMs = Math.min(beginWithinMs, group?.cannotStart ? Infinity : BEGIN_MS_MAX);
     const attempt: HostedAttempt = {
       order,
       place: null,
       offeredAtMs: this.#nowMs,
+      beginByMs: this.#nowMs + waitMs,
       startedAtMs: null,
       stopping: null,
       suspected: null,
     };
     this.#attempts.set(order.ticket, attempt);
-    const group = this.groups.get(order.profile);
     if (!group) return this.end(attempt, neverBegan("its handler was reloaded"));
+    if (waitMs <= 0) return this.end(attempt, NO_WORKER);
     group.take(attempt);
     this.fill(group);
   }
@@ -292,6 +322,9 @@ export class HostScheduler {
   #spawn(group: WorkerGroup): void {
     const { profile } = group;
     const worker = new WorkerRecord(this.#nextWorker++, { profile, nowMs: this.#nowMs });
+    // Many start at once, and their memory must not be put down to an attempt that computes meanwhile.
+    const startingMiB = profile.exclusive ? STARTING_HEAP_SHARE * this.limits.heapMiB : 0;
+    for (const other of this.workers.values()) other.freeRssMiB += startingMiB;
     this.workers.set(worker.id, worker);
     group.workers.push(worker);
     this.emit({ kind: "spawn", worker });
@@ -301,15 +334,17 @@ export class HostScheduler {
   #haveRoom(wanting: WorkerGroup): boolean {
     const serving = [...this.workers.values()].filter((worker) => !worker.retiring);
     if (serving.length < this.limits.workersMax) return true;
-    if (wanting.workers.some((worker) => worker.healthy)) return false;
+    const isNeeded = wanting.needed() > 0;
+    if (!isNeeded && wanting.workers.some((worker) => worker.healthy)) return false;
     let idlest: WorkerRecord | null = null;
     for (const worker of serving) {
       const group = this.groups.get(worker.profile.id);
-      // An attempt may be waiting for one that is starting.
-      const idle = worker.attempts.size === 0 && group !== wanting && !group?.waiting;
+      // An attempt or the node may be waiting for one that is starting.
+      const isAwaited = group !== undefined && group.waiting + group.wanted > 0;
+      const idle = worker.attempts.size === 0 && group !== wanting && !isAwaited;
       if (idle && (idlest === null || worker.idleSinceMs < idlest.idleSinceMs)) idlest = worker;
     }
-    if (!idlest) return false;
+    if (!idlest) return isNeeded;
     this.terminate(idlest);
     return true;
   }
@@ -320,6 +355,7 @@ export class HostScheduler {
     const group = worker && this.groups.get(worker.profile.id);
     if (!group) return;
     worker.up = true;
+    worker.idleSinceMs = this.#nowMs;
     group.failedStarts = 0;
     this.fill(group);
     this.#reportWarm();
@@ -332,9 +368,13 @@ export class HostScheduler {
     this.takeBack(worker);
     const attempts = worker.attempts.values();
     const alone = attempts.length + worker.abandoned.size === 1;
+    if (!alone && attempts.length > 0) {
+      const tickets = attempts.map(({ order }) => order.ticket);
+      this.emit({ kind: "tell", event: { kind: "suspects", tickets, why: "crash" } });
+    }
     this.terminate(worker);
     for (const attempt of attempts) {
-      this.end(attempt, alone ? broke("WorkerDied", problem) : lost(problem));
+      this.end(attempt, alone ? broke("WorkerDied", problem) : { ...lost(problem), shared: true });
     }
     if (!worker.up && group.startFailed()) {
       const why = `no worker could be started for it: ${problem}`;

@@ -10,8 +10,8 @@
  * loop, ends as `timeout`; one that a neighbour blocks ends as `interrupted` (executor.E3). executor.A2. A suspect is
  * reported once.
  * executor.A3. Only punctual checks count against a worker: an overloaded machine must not start more and more workers.
- * executor.A4. An attempt evicted for memory is repeated in a solo host; there is no eviction there, and exceeding the
- *   limit is the attempt's own error.
+ * executor.A4. An attempt evicted for memory is repeated in a solo host. One that is alone there is not evicted, and
+ *   exceeding the limit is its own error.
  * executor.A5. A worker in which the code of abandoned attempts runs on is replaced, and ends with its last other
  *   attempt. When `retiringMax` workers already wait for that, it stays in use; if it is half full of such code, the
  *   retiring worker with the fewest attempts is ended for it, and these are repeated.
@@ -55,6 +55,8 @@ const BASE_MIB = 256;
 const WORKER_MIB = 16;
 /** A surplus worker ends after this long without attempts. */
 const SURPLUS_IDLE_MS = 10_000;
+/** The last worker of a solo host is kept longer, because the host ends with it. */
+const LAST_IDLE_MS = 60_000;
 
 /** The time-driven part of a host's scheduler. */
 export class Watchdog {
@@ -75,9 +77,11 @@ export class Watchdog {
     for (const worker of [...this.#host.workers.values()]) this.#checkWear(worker);
     this.#checkMemory(rssMiB);
     for (const group of this.#host.groups.values()) {
-      if (group.stranded) this.#host.fill(group);
+      if (group.stranded || group.wanted > 0) this.#host.fill(group);
       for (const worker of group.surplus()) {
-        if (nowMs - worker.idleSinceMs >= SURPLUS_IDLE_MS) this.#host.terminate(worker);
+        const isLast = this.#host.limits.solo && this.#host.workers.size === 1;
+        const idleMsMax = isLast ? LAST_IDLE_MS : SURPLUS_IDLE_MS;
+        if (nowMs - worker.idleSinceMs >= idleMsMax) this.#host.terminate(worker);
       }
     }
   }
@@ -111,9 +115,9 @@ export class Watchdog {
    */
   #evicted(worker: WorkerRecord, rssMiB: number): boolean {
     const { heapMiB, solo } = this.#host.limits;
-    if (solo) return false;
     const blockers = holders(worker, this.#nowMs);
     if (blockers.length === 0) worker.freeRssMiB = rssMiB;
+    if (solo && this.#host.load <= 1 && worker.abandoned.size === 0) return false;
     const grew = blockers.length > 0 && rssMiB - worker.freeRssMiB >= heapMiB / 2;
     const passes = worker.table.heapMiB() >= heapMiB / 2 && worker.comingHeapMiB >= heapMiB;
     if (!grew && !passes) return false;
@@ -153,7 +157,10 @@ export class Watchdog {
 
   #checkTime(attempt: HostedAttempt): void {
     const { order, place, startedAtMs } = attempt;
-    if (place === null || startedAtMs === null) return;
+    if (place === null || startedAtMs === null) {
+      if (this.#nowMs >= attempt.beginByMs) this.#host.sendBack(attempt);
+      return;
+    }
     const isOverdue = order.timeoutMs !== null && this.#nowMs - startedAtMs >= order.timeoutMs;
     if (attempt.stopping === null && isOverdue) this.#host.stop(attempt, "timeout");
     if (attempt.stopping === null) return;
@@ -201,9 +208,13 @@ export class Watchdog {
   }
 
   #checkMemory(rssMiB: number): void {
-    const { heapMiB } = this.#host.limits;
+    const { heapMiB, workersMax } = this.#host.limits;
     const workers = [...this.#host.workers.values()];
-    const baseMiB = BASE_MIB + WORKER_MIB * workers.filter((worker) => worker.retiring).length;
+    const retiring = workers.filter((worker) => worker.retiring).length;
+    // Workers beyond the usual number get as much each as those within it.
+    const beyond = Math.max(0, workers.length - retiring - workersMax);
+    const beyondMiB = beyond === 0 ? 0 : (BASE_MIB + 2 * heapMiB) * beyond / workersMax;
+    const baseMiB = BASE_MIB + WORKER_MIB * retiring + beyondMiB;
     if (rssMiB < baseMiB + heapMiB / 2) return;
     const holding = workers.flatMap((worker) => holders(worker, this.#nowMs));
     this.#suspect(holding, "memory");

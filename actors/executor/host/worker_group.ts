@@ -23,6 +23,8 @@ export interface WorkerGroupSize {
 const FAILED_STARTS_MAX = 3;
 /** Workers started at once for exclusive attempts: starting costs ~25 ms of processor time. */
 const EXCLUSIVE_STARTS_MAX = 4;
+/** The same for workers that the node asks for; each may spend most of its start waiting for a slow module. */
+const WANTED_STARTS_MAX = 8;
 
 /** One profile's workers and waiting attempts. */
 export class WorkerGroup {
@@ -39,11 +41,13 @@ export class WorkerGroup {
   crowded = false;
   /** Failed starts in a row. */
   failedStarts = 0;
+  /** The number of workers that the node waits for; 0 once they are up. */
+  wanted = 0;
   readonly #size: WorkerGroupSize;
 
   constructor(profile: Profile, { size, warm }: { size: WorkerGroupSize; warm: boolean }) {
     this.profile = profile;
-    this.#size = size;
+    this.#size = profile.exclusive ? { active: 0, spare: 0 } : size;
     this.warm = warm;
   }
 
@@ -74,6 +78,22 @@ export class WorkerGroup {
     return this.waiting > 0 && !this.workers.some((worker) => worker.healthy);
   }
 
+  /** Workers that are up and serve an attempt, or can. */
+  get ready(): number {
+    return this.workers.filter((worker) => worker.up && isServing(worker)).length;
+  }
+
+  /** How many workers must start now whatever the host's bound: jobs wait for them, here or in the node. */
+  needed(): number {
+    const isStuck = this.sharedQueue.length > 0 &&
+      !this.workers.some((worker) => worker.healthy && !worker.full);
+    if (this.wanted === 0) return Number(isStuck);
+    const serving = this.workers.filter(isServing);
+    const starting = serving.filter((worker) => !worker.up).length;
+    const asked = Math.min(this.wanted - serving.length, WANTED_STARTS_MAX - starting);
+    return Math.max(Number(isStuck), asked);
+  }
+
   /** The worker for the next shared attempt: of the first open ones, the one with the fewest attempts. */
   workerForShared(): WorkerRecord | null {
     let best: WorkerRecord | null = null;
@@ -95,11 +115,11 @@ export class WorkerGroup {
   missing(): number {
     if (this.replaced && this.waiting === 0) return 0;
     const demanded = this.waiting > 0 || this.workers.some((worker) => worker.attempts.size > 0);
-    if (!demanded && !this.warm) return 0;
+    if (!demanded && !this.warm) return this.needed();
     const spare = this.crowded ? this.#size.spare : 0;
     const healthy = this.workers.filter((worker) => worker.healthy).length;
     const alone = Math.min(this.exclusiveQueue.length, EXCLUSIVE_STARTS_MAX);
-    return Math.max(0, this.#size.active + spare + alone - healthy);
+    return Math.max(this.needed(), this.#size.active + spare + alone - healthy);
   }
 
   /** Open empty workers beyond the wanted number, oldest first. */
@@ -108,4 +128,9 @@ export class WorkerGroup {
     const wanted = this.warm ? this.#size.active + this.#size.spare : 0;
     return open.slice(wanted).filter((worker) => worker.attempts.size === 0);
   }
+}
+
+/** A worker that its one attempt blocks still serves that attempt. */
+function isServing({ retiring, lapsed, exclusive }: WorkerRecord): boolean {
+  return !retiring && (exclusive || !lapsed);
 }

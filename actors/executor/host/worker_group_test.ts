@@ -14,6 +14,7 @@ function attempt(exclusive = false): HostedAttempt {
     order,
     place: null,
     offeredAtMs: 0,
+    beginByMs: Infinity,
     startedAtMs: null,
     stopping: null,
     suspected: null,

@@ -30,6 +30,8 @@ export interface HostedAttempt {
   /** Its worker and slot; null while it waits for one. */
   place: { readonly worker: WorkerRecord; readonly slot: number; readonly sequence: number } | null;
   offeredAtMs: number;
+  /** If it has not begun by then, it is sent back. */
+  readonly beginByMs: number;
   /** When it was seen to have started; null before. */
   startedAtMs: number | null;
   stopping: { readonly reason: StopReason; readonly sinceMs: number } | null;
@@ -87,7 +89,12 @@ export class WorkerRecord {
 
   /** It can take new attempts. */
   get open(): boolean {
-    return this.up && !this.retiring && !this.stalled && !this.exclusive && this.#free.length > 0;
+    return this.up && !this.retiring && !this.stalled && !this.exclusive && !this.full;
+  }
+
+  /** It has no slot for another attempt. */
+  get full(): boolean {
+    return this.#free.length === 0;
   }
 
   /** It is open, or will be by itself: it counts towards the wanted number of workers. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
-import type { AttemptKey, AttemptOrder } from "../port.ts";
+import type { AttemptKey, AttemptOrder, StartingJob } from "../port.ts";
 import type { HostExit } from "./host_process.ts";
 import {
   type AttemptReport,
@@ -17,6 +17,14 @@ import {
 /** Input of the pool scheduler. */
 export type PoolEvent =
   | { readonly kind: "order"; readonly order: AttemptOrder; readonly handler: PlacedHandler }
+  /** A job is about to start, and needs a worker; answered at once by the effect `claimed`. */
+  | { readonly kind: "claim"; readonly job: StartingJob; readonly handler: PlacedHandler }
+  /** This job, which was sent back for lack of a worker, is woken: it gets the one that is held for such jobs. */
+  | { readonly kind: "recall"; readonly jobId: string; readonly name: string }
+  /** The job does not need the worker that it claimed. */
+  | { readonly kind: "release"; readonly jobId: string }
+  /** The time of a `timer` effect is over. */
+  | { readonly kind: "late"; readonly ticket: number }
   | {
     readonly kind: "abort";
     readonly token: string;
@@ -50,6 +58,8 @@ export type PoolEffect =
     readonly kind: "start";
     readonly host: number;
     readonly solo: boolean;
+    /** Its one job has probably ended a process before: it gets only processor time that others don't need. */
+    readonly lowPriority: boolean;
     readonly delayMs: number;
   }
   | { readonly kind: "send"; readonly host: number; readonly command: HostCommand }
@@ -60,13 +70,21 @@ export type PoolEffect =
     readonly key: AttemptKey;
     readonly report: AttemptReport;
   }
+  /** The answer to a claim: a worker is held, one may come soon (`decided` follows), or the job is sent back. */
+  | { readonly kind: "claimed"; readonly answer: "granted" | "waits" | "refused" }
+  /** The job's claim waits no longer. */
+  | { readonly kind: "decided"; readonly jobId: string }
+  /** Jobs that were sent back may get a worker now. */
+  | { readonly kind: "vacancy" }
+  /** Answer with `late` after the time for which a job may wait for a worker with its slot. */
+  | { readonly kind: "timer"; readonly ticket: number }
   /** The requested profiles are ready. */
   | { readonly kind: "warm" };
 
 /** `order` in the form for hosts, with defaults from its handler. */
 export function wireOrderOf(
   order: AttemptOrder,
-  { ticket, handler, exclusive }: { ticket: number; handler: PlacedHandler; exclusive: boolean },
+  { ticket, handler, profile }: { ticket: number; handler: PlacedHandler; profile: Profile },
 ): WireOrder {
   return {
     ticket,
@@ -74,7 +92,7 @@ export function wireOrderOf(
     attempt: order.key.attempt,
     name: handler.info.name,
     moduleUrl: handler.url,
-    profile: handler.profile.id,
+    profile: profile.id,
     payload: order.payload,
     timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
     graceMs: handler.info.graceMs ?? GRACE_MS,
@@ -82,7 +100,8 @@ export function wireOrderOf(
     fence: order.fence,
     checkpoint: order.checkpoint,
     steps: [...order.steps],
-    exclusive,
+    exclusive: profile.exclusive === true,
+    ...(order.beginByMs !== undefined && { beginByMs: order.beginByMs }),
     ...(order.parents !== undefined && { parents: order.parents }),
     ...(order.run !== undefined && { run: order.run }),
     ...(order.trace !== undefined && { traceparent: order.trace.parent }),

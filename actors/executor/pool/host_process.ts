@@ -1,8 +1,8 @@
 /**
  * HostProcess: starts one executor-host, exchanges messages with it, and reports its end.
  *
- * Intuition: the host connects back over a Unix socket in a private folder. Its standard streams are not used: handlers
- * can write to them. The heap bound is V8's, per worker; V8 aborts only the host that reaches it. The environment is
+ * Intuition: the host connects back over a Unix socket in a private folder. Its standard streams carry no messages,
+ * because handlers can write to them (host_output.ts). The heap bound is V8's, per worker; V8 aborts only the host that reaches it. The environment is
  * the node's without `ORRERY_*`: those may hold secrets of the node.
  *
  * Invariants: executor.Q1. `down` is called exactly once, after all of the host's messages. executor.Q2. A host that
@@ -13,6 +13,7 @@ import { dirname } from "node:path";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { HostLimits, HostSettings } from "../host/events.ts";
 import { Channel } from "./channel.ts";
+import { logOutput, type OutputParts } from "./host_output.ts";
 import type { Project } from "../project/project.ts";
 import { EXIT_MEMORY, type HostCommand, type HostEvent } from "./protocol.ts";
 
@@ -37,6 +38,8 @@ const CONNECT_MS_MAX = 15_000;
 const PING_EVERY_MS = 2_000;
 /** A host that does not answer for this long is killed. */
 const SILENCE_MS_MAX = 12_000;
+/** How long the output of an ended host is still read, ms: processes that it started may keep the streams open. */
+const LAST_OUTPUT_MS = 1_000;
 /** V8 ends a process that is out of heap by a trap; some builds abort instead. */
 const MEMORY_SIGNALS: ReadonlySet<string> = new Set(["SIGTRAP", "SIGABRT", "SIGILL", "SIGSEGV"]);
 /** For traced handlers: a host may be killed at any time, and loses the spans that it has not exported. */
@@ -52,16 +55,24 @@ const PROGRAM = `import { main } from ${JSON.stringify(MAIN_URL)}; await main();
 export class HostProcess {
   readonly #clock: Clock;
   readonly #listener: HostListener;
+  readonly #output: OutputParts | undefined;
   #child: Deno.ChildProcess | null = null;
   #channel: Channel<HostCommand, HostEvent> | null = null;
   #killed = false;
   #heardAtMs: number;
   #pinger: Timer | null = null;
 
+  /** Without `output`, what the process prints is dropped. */
   constructor(
     limits: HostLimits,
-    { clock, project, listener }: { clock: Clock; project: Project; listener: HostListener },
+    { clock, project, listener, output }: {
+      readonly clock: Clock;
+      readonly project: Project;
+      readonly listener: HostListener;
+      readonly output?: OutputParts;
+    },
   ) {
+    this.#output = output;
     this.#clock = clock;
     this.#listener = listener;
     this.#heardAtMs = clock.monotonicMs();
@@ -109,7 +120,8 @@ export class HostProcess {
         limits,
         workingDir: Deno.cwd(),
         telemetry: TELEMETRY,
-      }, project);
+      }, { project, output: this.#output === undefined ? "null" : "piped" });
+      const endOutput = this.#readOutput(this.#child);
       if (this.#killed) this.kill();
       // Once connected, the socket's name is not needed any more: a killed node leaves nothing behind.
       const listening = this.#connect(server).then(async (channel) => {
@@ -118,11 +130,28 @@ export class HostProcess {
       }).finally(() => this.kill());
       const status = await this.#child.status;
       server.close();
+      // Not awaited: until its end is reported, the host is given more attempts.
+      void endOutput();
       await listening;
       return status;
     } finally {
       await remove();
     }
+  }
+
+  /** Logs what `child` prints; the returned function ends that after its last lines. */
+  #readOutput(child: Deno.ChildProcess): () => Promise<void> {
+    const output = this.#output;
+    if (output === undefined) return () => Promise.resolve();
+    const end = new AbortController();
+    const reading = (["stdout", "stderr"] as const).map((name) =>
+      logOutput(child[name], { ...output, name, signal: end.signal })
+    );
+    return async () => {
+      const timer = this.#clock.after(LAST_OUTPUT_MS, () => end.abort());
+      await Promise.all(reading);
+      timer.cancel();
+    };
   }
 
   #hear(batch: readonly HostEvent[]): void {
@@ -169,7 +198,13 @@ export async function socketPath(): Promise<string> {
  * Starts the process with its program on standard input: for such a program Deno uses the project in the working
  * folder, as for `deno eval`, but caches the compiled code.
  */
-function spawn(settings: HostSettings, { dir, options }: Project): Deno.ChildProcess {
+function spawn(
+  settings: HostSettings,
+  { project: { dir, options }, output }: {
+    readonly project: Project;
+    readonly output: "piped" | "null";
+  },
+): Deno.ChildProcess {
   const env = {
     OTEL_BSP_SCHEDULE_DELAY: SPANS_EXPORTED_EVERY_MS,
     ...Object.fromEntries(
@@ -194,8 +229,8 @@ function spawn(settings: HostSettings, { dir, options }: Project): Deno.ChildPro
     env,
     clearEnv: true,
     stdin: "piped",
-    stdout: "null",
-    stderr: "null",
+    stdout: output,
+    stderr: output,
   }).spawn();
   // A process that ends before it has read its program reports that by its status.
   new Blob([PROGRAM]).stream().pipeTo(child.stdin).catch(() => {});

@@ -4,18 +4,22 @@
  */
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { AttemptOrder } from "../port.ts";
+import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
-import type { IsolationPolicy } from "./isolation_policy.ts";
+import { type Home, type Site, wholeOf } from "./site.ts";
+import type { WorkerRequest } from "./vacancies.ts";
 
-/** Hosts for single handlers that are isolated. */
-export const SOLO_HOSTS_MAX = 2;
+/** Hosts for groups of suspected jobs, ~70 MB each: enough to find one job among 256 while all the others run. */
+const SUSPECT_HOSTS_MAX = 10;
+/** Those of them with one job that is suspected of using up memory, which it may do again. */
+export const MEMORY_HOSTS_MAX = 2;
+/** Solo hosts without attempts that are kept for later ones. */
+export const IDLE_HOSTS_MAX = 4;
 /** Stuck hosts that only wait for their last attempts to end, ~70 MB each. Further ones stay in use meanwhile. */
 export const RETIRING_HOSTS_MAX = 4;
 
 /** A host with a suspect counts as this many attempts fuller. */
 const ATTEMPTS_PER_SUSPECT = 1_000;
-/** The same for a replacement whose workers are not up yet. */
-const ATTEMPTS_WHILE_COLD = 500;
 
 /** Pause before a host is started after one that failed to start; doubles up to the second value. */
 const RESTART_MS = [100, 5_000] as const;
@@ -26,9 +30,12 @@ const RESERVE_AFTER_MS = 10_000;
 /** One attempt, from its order to its end. */
 export interface PooledAttempt {
   readonly order: AttemptOrder;
-  wire: WireOrder;
-  /** The code that was in use when it was ordered. */
-  readonly profile: Profile;
+  readonly wire: WireOrder;
+  /** With the code that was in use when it was ordered. */
+  readonly handler: PlacedHandler;
+  readonly site: Site;
+  /** Null: a shared worker was ready, so it needed none. */
+  request: WorkerRequest | null;
   /** Null while it waits for one. */
   host: HostRecord | null;
   /** It was reported as a suspect during this run. */
@@ -42,23 +49,23 @@ export interface Generation {
   readonly hosts: number;
 }
 
+/** The number of workers that a host should have, by the ids of their profiles. */
+export type WantedWorkers = Map<string, { readonly profile: Profile; readonly count: number }>;
+
 /** The purpose of a host. */
 export interface HostPurpose {
-  /** For one attempt at a time. */
-  readonly solo: boolean;
+  /** Null: it is shared by all handlers. Otherwise it is a solo host, started on demand. */
+  readonly home: Home | null;
   readonly generation: Generation;
   /** It is started later than the first of its generation: when that has attempts, or after a while. */
   readonly reserve?: boolean;
-  /** It replaces a stuck host. */
-  readonly replacement?: boolean;
 }
 
 export class HostRecord {
   readonly id: number;
-  readonly solo: boolean;
+  readonly home: Home | null;
   generation: Generation;
   readonly reserve: boolean;
-  readonly replacement: boolean;
   /** A reserve that is needed now. */
   #called = false;
   readonly attempts = new ChurnMap<number, PooledAttempt>();
@@ -76,15 +83,58 @@ export class HostRecord {
   up = false;
   /** The first workers of the profiles last sent to it are up. */
   warm = false;
-  /** Ids of the profiles that it has. */
-  readonly #loaded = new Set<string>();
+  /** It has been given an attempt. */
+  used = false;
+  /** The profiles that it has, by id. */
+  readonly #loaded = new Map<string, Profile>();
+  /** Its workers that are up, by profile; endless where none can start, so that attempts learn the reason. */
+  readonly #ready = new Map<string, number>();
+  /** The workers that it was last asked for, by profile. */
+  readonly #asked = new Map<string, number>();
 
-  constructor(id: number, { solo, generation, reserve = false, replacement = false }: HostPurpose) {
+  constructor(id: number, { home, generation, reserve = false }: HostPurpose) {
     this.id = id;
-    this.solo = solo;
+    this.home = home;
     this.generation = generation;
     this.reserve = reserve;
-    this.replacement = replacement;
+  }
+
+  get solo(): boolean {
+    return this.home !== null;
+  }
+
+  /** Tells whether it has no worker, and none is starting. */
+  get isEmpty(): boolean {
+    return this.#loaded.keys().every((id) => this.#ready.get(id) === 0);
+  }
+
+  readyWorkers({ id }: Profile): number {
+    return this.#ready.get(id) ?? 0;
+  }
+
+  /** It has reported its workers of a profile; it forgets a request for more once that is met. */
+  counted({ profile, ready, failing }: HostEvent & { kind: "workers" }): void {
+    this.#asked.delete(profile);
+    if (this.#loaded.has(profile)) this.#ready.set(profile, failing ? Infinity : ready);
+  }
+
+  /** The commands that make it have `count` workers of `profile`: none, if it was asked for that. */
+  want(profile: Profile, count: number): HostCommand[] {
+    if (!this.up || this.#asked.get(profile.id) === count) return [];
+    this.#asked.set(profile.id, count);
+    return [...this.load([profile]), { kind: "want", profile: profile.id, count }];
+  }
+
+  /** The commands that make it start the `wanted` workers, and no others that it was asked for. */
+  wantOnly(wanted: WantedWorkers = new Map()): HostCommand[] {
+    const commands: HostCommand[] = [];
+    for (const id of this.#asked.keys()) {
+      if (wanted.has(id)) continue;
+      this.#asked.delete(id);
+      commands.push({ kind: "want", profile: id, count: 0 });
+    }
+    for (const { profile, count } of wanted.values()) commands.push(...this.want(profile, count));
+    return commands;
   }
 
   /** The pause before its start after that many failed starts in a row. */
@@ -110,14 +160,19 @@ export class HostRecord {
   load(profiles: readonly Profile[]): HostCommand[] {
     const added = profiles.filter(({ id }) => !this.#loaded.has(id));
     if (added.length === 0) return [];
-    for (const { id } of added) this.#loaded.add(id);
+    for (const profile of added) this.#loaded.set(profile.id, profile);
     this.warm = false;
     return [{ kind: "load", profiles: added }];
   }
 
-  /** The commands that make it drop these profiles with their last attempts. */
+  /** The commands that make it drop these profiles, and their parts, with their last attempts. */
   unload(ids: readonly string[]): HostCommand[] {
-    const gone = ids.filter((id) => this.#loaded.delete(id));
+    const gone = [...this.#loaded.values()]
+      .filter((profile) => ids.includes(wholeOf(profile)))
+      .map(({ id }) => id);
+    for (const id of gone) {
+      for (const known of [this.#loaded, this.#ready, this.#asked]) known.delete(id);
+    }
     return gone.length === 0 ? [] : [{ kind: "unload", profiles: gone }];
   }
 
@@ -148,18 +203,23 @@ export class HostSet extends Map<number, HostRecord> {
     return this.#where((host) => host.solo);
   }
 
-  /** How many solo hosts to start for `waiting` attempts. */
-  missingSolo(waiting: number): number {
-    const solo = this.solo();
-    const starting = solo.filter((host) => !host.up).length;
-    return Math.min(waiting - starting, SOLO_HOSTS_MAX - solo.length);
+  /** The solo host for `home`, if there is one that takes attempts. */
+  ofHome({ key }: Home, generation: Generation): HostRecord | undefined {
+    return this.values().find((host) => host.home?.key === key && host.generation === generation);
+  }
+
+  /** Tells whether a host for `home` may start. Those of handlers are bounded by the attempts in them. */
+  hasRoomFor({ suspects }: Home): boolean {
+    if (suspects === undefined) return true;
+    const groups = this.solo().flatMap(({ home }) => home?.suspects ?? []);
+    const hungry = groups.filter(({ alone, memory }) => alone && memory).length;
+    return groups.length < SUSPECT_HOSTS_MAX &&
+      (!suspects.alone || !suspects.memory || hungry < MEMORY_HOSTS_MAX);
   }
 
   /** Tells whether a host of `generation` is still starting; a reserve counts once it is up. */
   isCold(generation: Generation): boolean {
-    return this.values().some((host) =>
-      host.generation === generation && !host.warm && (host.up || !host.reserve)
-    );
+    return this.shared(generation).some((host) => !host.warm && (host.up || !host.reserve));
   }
 
   /** All hosts; the end of a retiring one makes room for those behind it to retire. */
@@ -170,7 +230,7 @@ export class HostSet extends Map<number, HostRecord> {
   /** Tells whether `host` is stuck and can retire now: there is room for that, or it needs none. */
   mayRetire(host: HostRecord): boolean {
     if (!host.stuck || host.retiring) return false;
-    return host.solo ||
+    return host.solo && host.attempts.size === 0 ||
       this.#where(({ retiring }) => retiring).length < RETIRING_HOSTS_MAX;
   }
 
@@ -186,8 +246,7 @@ export class HostSet extends Map<number, HostRecord> {
 
 /** The reasons against giving a host another attempt: its attempts, and above all the risk that it runs out of memory. */
 function loadScore(host: HostRecord): number {
-  const cold = host.replacement && !host.warm ? ATTEMPTS_WHILE_COLD : 0;
-  return host.attempts.size + cold + (host.suspects.size > 0 ? ATTEMPTS_PER_SUSPECT : 0);
+  return host.attempts.size + (host.suspects.size > 0 ? ATTEMPTS_PER_SUSPECT : 0);
 }
 
 /** The host for the next attempt; null while none is up. Cost: O(hosts). */
@@ -197,43 +256,4 @@ export function leastLoaded(hosts: readonly HostRecord[]): HostRecord | null {
     if (host.up && (best === null || loadScore(host) < loadScore(best))) best = host;
   }
   return best;
-}
-
-/** The reserve for which the next attempt should wait, like `waiting` others: all hosts that are up would be fuller. */
-export function reserveOf(
-  hosts: readonly HostRecord[],
-  { waiting }: { readonly waiting: number },
-): HostRecord | undefined {
-  const other = leastLoaded(hosts);
-  if (other === null || loadScore(other) <= waiting) return undefined;
-  return hosts.find((host) => host.reserve && !host.up);
-}
-
-/** Records the suspects of `host`. A stall and an eviction count at once; memory only if the host runs out of it. */
-export function suspect(
-  host: HostRecord,
-  { tickets, why }: HostEvent & { kind: "suspects" },
-  strikes: IsolationPolicy,
-): void {
-  for (const ticket of tickets) {
-    const flight = host.attempts.get(ticket) ?? host.abandoned.get(ticket);
-    if (!flight) continue;
-    flight.suspected = true;
-    if (why === "memory") host.suspects.add(ticket);
-    else if (why === "stall") strikes.stalled(flight.wire.name);
-    else strikes.died(flight.wire.name, { named: tickets.length === 1 });
-  }
-  host.evicted ||= why === "eviction";
-}
-
-/** Records the death of `host` for its suspects; without any, for all attempts `aboard`. */
-export function blame(
-  host: HostRecord,
-  aboard: readonly PooledAttempt[],
-  strikes: IsolationPolicy,
-): void {
-  const suspected = aboard.filter(({ wire }) => host.suspects.has(wire.ticket));
-  const named = suspected.length > 0;
-  const names = new Set((named ? suspected : aboard).map(({ wire }) => wire.name));
-  for (const name of names) strikes.died(name, { named });
 }

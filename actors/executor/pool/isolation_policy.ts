@@ -1,19 +1,19 @@
 /**
  * IsolationPolicy: decides whether a handler shares workers and hosts, by its recorded failures.
  *
- * Intuition: the cause of a failure is rarely certain. A handler that was running when a worker hung or a host died
- * gets a recorded failure and, beyond a bound, runs in a worker or a host of its own, where no other handler can be the
- * cause. There its next failure is its own error with a clear message, and several clean runs in a row end the
- * isolation.
+ * Intuition: a handler that blocked a worker gets a worker for each attempt, and one whose jobs ended a host gets a
+ * host for all of its jobs. If several handlers may have blocked a worker, each gets workers of its own, where the next
+ * stall has only one possible cause. Several clean runs in a row end the isolation.
  *
- *     shared → (stall) → own worker · shared → (one or two deaths) → own host · own … → (clean runs) → shared
+ *     shared → (stall among several) → apart → (stall) → own worker · shared → (one or two deaths) → own host
+ *     any → (clean runs) → shared
  *
  * Invariants: executor.T1. Recorded failures alone never blame a handler in an outcome. executor.T2. Only clean runs in
  * isolation clear recorded failures.
  * @module
  */
 
-export type IsolationLevel = "shared" | "own-worker" | "own-host";
+export type IsolationLevel = "shared" | "apart" | "own-worker" | "own-host";
 
 /** Host deaths during a handler's runs before it gets a host of its own; one, if it was seen to use the memory. */
 export const DEATHS_MAX = 2;
@@ -26,11 +26,12 @@ const RECORDS_MAX = 10_000;
 
 interface FailureRecord {
   readonly deaths: number;
-  readonly stalled: boolean;
+  /** The level that its stalls call for. */
+  readonly stalls: Exclude<IsolationLevel, "own-host">;
   readonly cleanRuns: number;
 }
 
-const NO_FAILURES: FailureRecord = { deaths: 0, stalled: false, cleanRuns: 0 };
+const NO_FAILURES: FailureRecord = { deaths: 0, stalls: "shared", cleanRuns: 0 };
 
 /** The records of all handlers with failures. */
 export class IsolationPolicy {
@@ -41,10 +42,10 @@ export class IsolationPolicy {
     const record = this.#records.get(name);
     if (!record) return "shared";
     if (record.deaths >= DEATHS_MAX) return "own-host";
-    return record.stalled ? "own-worker" : "shared";
+    return record.stalls;
   }
 
-  /** A host or worker died while `name` ran in it; `named`: it was seen to use the memory that ran out. */
+  /** A host or worker died while only `name` ran in it; `named`: it is known to be the cause. */
   died(name: string, { named }: { readonly named: boolean }): void {
     const record = this.#records.get(name) ?? NO_FAILURES;
     const deaths = named ? DEATHS_MAX : record.deaths + 1;
@@ -54,7 +55,13 @@ export class IsolationPolicy {
   /** `name` blocked its worker. */
   stalled(name: string): void {
     const record = this.#records.get(name) ?? NO_FAILURES;
-    this.#keep(name, { ...record, stalled: true, cleanRuns: 0 });
+    this.#keep(name, { ...record, stalls: "own-worker", cleanRuns: 0 });
+  }
+
+  /** `name` or another handler blocked their worker. */
+  mayHaveStalled(name: string): void {
+    const record = this.#records.get(name) ?? NO_FAILURES;
+    if (record.stalls === "shared") this.#keep(name, { ...record, stalls: "apart", cleanRuns: 0 });
   }
 
   /** An attempt of `name` with the required isolation ended by itself (executor.T2). */

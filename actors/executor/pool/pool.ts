@@ -4,11 +4,12 @@
  */
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import { unreachable } from "../../../runtime/fault.ts";
+import type { SecretSource } from "../../secret/source.ts";
 import type { ReportsWithSubmit } from "../continuation/submissions.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { AttemptOrder } from "../port.ts";
+import type { AttemptOrder, StartingJob } from "../port.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PoolEffect, PoolEvent } from "./events.ts";
 import { HostProcess } from "./host_process.ts";
@@ -21,14 +22,20 @@ export interface PoolParts {
   readonly log: LogLine;
   /** Workers per profile that share the load, over all hosts. */
   readonly workers: number;
+  /** Attempts that may each have a worker to themselves at once. */
+  readonly dedicatedWorkers: number;
   readonly heapMiB: number;
+  /** Jobs that wait for a worker may get one now. */
+  readonly vacancy: () => void;
+  /** Removed from what hosts print. */
+  readonly secrets: readonly SecretSource[];
   /** The project whose packages its handlers import. */
   readonly project: Project;
 }
 
 /** Hosts of one generation: when one dies, the node still has another. */
 const HOSTS_MAX = 2;
-/** Workers of one host, all profiles together: ~15 MB each. */
+/** Workers that one host keeps, all profiles together, ~15 MB each; it starts more only for jobs that have none. */
 const WORKERS_MAX = 16;
 /** Workers of one host that only wait for their last attempts to end. */
 const RETIRING_MAX = 8;
@@ -36,6 +43,11 @@ const RETIRING_MAX = 8;
 const WARM_PROFILES_MAX = 4;
 /** Attempts of one worker before it is replaced, which costs ~30 ms of processor time. */
 const RECYCLE_AFTER = 200_000;
+/**
+ * How long a job keeps its slot and its turn while it waits for a worker, ms: enough to start a host. After that it
+ * waits in its queue, so that other jobs can use the slot.
+ */
+const WORKER_WAIT_MS = 1_000;
 
 /** Runs attempts of module handlers in executor-hosts. */
 export class Pool {
@@ -43,17 +55,45 @@ export class Pool {
   readonly #scheduler: PoolScheduler;
   readonly #processes = new Map<number, HostProcess>();
   readonly #delayed = new Map<number, Timer>();
+  /** Ends the waiting of claims, by job. */
+  readonly #undecided = new Map<string, PromiseWithResolvers<void>>();
+  readonly #timers = new Set<Timer>();
   #warmWaiters: (() => void)[] = [];
   readonly #closeWaiters: (() => void)[] = [];
 
   constructor(parts: PoolParts) {
     this.#parts = parts;
-    this.#scheduler = new PoolScheduler({ heapMiB: parts.heapMiB });
+    this.#scheduler = new PoolScheduler(parts);
   }
 
   /** Attempts accepted and not ended. */
   get load(): number {
     return this.#scheduler.load;
+  }
+
+  /** See {@link SandboxWorkers.claim}. */
+  claim(job: StartingJob, handler: PlacedHandler): boolean | Promise<void> {
+    const effects = this.#step({ kind: "claim", job, handler });
+    const { answer } = effects.find((effect) => effect.kind === "claimed") ?? {};
+    if (answer !== "waits") return answer === "granted";
+    const decision = this.#undecided.get(job.jobId) ?? Promise.withResolvers<void>();
+    this.#undecided.set(job.jobId, decision);
+    return decision.promise;
+  }
+
+  /** See {@link SandboxWorkers.recall}. */
+  recall({ jobId, name }: Omit<StartingJob, "exclusive">): void {
+    this.#step({ kind: "recall", jobId, name });
+  }
+
+  /** See {@link SandboxWorkers.release}. */
+  release(jobId: string): void {
+    if (this.#scheduler.hasClaim(jobId)) this.#step({ kind: "release", jobId });
+  }
+
+  /** See {@link SandboxWorkers.shortageOf}. */
+  shortageOf(name: string): string | null {
+    return this.#scheduler.shortageOf(name);
   }
 
   /** Runs a due attempt. */
@@ -86,15 +126,17 @@ export class Pool {
   /** Ends all attempts and hosts. Idempotent. */
   async close(): Promise<void> {
     this.#step({ kind: "close" });
-    for (const timer of this.#delayed.values()) timer.cancel();
-    this.#release();
+    for (const timer of [...this.#delayed.values(), ...this.#timers]) timer.cancel();
+    this.#warmed();
     if (this.#processes.size > 0) {
       await new Promise<void>((ended) => this.#closeWaiters.push(ended));
     }
   }
 
-  #step(event: PoolEvent): void {
-    for (const effect of this.#scheduler.step(event)) this.#perform(effect);
+  #step(event: PoolEvent): readonly PoolEffect[] {
+    const effects = this.#scheduler.step(event);
+    for (const effect of effects) this.#perform(effect);
+    return effects;
   }
 
   #perform(effect: PoolEffect): void {
@@ -109,8 +151,22 @@ export class Pool {
         this.#delayed.get(effect.host)?.cancel();
         this.#delayed.delete(effect.host);
         return this.#processes.get(effect.host)?.kill();
+      case "claimed":
+        return;
+      case "decided":
+        this.#undecided.get(effect.jobId)?.resolve();
+        return void this.#undecided.delete(effect.jobId);
+      case "vacancy":
+        return this.#parts.vacancy();
+      case "timer": {
+        const timer = this.#parts.clock.after(WORKER_WAIT_MS, () => {
+          this.#timers.delete(timer);
+          this.#step({ kind: "late", ticket: effect.ticket });
+        });
+        return void this.#timers.add(timer);
+      }
       case "warm":
-        return this.#release();
+        return this.#warmed();
       default:
         unreachable(effect);
     }
@@ -164,24 +220,26 @@ export class Pool {
   }
 
   /** Starts a host's process now or later; until then it can be stopped like any other, or started at once. */
-  #start({ host, solo, delayMs }: PoolEffect & { kind: "start" }): void {
+  #start(start: PoolEffect & { kind: "start" }): void {
+    const { host, delayMs } = start;
     this.#delayed.get(host)?.cancel();
     this.#delayed.delete(host);
-    if (delayMs === 0) return this.#launch(host, solo);
+    if (delayMs === 0) return this.#launch(start);
     this.#delayed.set(
       host,
       this.#parts.clock.after(delayMs, () => {
         this.#delayed.delete(host);
-        this.#launch(host, solo);
+        this.#launch(start);
       }),
     );
   }
 
-  #launch(host: number, solo: boolean): void {
-    const { clock, log, project } = this.#parts;
-    const process = new HostProcess(this.#limits(solo), {
+  #launch({ host, solo, lowPriority }: PoolEffect & { kind: "start" }): void {
+    const { clock, log, project, secrets } = this.#parts;
+    const process = new HostProcess({ ...this.#limits(solo), lowPriority }, {
       clock,
       project,
+      output: { clock, log, secrets },
       listener: {
         up: () => this.#step({ kind: "host-up", host }),
         reported: (batch) => this.#step({ kind: "host-said", host, batch }),
@@ -197,7 +255,7 @@ export class Pool {
     this.#processes.set(host, process);
   }
 
-  /** A solo host has one worker and no spare: it runs one attempt at a time. */
+  /** The attempts of a solo host share one worker, unless they are exclusive or block it. */
   #limits(solo: boolean): HostLimits {
     const { workers, heapMiB } = this.#parts;
     const active = Math.ceil(workers / Math.min(HOSTS_MAX, workers));
@@ -213,7 +271,7 @@ export class Pool {
   }
 
   /** Resolves the promises that wait for a generation to be warm. */
-  #release(): void {
+  #warmed(): void {
     for (const resolve of this.#warmWaiters.splice(0)) resolve();
   }
 }

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { SOLO_HOSTS_MAX } from "./host_record.ts";
 import type { HostExit } from "./host_process.ts";
 import { DEATH_CLEAN_RUNS } from "./isolation_policy.ts";
 import { KILLED, MEMORY, OK, poolWorld, PROFILE } from "./testing/pool_world.ts";
@@ -128,7 +127,7 @@ Deno.test("PoolScheduler ends an abandoned attempt, and may blame its code while
   assert.deepEqual(cleared.ended, ["x1:cancelled", "y1:MemoryLimitExceeded"]);
 });
 
-Deno.test("PoolScheduler isolates a handler that was evicted alone at once, and one of several only after another eviction", () => {
+Deno.test("PoolScheduler isolates a handler that was evicted alone at once, and of several only their jobs", () => {
   const alone = poolWorld();
   alone.order("x1", { name: "x" });
   alone.suspect("x1", "eviction");
@@ -146,34 +145,18 @@ Deno.test("PoolScheduler isolates a handler that was evicted alone at once, and 
   assert.deepEqual(several.started.filter(({ solo }) => solo).length, 1);
 });
 
-Deno.test("PoolScheduler gives attempts that waited for a solo host to the others once their handler ran clean", () => {
+Deno.test("PoolScheduler runs all jobs of an isolated handler at once, and in shared hosts once it ran clean", () => {
   const world = poolWorld({ hosts: 1 });
   strike(world);
   const shared = world.newest();
-  const tokens = Array.from({ length: DEATH_CLEAN_RUNS + SOLO_HOSTS_MAX + 5 }, (_, at) => `s${at}`);
+  const tokens = Array.from({ length: DEATH_CLEAN_RUNS }, (_, at) => `s${at}`);
   for (const token of tokens) world.order(token, { name: "x" });
-  for (const { host } of world.started.filter(({ solo }) => solo)) world.up(host);
-  for (const token of tokens.slice(0, DEATH_CLEAN_RUNS)) world.say(token, OK);
-  for (const token of tokens.slice(-4)) {
-    assert.equal(world.hostOf(token), shared);
-    assert.equal(world.run(token).order.exclusive, false);
-  }
-});
-
-Deno.test("PoolScheduler bounds solo hosts, uses them again, and ends them when they are idle (executor.D3)", () => {
-  const world = poolWorld({ hosts: 1 });
-  strike(world);
-  const before = world.started.length;
-  for (let at = 0; at < 5; at++) world.order(`s${at}`, { name: "x" });
-  const solo = world.started.slice(before).map(({ host }) => host);
-  assert.equal(solo.length, SOLO_HOSTS_MAX);
-  for (const host of solo) world.up(host);
-  for (const token of ["s0", "s1", "s2", "s3", "s4"]) {
-    assert.ok(solo.includes(world.hostOf(token)));
-    world.say(token, OK);
-  }
-  assert.equal(world.started.length, before + SOLO_HOSTS_MAX);
-  assert.deepEqual(world.stopped.sort(), solo.sort());
+  world.up(world.newest());
+  assert.deepEqual([...new Set(tokens.map(world.hostOf))], [shared + 1]);
+  for (const token of tokens) world.say(token, OK);
+  world.order("trusted", { name: "x" });
+  assert.equal(world.hostOf("trusted"), shared);
+  assert.equal(world.run("trusted").order.exclusive, false);
 });
 
 Deno.test("PoolScheduler runs a handler that stalled alone in a worker until it ran clean", () => {
@@ -191,7 +174,7 @@ Deno.test("PoolScheduler runs a handler that stalled alone in a worker until it 
 
 Deno.test("PoolScheduler begins with one host, and starts the reserve later", () => {
   const world = poolWorld({ up: false });
-  assert.deepEqual(world.started, [{ kind: "start", host: 1, solo: false, delayMs: 0 }]);
+  assert.deepEqual(world.started, [{ host: 1, solo: false, delayMs: 0 }]);
   world.up(1);
   assert.equal(world.warm(), 1);
   assert.equal(world.started.length, 2);
@@ -204,16 +187,17 @@ Deno.test("PoolScheduler begins with one host, and starts the reserve later", ()
   assert.equal(world.started.length, 2, "one attempt at a time needs no reserve");
 });
 
-Deno.test("PoolScheduler requests the reserve when attempts would share a host, and distributes them evenly", () => {
+Deno.test("PoolScheduler requests the reserve when attempts share a host, and fills it first", () => {
   const world = poolWorld({ up: false });
   world.up(1);
-  for (const token of ["a", "b", "c", "d"]) world.order(token);
-  assert.deepEqual(world.started.slice(2), [{ kind: "start", host: 2, solo: false, delayMs: 0 }]);
+  for (const token of ["a", "b"]) world.order(token);
+  assert.deepEqual(world.started.slice(2), [{ host: 2, solo: false, delayMs: 0 }]);
   world.up(2);
-  assert.deepEqual(["a", "b", "c", "d"].map(world.hostOf), [1, 2, 1, 2]);
+  for (const token of ["c", "d"]) world.order(token);
+  assert.deepEqual(["a", "b", "c", "d"].map(world.hostOf), [1, 1, 2, 2]);
 });
 
-Deno.test("PoolScheduler gives attempts that waited for the reserve to the others when it does not start", () => {
+Deno.test("PoolScheduler goes on with the other host when the reserve does not start", () => {
   const world = poolWorld({ up: false });
   world.up(1);
   world.order("a");
@@ -361,10 +345,10 @@ Deno.test("PoolScheduler sends waiting attempts back when no host can be started
   const world = poolWorld({ hosts: 1, up: false });
   const gone: HostExit = { memory: false, description: "its process could not be run: no folder" };
   world.order("a");
-  for (let tries = 1; tries <= 3; tries++) {
-    assert.deepEqual(world.ended, []);
-    world.down(world.newest(), gone);
-  }
+  for (let tries = 1; tries <= 3; tries++) world.down(world.newest(), gone);
+  assert.deepEqual(world.ended, []);
+  world.wait();
+  assert.match(world.dispatcher.shortageOf("h") ?? "", /no worker can be started: .*no folder/);
   assert.deepEqual(world.ended, ["a:interrupted"]);
   assert.deepEqual(world.started.map(({ delayMs }) => delayMs), [0, 100, 200, 400]);
 });

@@ -6,7 +6,6 @@
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
-import type { AttemptOrder } from "../port.ts";
 import { Pool, type PoolParts } from "./pool.ts";
 import { NO_PROJECT, type Project, projectKey } from "../project/project.ts";
 import type { Profile } from "./protocol.ts";
@@ -29,9 +28,14 @@ export class Pools {
     return load;
   }
 
-  /** Runs a due attempt. */
-  run(order: AttemptOrder, handler: PlacedHandler): void {
-    this.#poolOf(handler.profile.code.project).run(order, handler);
+  /** The pool that runs `handler`. */
+  of(handler: PlacedHandler): Pool {
+    return this.#poolOf(handler.profile.code.project);
+  }
+
+  /** Gives up the job's claim of a worker, in whichever pool it is. */
+  release(jobId: string): void {
+    for (const pool of this.#pools.values()) pool.release(jobId);
   }
 
   /** Stops an attempt; unknown tokens are ignored. */

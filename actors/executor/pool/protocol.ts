@@ -53,6 +53,8 @@ export interface WireOrder {
   readonly steps: readonly KeptStep[];
   /** It needs a worker of its own. */
   readonly exclusive: boolean;
+  /** It must not begin from then on (ms, wall clock). */
+  readonly beginByMs?: number;
   readonly parents?: string;
   /** The number of the job's run from scratch; absent: the first. */
   readonly run?: number;
@@ -67,22 +69,28 @@ export interface Profile {
   readonly modules: readonly { readonly name: string; readonly url: string }[];
   /** The code of all of them. */
   readonly code: HandlerCode;
+  /** Set if it has just one handler of that profile: it has workers only on demand, and is replaced together with it. */
+  readonly partOf?: string;
+  /** Each of its attempts has a worker to itself; absent: no. */
+  readonly exclusive?: boolean;
 }
 
 /** Why an attempt is to stop. */
 export type StopReason = "timeout" | "cancelled" | "drain";
 
 /**
- * What an attempt is suspected of: blocking its worker, using up the host's memory, or memory growth that led to its
- * eviction.
+ * What an attempt is suspected of: blocking its worker, using up the host's memory, memory growth that led to its
+ * eviction, or ending its worker.
  */
-export type Suspicion = "stall" | "memory" | "eviction";
+export type Suspicion = "stall" | "memory" | "eviction" | "crash";
 
 /** Node → host. */
 export type HostCommand =
   | { readonly kind: "load"; readonly profiles: readonly Profile[] }
   /** No more attempts come for these profiles: each ends with its last one. */
   | { readonly kind: "unload"; readonly profiles: readonly string[] }
+  /** Jobs wait until so many workers of the profile are up; 0: none does any more. */
+  | { readonly kind: "want"; readonly profile: string; readonly count: number }
   | { readonly kind: "run"; readonly order: WireOrder }
   | { readonly kind: "abort"; readonly ticket: number; readonly reason: "cancelled" | "drain" }
   /** The result of a durable report; `problem`: it was not stored. `id`: of the submitted job. */
@@ -115,6 +123,13 @@ export type HostEvent =
   | { readonly kind: "stuck" }
   /** The first workers of every profile that was loaded are up. */
   | { readonly kind: "warm" }
+  /** So many workers of the profile are up; `failing`: several starts in a row have failed. */
+  | {
+    readonly kind: "workers";
+    readonly profile: string;
+    readonly ready: number;
+    readonly failing: boolean;
+  }
   /** These attempts in the host are the likely cause of its coming end; `eviction`: of one that has happened. */
   | {
     readonly kind: "suspects";
@@ -246,7 +261,8 @@ function isOutcome(value: unknown): value is AttemptOutcome {
     return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined;
   }
   if (value.kind === "interrupted") {
-    return value.begun === undefined && isMoment(value.postponedToMs) && isRecord(value.error) &&
+    return value.begun === undefined && value.noWorker === undefined &&
+      isMoment(value.postponedToMs) && isRecord(value.error) &&
       value.error.name === POSTPONED_NAME &&
       isText(value.error.message, TEXT_CHARS_MAX) && value.error.stack === undefined;
   }

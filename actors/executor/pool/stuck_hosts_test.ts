@@ -11,7 +11,8 @@ Deno.test("a stuck host is replaced once, and ends with its last attempt (execut
   world.order("meanwhile");
   assert.equal(world.hostOf("meanwhile"), 1, "nothing waits for the replacement's workers");
   world.say("meanwhile", OK);
-  world.up(2);
+  const ready = { kind: "workers", profile: "p", ready: 1, failing: false } as const;
+  world.step({ kind: "host-said", host: 2, batch: [ready, { kind: "warm" }] });
   world.order("next");
   assert.deepEqual([world.hostOf("next"), world.stopped], [2, []]);
   world.say("long", OK);
@@ -50,8 +51,8 @@ Deno.test("a stuck solo host gets no further attempt", () => {
   world.suspect("evicted", "eviction");
   world.order("looping");
   world.up(2);
-  world.order("next");
   world.stuck(2);
+  world.order("next");
   world.say("looping", OK);
   world.up(3);
   assert.deepEqual([world.stopped, world.hostOf("next")], [[2], 3]);

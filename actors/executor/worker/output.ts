@@ -1,8 +1,8 @@
 /**
  * Output: redirects everything that handlers write to the console and to the process's output.
  *
- * Intuition: an executor-host has no terminal, so output would be lost. Loggers write in many ways: to the console,
- * `process.stdout`, `Deno.stdout`, or the file descriptors 1 and 2. Node's modules for some of them take tens of ms to
+ * Intuition: an executor-host has no terminal, and its output does not tell which job wrote it. Loggers write in many
+ * ways: to the console, `process.stdout`, `Deno.stdout`, or the file descriptors 1 and 2. Node's modules for some of them take tens of ms to
  * load, so they are loaded when a handler first uses them.
  *
  * Not here: assigning the output to attempts (runner.ts).

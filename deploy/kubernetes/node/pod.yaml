@@ -41,8 +41,9 @@ spec:
             timeoutSeconds: 2 # taking a busy node out would overload the others
           resources:
             requests: { cpu: 500m, memory: 512Mi } # docs/capacity.md
-            # the node and two workers of 512 MiB; no CPU limit, which would make jobs late
-            limits: { memory: 2Gi }
+            # The node, its workers and one job with runaway memory (docs/capacity.md): at this limit
+            # the whole container is killed. No CPU limit, which would make jobs late.
+            limits: { memory: 3Gi }
           securityContext:
             readOnlyRootFilesystem: true # a node writes only its store and /tmp
             allowPrivilegeEscalation: false # nor can `command` jobs gain rights

@@ -25,16 +25,39 @@ export const KILLED: HostExit = { memory: false, description: "its process was e
 export const OK: AttemptReport = { kind: "ended", outcome: { kind: "ok", result: "1" } };
 
 /** A pool scheduler whose generation of `hosts` was started, and its effects. */
-export function poolWorld({ hosts = 2, up = true } = {}) {
-  const dispatcher = new PoolScheduler({ heapMiB: 64 });
+export function poolWorld({ hosts = 2, up = true, dedicatedWorkers = 32 } = {}) {
+  const dispatcher = new PoolScheduler({ heapMiB: 64, dedicatedWorkers });
   const started: { host: number; solo: boolean; delayMs: number }[] = [];
   const stopped: number[] = [];
   const sent: (HostCommand & { host: number })[] = [];
   const ended: string[] = [];
   const answers: unknown[] = [];
+  const timers: number[] = [];
+  const decided: string[] = [];
+  /** Hosts that start the workers they are asked for at once. */
+  const quick = new Set<number>();
+  const starting: PoolEvent[] = [];
   let warm = 0;
+  let vacancies = 0;
+  const startWorkers = (host: number, command: HostCommand) => {
+    const counts = command.kind === "want"
+      ? [[command.profile, command.count] as const]
+      : command.kind === "load"
+      ? command.profiles.filter(({ partOf }) => !partOf).map(({ id }) => [id, 1] as const)
+      : [];
+    for (const [profile, ready] of counts.filter(([, count]) => count > 0)) {
+      const batch = [{ kind: "workers", profile, ready, failing: false }] as const;
+      starting.push({ kind: "host-said", host, batch });
+    }
+  };
   const perform = (effect: PoolEffect) => {
-    if (effect.kind === "start") started.push(effect);
+    if (effect.kind === "start") {
+      started.push({ host: effect.host, solo: effect.solo, delayMs: effect.delayMs });
+    }
+    if (effect.kind === "timer") timers.push(effect.ticket);
+    if (effect.kind === "decided") decided.push(effect.jobId);
+    if (effect.kind === "vacancy") vacancies++;
+    if (effect.kind === "send" && quick.has(effect.host)) startWorkers(effect.host, effect.command);
     if (effect.kind === "stop") stopped.push(effect.host);
     if (effect.kind === "send") sent.push({ host: effect.host, ...effect.command });
     if (effect.kind === "warm") warm++;
@@ -45,7 +68,12 @@ export function poolWorld({ hosts = 2, up = true } = {}) {
       `${effect.key.token}:${outcome.kind === "error" ? outcome.error.name : outcome.kind}`,
     );
   };
-  const step = (event: PoolEvent) => dispatcher.step(event).forEach(perform);
+  const step = (event: PoolEvent): readonly PoolEffect[] => {
+    const effects = dispatcher.step(event);
+    effects.forEach(perform);
+    for (const report of starting.splice(0)) step(report);
+    return effects;
+  };
   const world = {
     dispatcher,
     started,
@@ -54,9 +82,21 @@ export function poolWorld({ hosts = 2, up = true } = {}) {
     ended,
     answers,
     step,
+    decided,
+    quick,
     warm: () => warm,
+    vacancies: () => vacancies,
+    claim(jobId: string, { name = "h", exclusive = false, profile = PROFILE } = {}) {
+      const job = { jobId, name, exclusive };
+      const effects = step({ kind: "claim", job, handler: { ...handler(name), profile } });
+      return effects.find((effect) => effect.kind === "claimed")?.answer;
+    },
+    /** The time for which jobs may wait with their slots passes. */
+    wait() {
+      for (const ticket of timers.splice(0)) step({ kind: "late", ticket });
+    },
     order(token: string, { name = "h", exclusive = false, profile = PROFILE } = {}) {
-      const order = { ...ORDER, key: { jobId: token, attempt: 1, token }, exclusive };
+      const order = { ...ORDER, key: { jobId: token, attempt: 1, token }, name, exclusive };
       step({ kind: "order", order, handler: { ...handler(name), profile } });
     },
     /** The profiles that hosts were told to load and to unload, from `host:id` on. */
@@ -70,12 +110,13 @@ export function poolWorld({ hosts = 2, up = true } = {}) {
           : [];
       }),
     up(host: number) {
+      quick.add(host);
       step({ kind: "host-up", host });
       step({ kind: "host-said", host, batch: [{ kind: "warm" }] });
     },
-    /** The run command of the attempt `token`. */
+    /** The latest run command of the attempt `token`. */
     run(token: string) {
-      for (const command of sent) {
+      for (const command of sent.toReversed()) {
         if (command.kind === "run" && command.order.jobId === token) return command;
       }
       return assert.fail(`${token} was not handed to a host`);

@@ -1,0 +1,117 @@
+/**
+ * Vacancies: decides which waiting requests get a worker now, and which workers and hosts must start for the others.
+ *
+ * Intuition: hosts report how many workers of each profile are up. A shared worker takes any number of attempts; an
+ * exclusive one takes one, so its vacancies are the reported workers less the requests that hold one. Requests are
+ * served in order, and one that cannot be served holds up no other.
+ *
+ * Invariants: executor.VA1. A request is granted only in a host that has reported a worker for it, unless none can
+ * start there or its code was replaced. executor.VA2. At most `dedicatedWorkers` requests hold exclusive workers, but
+ * each handler may hold one. executor.VA3. Ordinary requests wait only for workers that are starting.
+ * @module
+ */
+import type { PlacedHandler } from "../catalog/profiles.ts";
+import {
+  type Generation,
+  type HostRecord,
+  type HostSet,
+  leastLoaded,
+  type PooledAttempt,
+  type WantedWorkers,
+} from "./host_record.ts";
+import { type Home, type Site, wholeOf } from "./site.ts";
+
+/** Why a request has no worker. */
+export type Shortage = "starting" | "worker-limit" | "process-limit";
+
+/** The need for one worker: of a job that is about to start, or of an attempt. */
+export interface WorkerRequest {
+  readonly ticket: number;
+  /** Null: it stands for the jobs of its handler that were sent back to their queues. */
+  jobId: string | null;
+  readonly handler: PlacedHandler;
+  readonly site: Site;
+  /** The host that holds a worker for it; null while it waits. */
+  host: HostRecord | null;
+  /** Null until its job has started. */
+  attempt: PooledAttempt | null;
+  /** The number of jobs that it stands for. */
+  jobs: number;
+  shortage: Shortage;
+}
+
+/** What the pool has at present. */
+export interface Supply {
+  readonly hosts: HostSet;
+  readonly generation: Generation;
+  /** The requests that hold exclusive workers. */
+  readonly held: ReadonlySet<WorkerRequest>;
+  readonly dedicatedWorkers: number;
+  /** Starts a host; undefined when there is no room for it. */
+  readonly start: (home: Home) => HostRecord | undefined;
+}
+
+/** Workers that start at once for jobs that wait in their queues, whose number is only estimated. */
+const STARTS_AHEAD_MAX = 8;
+
+/** One pass over the waiting requests. */
+export class Vacancies {
+  /** The workers that each host should have for the requests that go on waiting. */
+  readonly wanted = new Map<HostRecord, WantedWorkers>();
+  readonly #supply: Supply;
+  /** Exclusive workers that are starting for earlier requests of this pass. */
+  readonly #promised: WorkerRequest[] = [];
+
+  constructor(supply: Supply) {
+    this.#supply = supply;
+  }
+
+  /** The host that has a worker for `request`, or the reason why there is none. */
+  find(request: WorkerRequest): HostRecord | Shortage {
+    const { home, profile } = request.site;
+    const { hosts, generation, start } = this.#supply;
+    const room = profile.exclusive ? this.#roomFor(request) : 1;
+    if (room <= 0) return "worker-limit";
+    const own = home === null ? undefined : hosts.ofHome(home, generation) ?? start(home);
+    if (home !== null && own === undefined) return "process-limit";
+    const candidates = own ? [own] : hosts.shared(generation);
+    // Replaced code is loaded for one attempt and dropped again: no worker waits for it.
+    const isReplaced = !generation.profiles.has(wholeOf(profile));
+    const ready = leastLoaded(
+      candidates.filter((host) => isReplaced || this.#isVacant(host, request)),
+    );
+    if (ready) return ready;
+    const host = own ?? leastLoaded(candidates);
+    if (host) this.#want(host, request, Math.min(room, request.jobs, STARTS_AHEAD_MAX));
+    return "starting";
+  }
+
+  /** How many more exclusive workers the handler of `request` may get (executor.VA2). */
+  #roomFor({ handler }: WorkerRequest): number {
+    const taken = [...this.#supply.held, ...this.#promised];
+    const hasOne = taken.some((other) => other.handler.info.name === handler.info.name);
+    return Math.max(this.#supply.dedicatedWorkers - taken.length, hasOne ? 0 : 1);
+  }
+
+  #isVacant(host: HostRecord, { site: { profile } }: WorkerRequest): boolean {
+    return host.readyWorkers(profile) > (profile.exclusive ? this.#heldIn(host, profile.id) : 0);
+  }
+
+  #heldIn(host: HostRecord, profile: string): number {
+    let count = 0;
+    for (const one of this.#supply.held) {
+      if (one.host === host && one.site.profile.id === profile) count++;
+    }
+    return count;
+  }
+
+  #want(host: HostRecord, request: WorkerRequest, more: number): void {
+    const { profile } = request.site;
+    const wanted = this.wanted.get(host) ?? new Map();
+    this.wanted.set(host, wanted);
+    if (!profile.exclusive) return void wanted.set(profile.id, { profile, count: 1 });
+    const before = wanted.get(profile.id)?.count ?? this.#heldIn(host, profile.id);
+    wanted.set(profile.id, { profile, count: before + more });
+    for (let at = 0; at < more; at++) this.#promised.push(request);
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * WorkerRequests: who waits for a worker, and for whom one is held.
+ *
+ * Intuition: a job asks for its worker before its start is stored, so that it is `running` only when it can begin. It
+ * may wait for a moment with its slot. After that it is sent back to its queue, where it takes no slot, and a standing
+ * request waits in place of all such jobs of its handler. When that is granted, the next of them gets its worker.
+ *
+ *     claim: waiting → granted → its attempt runs      waiting → (late) → sent back
+ *     standing request: waiting → granted → given to a job, and renewed | (late) → dropped
+ *
+ * Invariants: executor.WR1. While a standing request of a handler waits, no claim of it waits for the same site.
+ * executor.WR2. Every standing request ends with the effect `vacancy`, so that no job is left in its queue.
+ * Not here: which host has a worker (vacancies.ts), attempts and hosts (pool_scheduler.ts).
+ * @module
+ */
+import type { PlacedHandler } from "../catalog/profiles.ts";
+import type { PoolEffect } from "./events.ts";
+import type { HostRecord, PooledAttempt } from "./host_record.ts";
+import { isSameSite, type Site, wholeOf } from "./site.ts";
+import type { Shortage, Vacancies, WorkerRequest } from "./vacancies.ts";
+
+/** A job that needs a worker. */
+export interface Applicant {
+  readonly jobId: string;
+  readonly handler: PlacedHandler;
+  readonly site: Site;
+}
+
+/** The requests of one pool. */
+export class WorkerRequests {
+  /** Those that hold exclusive workers, until their attempts end. */
+  readonly held = new Set<WorkerRequest>();
+  /** In order. */
+  readonly #waiting = new Set<WorkerRequest>();
+  /** Of jobs that have not started yet, by job. */
+  readonly #claims = new Map<string, WorkerRequest>();
+  /** By handler. */
+  readonly #standing = new Map<string, WorkerRequest>();
+  #nextTicket = 1;
+
+  constructor(private readonly emit: (effect: PoolEffect) => void) {}
+
+  /** Requests without a worker. */
+  get waiting(): ReadonlySet<WorkerRequest> {
+    return this.#waiting;
+  }
+
+  /** Why jobs of this handler that were sent back still have no worker; null: they may come. */
+  shortageOf(name: string): Shortage | null {
+    const standing = this.#standing.get(name);
+    return standing === undefined || standing.host !== null ? null : standing.shortage;
+  }
+
+  hasClaim(jobId: string): boolean {
+    return this.#claims.has(jobId);
+  }
+
+  /** The job's claim, if it has one for this site; one for another site is given up. */
+  claimOf({ jobId, site }: Applicant): WorkerRequest | undefined {
+    const claim = this.#claims.get(jobId);
+    if (claim === undefined || isSameSite(claim.site, site)) return claim;
+    this.remove(claim);
+  }
+
+  /** Adds a waiting request, for the job's `attempt` or, without one, for its coming start. */
+  add({ jobId, handler, site }: Applicant, attempt: PooledAttempt | null): WorkerRequest {
+    const request = this.#wait({ jobId, handler, site, attempt });
+    if (attempt === null) this.#claims.set(jobId, request);
+    return request;
+  }
+
+  /** The claim's job has started. */
+  started(claim: WorkerRequest, attempt: PooledAttempt): void {
+    this.#claims.delete(attempt.order.key.jobId);
+    claim.attempt = attempt;
+  }
+
+  /** Lets a claim that was not granted at once wait for a moment; false when it is sent back (executor.WR1). */
+  mayWait(claim: WorkerRequest): boolean {
+    const standing = this.#standing.get(claim.handler.info.name);
+    if (standing?.host === null && isSameSite(standing.site, claim.site)) {
+      this.sendBack(claim);
+      return false;
+    }
+    this.emit({ kind: "timer", ticket: claim.ticket });
+    return true;
+  }
+
+  /** Gives the worker that is held for the handler's waiting jobs to one of them. */
+  passOn(name: string, jobId: string): void {
+    const standing = this.#standing.get(name);
+    if (!standing?.host) return;
+    this.release(jobId);
+    this.#standing.delete(name);
+    this.#claims.set(jobId, standing);
+    standing.jobId = jobId;
+    // The next job may belong to another group of suspects.
+    if (standing.site.home?.suspects) return;
+    this.#stand(standing).jobs = Math.max(1, standing.jobs - 1);
+  }
+
+  /** Gives up the job's claim, if it has one. */
+  release(jobId: string): void {
+    const claim = this.#claims.get(jobId);
+    if (claim) this.remove(claim);
+  }
+
+  /** The moment for which a request may wait, or stay unused, is over. Returns the attempt that waited, if any. */
+  late(ticket: number): PooledAttempt | null {
+    const unused = this.#standing.values().find((one) => one.ticket === ticket);
+    if (unused?.host) this.remove(unused);
+    const late = this.#waiting.values().find((one) => one.ticket === ticket && one.jobId !== null);
+    if (late) this.sendBack(late);
+    return late?.attempt ?? null;
+  }
+
+  /** The job of `request` goes back to its queue, and a standing request waits for it. */
+  sendBack(request: WorkerRequest): void {
+    this.standFor(request);
+    this.remove(request);
+  }
+
+  /** Makes a standing request wait for one more job of this handler. */
+  standFor(job: Pick<WorkerRequest, "handler" | "site">): void {
+    const standing = this.#standing.get(job.handler.info.name);
+    if (standing?.host === null) return void standing.jobs++;
+    if (standing) this.remove(standing);
+    this.#stand(job);
+  }
+
+  /** Grants what `vacancies` has room for, and calls `run` for the attempts among them. */
+  grant(vacancies: Vacancies, run: (attempt: PooledAttempt, host: HostRecord) => void): void {
+    for (const request of this.#waiting) {
+      const host = vacancies.find(request);
+      if (typeof host === "string") {
+        request.shortage = host;
+        continue;
+      }
+      this.#waiting.delete(request);
+      request.host = host;
+      if (request.site.profile.exclusive) this.held.add(request);
+      if (request.attempt) run(request.attempt, host);
+      else if (request.jobId !== null) this.emit({ kind: "decided", jobId: request.jobId });
+      else {
+        this.emit({ kind: "timer", ticket: request.ticket });
+        this.emit({ kind: "vacancy" });
+      }
+    }
+  }
+
+  /** Ends a request, whatever its state. */
+  remove(request: WorkerRequest): void {
+    const { jobId, handler: { info: { name } } } = request;
+    const waited = this.#waiting.delete(request);
+    this.held.delete(request);
+    if (jobId === null) {
+      this.#standing.delete(name);
+      this.emit({ kind: "vacancy" }); // (executor.WR2)
+    } else if (this.#claims.get(jobId) === request) {
+      this.#claims.delete(jobId);
+      if (waited) this.emit({ kind: "decided", jobId });
+    }
+  }
+
+  /** Ends the requests without an attempt for which `isVoid` holds; their jobs ask again. */
+  drop(isVoid: (request: WorkerRequest) => boolean): void {
+    for (const request of this.#unstarted()) if (isVoid(request)) this.remove(request);
+  }
+
+  /** Ends the requests without an attempt whose code is not among these profiles. */
+  retain(profiles: ReadonlyMap<string, unknown>): void {
+    this.drop(({ site }) => !profiles.has(wholeOf(site.profile)));
+  }
+
+  /** Tells whether a request waits for a worker of `host`, or holds one for a job that has not started. */
+  need(host: HostRecord): boolean {
+    const key = host.home?.key;
+    return this.#unstarted().some((one) => one.host === host) ||
+      this.#waiting.values().some(({ site }) => site.home?.key === key);
+  }
+
+  #unstarted(): WorkerRequest[] {
+    return [...this.#claims.values(), ...this.#standing.values()];
+  }
+
+  #stand({ handler, site }: Pick<WorkerRequest, "handler" | "site">): WorkerRequest {
+    const standing = this.#wait({ jobId: null, handler, site, attempt: null });
+    this.#standing.set(handler.info.name, standing);
+    return standing;
+  }
+
+  #wait(facts: Pick<WorkerRequest, "jobId" | "handler" | "site" | "attempt">): WorkerRequest {
+    const ticket = this.#nextTicket++;
+    const request: WorkerRequest = { ...facts, ticket, host: null, jobs: 1, shortage: "starting" };
+    this.#waiting.add(request);
+    return request;
+  }
+}
