@@ -3,6 +3,7 @@
  * @module
  */
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
+import { platformProblem } from "../platform.ts";
 import { checkCredentials } from "./credentials.ts";
 import { checkDisk } from "./disk.ts";
 import { checkEgress } from "./egress.ts";
@@ -25,6 +26,8 @@ export async function* examine(
   sources: ConfigSources,
   { rollback = false, limits = machineLimits, wallMs = Date.now }: ExamineOptions = {},
 ): AsyncGenerator<Finding> {
+  const unsupported = platformProblem(Deno.build.os);
+  if (unsupported !== null) return yield error("machine", unsupported);
   const loaded = loadConfig(sources);
   if (loaded.kind === "problems") yield* loaded.problems.map((one) => error(one.path, one.message));
   if (loaded.kind !== "config") return;
