@@ -170,6 +170,7 @@ function jobsOf(
 ): ReturnType<typeof jobBehaviour> {
   return jobBehaviour({
     executorOf: (id) => lanes.executorOf(id),
+    claimWorker: (job) => lanes.workers.claim(job),
     hasHandler: (name, executor) => lanes.hasHandler(name, executor),
     mayStartProvisionally: (id, lane) =>
       feed?.isFollowed(id) === false &&

@@ -41,7 +41,7 @@ export interface ServicesOptions {
   readonly calendars: CalendarCache;
   readonly keys: KeyCache;
   readonly executor: Pick<Executor, "handlers" | "status">;
-  readonly lanes: Pick<HandlerLanes, "isMissing">;
+  readonly lanes: Pick<HandlerLanes, "isMissing" | "workers">;
   readonly config: Config;
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -89,6 +89,7 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
     jobs: createJobService({
       ...{ system, clock, ids: jobIds, feed, queues, quotas, handlers, missing },
       refusalOf,
+      workerShortageOf: (name) => options.lanes.workers.shortageOf(name),
       submitted,
     }),
     schedules: createScheduleService({

@@ -236,6 +236,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     const writer = this.#writers.get(key.token);
     if (writer === undefined) return;
     this.#writers.delete(key.token);
+    // It may have ended before it reached the worker that was held for it.
+    this.#executor?.workers?.release(key.jobId);
     const lane = this.#provisional.has(key.token)
       ? slots.endedUncommitted(key.token) // (dispatch.PS1)
       : slots.ended(key.token);

@@ -29,6 +29,7 @@ import type { Dispatcher } from "./dispatcher_driver.ts";
 import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
 import type { Slots } from "./slots.ts";
+import { WorkerGate } from "./worker_gate_driver.ts";
 
 const OFFER = "attempt/offer";
 const RELEASE = "attempt/release";
@@ -72,6 +73,8 @@ export interface HandlerLanesOptions {
 
 /** One per node. */
 export class HandlerLanes implements WakeAdmission {
+  /** Jobs also wait in their handler's lane while it has no worker. */
+  readonly workers: WorkerGate;
   readonly #options: HandlerLanesOptions;
   readonly #peers: PeerHandlers | undefined;
   readonly #selector: PeerSelector;
@@ -84,6 +87,7 @@ export class HandlerLanes implements WakeAdmission {
   constructor(options: HandlerLanesOptions) {
     const { clock, chance, link } = options;
     this.#options = options;
+    this.workers = new WorkerGate((lane) => options.system().capacityFreed(lane));
     this.#selector = new PeerSelector(clock, chance);
     this.#peers = link && new PeerHandlers(clock, link);
     link?.calls.serve(OFFER, (entry) => this.#receive(entry as DueEntry));
@@ -121,8 +125,10 @@ export class HandlerLanes implements WakeAdmission {
     if (name === undefined) return dispatcher.reserve(entry);
     const isGuest = this.#guests.has(entry.id);
     if (!this.hasHandler(name)) return isGuest ? "no-lane" : this.#reserveOffer(entry, name);
+    if (this.workers.refuses(entry.lane, name)) return "no-lane";
     const own = { ...entry, lane: baseLane(entry.lane) };
     const room = slots.reserve(own);
+    if (room === "held") this.workers.admitted(entry, name);
     if (room === "held" || isGuest || !slots.isFull(own)) return room;
     return this.#reserveOffer(entry, name) === "held" ? "held" : room;
   }
@@ -138,9 +144,16 @@ export class HandlerLanes implements WakeAdmission {
     return new Promise((decide) => guest.release = () => decide("drop"));
   }
 
+  afterWake(entry: DueEntry): Promise<WakeDecision> | undefined {
+    return this.workers.afterWake(entry);
+  }
+
   wakeEnded(entry: DueEntry): void {
-    const { dispatcher, link, system } = this.#options;
+    const { dispatcher, link, slots, system } = this.#options;
     const { id, lane } = entry;
+    this.workers.wakeEnded(entry, {
+      started: !slots.isReserved({ ...entry, lane: baseLane(lane) }),
+    });
     const place = this.#offers.get(id);
     if (place === undefined) return dispatcher.wakeEnded(entry);
     // It follows the attempt, if there is one, which has taken over the slot by then.

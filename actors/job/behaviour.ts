@@ -21,10 +21,11 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
+import type { StartingJob } from "../executor/port.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, runNow, supersede } from "./commands/commands.ts";
 import { adopted, ended } from "./ending.ts";
-import { expire, isExpired } from "./deadlines/expiry.ts";
+import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
 import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "./messages.ts";
@@ -34,7 +35,7 @@ import { concludes } from "./start/provisional.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";
-import { handlerKnown, overdue, start } from "./start.ts";
+import { handlerKnown, overdue, start, type WorkerAnswer } from "./start.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { update } from "./commands/update.ts";
@@ -47,6 +48,8 @@ export interface JobOptions {
   readonly executorOf?: (id: ActorId) => ExecutorPlace | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Asks this node for a worker for a job that is about to start; absent: there always is one. */
+  readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
   /** Tells whether an attempt may run before its start is committed (provisional.ts); absent: none may. */
   readonly mayStartProvisionally?: (id: ActorId, lane: string) => boolean;
   /** Who hears of its changes; absent: nobody. */
@@ -59,6 +62,7 @@ export function jobBehaviour(
     armAheadMs = ARM_AHEAD_MS,
     executorOf = () => undefined,
     hasHandler = () => true,
+    claimWorker,
     mayStartProvisionally = () => false,
     events,
   }: JobOptions = {},
@@ -68,7 +72,7 @@ export function jobBehaviour(
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const received = receive(job, message, { context, armAheadMs, hasHandler });
+      const received = receive(job, message, { context, armAheadMs, hasHandler, claimWorker });
       if (received.state === job) return received;
       const step = withChangedBy(received, message);
       if (events === undefined) return step;
@@ -109,9 +113,11 @@ function withChangedBy(step: JobStep, message: JobMessage): JobStep {
 function receive(
   job: JobState,
   message: JobMessage,
-  { context, armAheadMs, hasHandler }: Required<Pick<JobOptions, "armAheadMs" | "hasHandler">> & {
-    readonly context: ReducerContext;
-  },
+  { context, armAheadMs, hasHandler, claimWorker }:
+    & Required<Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker">>
+    & {
+      readonly context: ReducerContext;
+    },
 ): JobStep {
   const { onBehalfOf } = message;
   if (onBehalfOf !== undefined && !isOwn(job, onBehalfOf)) {
@@ -125,6 +131,8 @@ function receive(
         ...message,
         armAheadMs,
         hasHandler: hasHandler(job.spec.name, message.executor),
+        claimWorker,
+        beginByMs: beginDeadlineOf(job, Math.max(context.nowMs, job.runAtMs)),
       });
     case "overdue":
       return overdue(job, context);

@@ -3,7 +3,8 @@
  *
  * Intuition: only the attempt that holds the current token can end, and it ends once (promise promise.P2). Failures are
  * caused by the user's code and count as attempts; losses and interruptions are caused by the system and do not. A loss
- * may still be caused by the code (it kills its host), so losses have a bound of their own.
+ * may still be caused by the code (it kills its host), so losses have a bound of their own, unless other attempts
+ * may have been the cause.
  *
  *     end \ job         at-least-once                    at-most-once       being cancelled
  *     ok                completed                        completed          completed: it won
@@ -26,6 +27,7 @@ import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
 import { encodeSpec } from "./codec.ts";
+import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import type { JobEffect } from "./messages.ts";
 import { postponedReport, resumesAtMs } from "../continuation/postponement.ts";
 import { type JobPatch, type JobStep, transitionTo, unchanged, withInserts } from "./step.ts";
@@ -133,7 +135,7 @@ function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
     case "interrupted":
       return interrupted(ending, outcome);
     case "unknown-handler":
-      return handlerMissing(ending);
+      return sentBack(ending, "handler");
     default:
       return unreachable(outcome);
   }
@@ -215,7 +217,7 @@ function attemptFailed(
 
 function lost(ending: Ending, outcome: End<"lost">): JobStep {
   const { job } = ending;
-  const losses = job.lost + 1;
+  const losses = outcome.shared ? job.lost : job.lost + 1;
   const past = { ...recorded(ending, "lost", outcome.error), lost: losses };
   if (job.spec.delivery === "at-most-once") {
     return failed(ending, past, {
@@ -234,9 +236,7 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   const { job } = ending;
-  if (outcome.begun === false) {
-    return transitionTo(job, { ...AGAIN, ...neverBegan(ending) }, ending);
-  }
+  if (outcome.begun === false) return sentBack(ending, outcome.noWorker ? "handler" : null);
   if (outcome.postponedToMs !== undefined) return postponed(ending, outcome.postponedToMs);
   const past = recorded(ending, "interrupted", outcome.error);
   if (job.spec.delivery === "at-most-once") {
@@ -255,10 +255,15 @@ function postponed(ending: Ending, askedMs: number): JobStep {
   return transitionTo(ending.job, { ...OVER, ...past, state: "scheduled", runAtMs }, ending);
 }
 
-/** No handler has its name: it waits in its handler's lane until a node has one. */
-function handlerMissing(ending: Ending): JobStep {
-  const patch: JobPatch = { ...OVER, ...neverBegan(ending), state: "pending", waiting: "handler" };
-  return transitionTo(ending.job, patch, ending);
+/**
+ * Its handler was never called. For lack of a handler or a worker it waits in its handler's lane. Its expiry may have
+ * passed meanwhile, and is not announced again.
+ */
+function sentBack(ending: Ending, waiting: "handler" | null): JobStep {
+  const { job, nowMs } = ending;
+  const patch: JobPatch = { ...AGAIN, ...neverBegan(ending), waiting };
+  const expiry = isExpired({ ...job, ...patch }, nowMs) && expiryOf(job, nowMs);
+  return transitionTo(job, { ...patch, ...expiry }, ending);
 }
 
 function failed(ending: Ending, past: JobPatch, error: ErrorReport): JobStep {

@@ -253,3 +253,8 @@ Deno.test("adopted() while being cancelled cancels", () => {
   const job = adopted(cancelling, { ...context, boot: "boot-2" as InstanceId }).state;
   assert.equal(job.state, "cancelled");
 });
+
+Deno.test("a loss that a neighbour may have caused does not count against the job", () => {
+  const job = end({ ...LOST, shared: true }, jobIn("running", { lost: LOST_ATTEMPTS_MAX }));
+  assert.deepEqual([job.state, job.lost, job.counted], ["pending", LOST_ATTEMPTS_MAX, 0]);
+});

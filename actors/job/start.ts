@@ -12,7 +12,7 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
-import type { AttemptOrder } from "../executor/port.ts";
+import type { AttemptOrder, StartingJob } from "../executor/port.ts";
 import type { SubmissionScope } from "../continuation/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace } from "./messages.ts";
@@ -21,6 +21,9 @@ import { fenceOf, mayStartProvisionally } from "./start/provisional.ts";
 import { wasPostponed } from "../continuation/postponement.ts";
 import type { JobState, RunningAttempt } from "./state.ts";
 import { traceparentOf } from "../trace/job_trace.ts";
+
+/** Whether a job has a worker: now; perhaps in a moment, when it is woken again; or not for the time being. */
+export type WorkerAnswer = "ready" | "soon" | "none";
 
 /** Tells whether a job in this state waits for its time or for a slot. */
 export function isWaiting(state: JobState["state"]): boolean {
@@ -35,17 +38,21 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
 /**
  * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
  * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
+ * `claimWorker` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
  */
 export function start(
   job: JobState,
   context: ReducerContext,
-  { armAheadMs, executor = context, lane, provisional, hasHandler = true }: {
-    readonly armAheadMs: number;
-    readonly executor?: ExecutorPlace;
-    readonly lane?: string;
-    readonly provisional?: true;
-    readonly hasHandler?: boolean;
-  },
+  { armAheadMs, executor = context, lane, provisional, hasHandler = true, claimWorker, beginByMs }:
+    {
+      readonly armAheadMs: number;
+      readonly executor?: ExecutorPlace;
+      readonly lane?: string;
+      readonly provisional?: true;
+      readonly hasHandler?: boolean;
+      readonly beginByMs?: number | undefined;
+      readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
+    },
 ): JobStep {
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
   if (job.waiting === "key") return refused(job, "another job has its key"); // (job.J18)
@@ -55,6 +62,10 @@ export function start(
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (!hasHandler) return inHandlerLane(job, context.nowMs);
+  const starting = { jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) };
+  const worker = executor === context ? claimWorker?.(starting) : undefined;
+  if (worker === "soon") return refused(job, "its worker is starting");
+  if (worker === "none") return inHandlerLane(job, context.nowMs);
   const running: RunningAttempt = {
     number: job.counted + 1,
     token: context.unique,
@@ -80,7 +91,7 @@ export function start(
       effects: [{
         kind: "run",
         boot: executor.boot,
-        order: orderOf(job, running, { id: context.id, fence }),
+        order: orderOf(job, running, { id: context.id, fence, beginByMs }),
         repeated: job.attempts.length > 0,
         ...(isProvisional && { provisional }),
       }],
@@ -93,7 +104,11 @@ export function start(
 function orderOf(
   job: JobState,
   running: RunningAttempt,
-  { id, fence }: { readonly id: ActorId; readonly fence: number },
+  { id, fence, beginByMs }: {
+    readonly id: ActorId;
+    readonly fence: number;
+    readonly beginByMs: number | undefined;
+  },
 ): Omit<AttemptOrder, "steps"> {
   const { spec } = job;
   const parent = traceparentOf(spec);
@@ -106,12 +121,17 @@ function orderOf(
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
     fence,
     checkpoint: job.checkpoint,
-    exclusive: spec.delivery === "at-most-once",
+    exclusive: isExclusive(job),
+    ...(beginByMs !== undefined && { beginByMs }),
     submitter: submitterOf(job),
     ...(spec.parents !== undefined && { parents: spec.parents }),
     ...(job.run !== undefined && { run: job.run }),
     ...(parent !== undefined && { trace: { parent, queue: spec.queue } }),
   };
+}
+
+function isExclusive({ spec }: JobState): boolean {
+  return spec.delivery === "at-most-once";
 }
 
 /** Another run of the job gets other submission ids; another attempt of the same run gets the same. */

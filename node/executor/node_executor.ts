@@ -51,11 +51,13 @@ export function executorOf(
     metrics?.attempts.began(order);
   };
   const loaded = () => useHandlers(executor.handlers(), jobs);
+  const vacancy = () => jobs.lanes.workers.vacancy();
   const reports = metrics?.attempts.before(dispatcher) ?? dispatcher;
   const make: MakeExecutor = (to, spans) =>
-    createExecutor(options, to, { clock, log, began, loaded, spans, readSubmission });
+    createExecutor(options, to, { clock, log, began, loaded, vacancy, spans, readSubmission });
   const executor = traces?.attempts(reports, make) ?? make(reports);
   dispatcher.join(executor);
+  jobs.lanes.workers.join(executor.workers);
   void logMissingSecrets(config, log);
   return executor;
 }

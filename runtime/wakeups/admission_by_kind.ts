@@ -21,6 +21,10 @@ export class AdmissionByKind implements WakeAdmission {
     return this.gates[kindOfLane(entry.lane)]?.beforeWake?.(entry);
   }
 
+  afterWake(entry: DueEntry): Promise<WakeDecision> | undefined {
+    return this.gates[kindOfLane(entry.lane)]?.afterWake?.(entry);
+  }
+
   wakeEnded(entry: DueEntry): void {
     this.gates[kindOfLane(entry.lane)]?.wakeEnded(entry);
   }

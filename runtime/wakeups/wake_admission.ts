@@ -19,6 +19,8 @@ export interface WakeAdmission {
   reserve(entry: DueEntry): AdmissionResult;
   /** Called for each entry that was held. A promise, which must not reject, puts off its wake-up; undefined: now. */
   beforeWake?(entry: DueEntry): Promise<WakeDecision> | undefined;
+  /** Called when the actor has handled its wake-up. A promise keeps its capacity, and decides again; undefined: over. */
+  afterWake?(entry: DueEntry): Promise<WakeDecision> | undefined;
   /** The wake-up of `entry` has ended, or failed: capacity that it did not use is free again. */
   wakeEnded(entry: DueEntry): void;
 }

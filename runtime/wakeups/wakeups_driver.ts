@@ -192,13 +192,17 @@ export class WakeupsDriver {
     });
   }
 
-  #wake(entry: DueEntry): void {
+  /** Wakes an actor now, or when it is `decided`. */
+  #wake(entry: DueEntry, decided = this.#options.admission.beforeWake?.(entry)): void {
     const { admission, mayWake, wake } = this.#options;
-    const settle = (end: WakeEnd) => this.#woken(entry, end);
-    const decided = admission.beforeWake?.(entry);
+    const settle = (end: WakeEnd) => {
+      const next = end === "handled" ? admission.afterWake?.(entry) : undefined;
+      if (next === undefined) this.#woken(entry, end);
+      else this.#wake(entry, next);
+    };
     if (decided === undefined) return wake(entry, settle);
     void decided.then((decision) => {
-      if (decision === "drop") return settle("handled");
+      if (decision === "drop") return this.#woken(entry, "handled");
       if (decision === "wake" && !this.#closed && mayWake()) return wake(entry, settle);
       admission.wakeEnded(entry);
       this.#feed({ kind: "woken", id: entry.id, taken: entry, again: true });

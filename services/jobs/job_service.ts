@@ -62,6 +62,7 @@ export interface JobServiceDeps extends SubmissionDeps {
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   readonly refusalOf?: RecordContext["refusalOf"];
+  readonly workerShortageOf?: RecordContext["workerShortageOf"];
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing?: (() => NonNullable<RecordContext["explainMissingHandler"]>) | undefined;
   /** Hears of each submission that has just begun; must not throw. */
@@ -276,8 +277,14 @@ class Jobs implements JobService {
   }
 
   #recordContext(): RecordContext {
-    const { clock, queues, refusalOf, missing } = this.#deps;
-    return { nowMs: clock.wallMs(), queues, refusalOf, explainMissingHandler: missing?.() };
+    const { clock, queues, refusalOf, workerShortageOf, missing } = this.#deps;
+    return {
+      nowMs: clock.wallMs(),
+      queues,
+      refusalOf,
+      workerShortageOf,
+      explainMissingHandler: missing?.(),
+    };
   }
 }
 

@@ -20,6 +20,8 @@ export interface RecordContext {
   readonly queues: QueueSettingsCache;
   /** Which limit jobs of this lane have been refused for lately, as far as this node knows; absent: it does not. */
   readonly refusalOf?: ((lane: string) => Refusal | null) | undefined;
+  /** Why this node has no worker for jobs of this name, or null; absent: nobody knows. */
+  readonly workerShortageOf?: ((handler: string) => string | null) | undefined;
   /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
   readonly explainMissingHandler?: ((handler: string) => string | null) | undefined;
 }
@@ -66,6 +68,8 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (queues.isPaused(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
+  const shortage = job.waiting === "handler" ? context.workerShortageOf?.(name) : null;
+  if (shortage) return { reason: "no-free-slot", detail: shortage };
   if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
   return waitingForRoom(job, context);
 }
@@ -79,7 +83,10 @@ function pauseDetail(queue: string, pattern: string | undefined): string {
 }
 
 /** What was refused here lately says it; else the limits that there are. */
-function waitingForRoom({ spec }: JobState, { queues, refusalOf }: RecordContext): JobWaitReason {
+function waitingForRoom(
+  { spec, waiting }: JobState,
+  { queues, refusalOf }: RecordContext,
+): JobWaitReason {
   const { queue, concurrencyKey: key } = spec;
   const settings = queues.settings(queue);
   const { concurrency, rate, keys } = settings;
@@ -103,5 +110,9 @@ function waitingForRoom({ spec }: JobState, { queues, refusalOf }: RecordContext
     const detail = `${atOnce.join(", ") || "as many run as may"}, or every slot is taken`;
     return { reason: "concurrency-limit", detail };
   }
-  return { reason: "no-free-slot", detail: "every slot is taken by jobs before it" };
+  // In a cluster, only the job's own node knows whether its handler has a worker.
+  const taken = waiting === "handler"
+    ? "every slot, or every worker for its handler,"
+    : "every slot";
+  return { reason: "no-free-slot", detail: `${taken} is taken by jobs before it` };
 }

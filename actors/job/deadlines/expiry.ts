@@ -11,7 +11,8 @@
  */
 import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
-import { type JobStep, transitionTo } from "../step.ts";
+import { type JobPatch, type JobStep, transitionTo } from "../step.ts";
+import { deadlinesOf } from "./sla.ts";
 import type { JobState } from "../state.ts";
 
 /** The error of a job that was not started in time. */
@@ -29,13 +30,26 @@ export function isExpired(job: JobState, atMs: number): boolean {
   return isUntouched(job) && atMs >= (expiresAtMs(job.spec) ?? Infinity);
 }
 
+/** The next time at which a job that starts at `atMs` expires or is late, unless it has begun, ms; undefined: none. */
+export function beginDeadlineOf(job: JobState, atMs: number): number | undefined {
+  const { spec } = job;
+  if (spec.expiry === undefined && spec.sla.startWithinMs === null) return undefined;
+  const ahead = [expiresAtMs(spec), deadlinesOf(spec).startByMs]
+    .filter((ms): ms is number => ms !== null && ms > atMs);
+  return isUntouched(job) && ahead.length > 0 ? Math.min(...ahead) : undefined;
+}
+
 /** Ends a job that never ran. */
 export function expire(job: JobState, nowMs: number): JobStep {
+  return transitionTo(job, expiryOf(job, nowMs), { nowMs });
+}
+
+/** What its expiry changes in a job. */
+export function expiryOf(job: JobState, nowMs: number): JobPatch {
   const byMs = expiresAtMs(job.spec) ?? nowMs;
   const error = {
     name: EXPIRED_ERROR_NAME,
     message: `it had not started by ${new Date(byMs).toISOString()}, when it expired`,
   };
-  const patch = { state: "cancelled", finishedAtMs: nowMs, waiting: null, error } as const;
-  return transitionTo(job, patch, { nowMs });
+  return { state: "cancelled", finishedAtMs: nowMs, waiting: null, error };
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
+import { NO_WORKER } from "../../executor/host/attempt_outcomes.ts";
 import { jobBehaviour } from "../behaviour.ts";
 import { EXPIRED_ERROR_NAME } from "./expiry.ts";
 import type { JobMessage } from "../messages.ts";
@@ -61,4 +62,16 @@ Deno.test("a start that never became an attempt leaves a job that can expire", (
   );
   assert.equal(job.state.state, "pending");
   assert.equal(tell(job.state, START, NOW_MS + 100).state.state, "cancelled");
+});
+
+Deno.test("a job must begin before its expiry, and expires if it is sent back after it (job.J13)", () => {
+  const { state: running, effects: [run] } = tell(jobIn("pending", { spec }), START, NOW_MS);
+  assert.equal(run?.kind === "run" && run.order.beginByMs, NOW_MS + 100);
+  const token = running.running?.token ?? "";
+  const sentBack = (nowMs: number) => {
+    const { state } = tell(running, { kind: "ended", token, outcome: NO_WORKER }, nowMs);
+    return [state.state, state.waiting, state.attempts, state.error?.name];
+  };
+  assert.deepEqual(sentBack(NOW_MS + 99), ["pending", "handler", [], undefined]);
+  assert.deepEqual(sentBack(NOW_MS + 100), ["cancelled", null, [], EXPIRED_ERROR_NAME]);
 });
