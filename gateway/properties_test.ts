@@ -198,8 +198,10 @@ const scheduleRequests = fc.record({
     reading: fc.constantFrom(1, 2),
     succeedBy: fc.constantFrom("00:00", "06:30"),
     pauseAfterFailures: fc.integer({ min: 1, max: 1_000 }),
+    alertAfterFailures: fc.integer({ min: 1, max: 1_000 }),
     daily: fc.constantFrom({ from: "09:30", to: "12:00" }, { from: "22:00", to: "06:00" }),
     exclude: fc.record({
+      weekends: optional(fc.boolean()),
       dates: optional(fc.uniqueArray(fc.constantFrom("2027-12-25", "2028-02-29T09:00"))),
     }),
   }, { requiredKeys: [] }),

@@ -22,8 +22,12 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     / › \(query \w+\): was (string|"true"|"false").*, is (integer|boolean)/,
     /^GET \/openapi.json › 200 › application\/json: (was string, is|may now be) object$/,
   ],
-  // Null: the default folder, unless there is one called `handlers`.
-  configuration: [/handlers › dir › =: was "examples\/handlers", is null$/],
+  configuration: [
+    // Null: the default folder, unless there is one called `handlers`.
+    /handlers › dir › =: was "examples\/handlers", is null$/,
+    // Only in the new object form; a calendar can still be a path.
+    /calendars › \* › file: is new, and must be given$/,
+  ],
 };
 
 for (const [kind, read] of Object.entries(SURFACE)) {

@@ -36,8 +36,8 @@ const template = z.strictObject({
   }),
 }).meta({ id: "JobTemplate" });
 
-const bound = z.string().meta({
-  description: "In UTC, or as a local time without a zone if the clock skips that time.",
+const bound = z.iso.datetime({ precision: 3, offset: true }).meta({
+  description: "In UTC. A local time that the clock skips has the offset from before the change.",
 });
 
 /** What a fire made. */

@@ -6,7 +6,11 @@
  * the schedule's job and id (schedule_request.ts).
  * @module
  */
-import { firstInstantOf, namedZone } from "../../actors/schedule/recurrence/zone.ts";
+import {
+  firstInstantOf,
+  instantBeforeChange,
+  namedZone,
+} from "../../actors/schedule/recurrence/zone.ts";
 import {
   CATCH_UP_MAX,
   DST_AUTO,
@@ -50,6 +54,8 @@ const reading = z.union([z.literal(1), z.literal(READING)], `must be 1 or ${READ
 /** A local time without a zone, ms of a wall clock in UTC. */
 interface LocalMoment {
   readonly localMs: number;
+  /** Its instant, if it was written with an offset after all. */
+  readonly atMs?: number;
 }
 
 const MOMENT_RULE =
@@ -58,7 +64,10 @@ const MOMENT_RULE =
 /** A moment, in the schedule's zone unless it names one. */
 const zonedMoment = z.string(MOMENT_RULE).transform((text, context): number | LocalMoment => {
   const atMs = parseInstant(text);
-  if (atMs !== undefined) return atMs;
+  if (atMs !== undefined) {
+    const localMs = parseInstant(text.replace(/[+-]\d\d:\d\d$/, "Z")) ?? atMs;
+    return /[+-]\d\d:\d\d$/.test(text) ? { localMs, atMs } : atMs;
+  }
   const localMs = parseInstant(`${text}Z`);
   if (localMs !== undefined) return { localMs };
   context.addIssue({ code: "custom", message: MOMENT_RULE });
@@ -234,10 +243,13 @@ function boundsOf(
     try {
       const zone = namedZone(timezone);
       const atMs = zone.instantsOf(localMs).at(which);
-      if (atMs !== undefined) return { atMs };
+      if (atMs !== undefined) return { atMs: moment.atMs ?? atMs };
+      // Responses show a skipped time with the offset from before the change.
+      const isSkipped = reading !== 1 && moment.atMs === instantBeforeChange(localMs, zone);
+      if (moment.atMs !== undefined && !isSkipped) return { atMs: moment.atMs };
       return { atMs: firstInstantOf(localMs, zone), ...(reading !== 1 && { skippedMs: localMs }) };
     } catch {
-      return { atMs: localMs }; // The zone is refused when its rule is read.
+      return { atMs: moment.atMs ?? localMs }; // The zone is refused when its rule is read.
     }
   };
   const [start, end] = [read(startAt, 0), read(endAt, -1)];

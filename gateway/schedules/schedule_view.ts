@@ -13,7 +13,11 @@
 import { dayCaution, weekdayStepCaution } from "../../actors/schedule/recurrence/cron.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { hourCaution } from "../../actors/schedule/recurrence/rrule.ts";
-import { zoneCaution } from "../../actors/schedule/recurrence/zone.ts";
+import {
+  instantBeforeChange,
+  timeZone,
+  zoneCaution,
+} from "../../actors/schedule/recurrence/zone.ts";
 import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { namedRun } from "../../actors/schedule/run/run.ts";
 import {
@@ -75,8 +79,8 @@ function timingView(spec: ScheduleSpec) {
     ...ruleView(spec.rule),
     timezone: spec.timezone,
     ...given({
-      startAt: boundText(spec.startAtMs, spec.startLocalMs),
-      endAt: boundText(spec.endAtMs, spec.endLocalMs),
+      startAt: boundText(spec.startAtMs, spec.startLocalMs, spec.timezone),
+      endAt: boundText(spec.endAtMs, spec.endLocalMs, spec.timezone),
     }),
     ...given({ count: spec.count }),
     jitter: spec.jitterMs,
@@ -93,9 +97,15 @@ function timingView(spec: ScheduleSpec) {
   };
 }
 
-/** A local time that the clock skips is shown as it was written: no instant would mean the same (gateway.V4). */
-function boundText(atMs: number | null, skippedMs: number | undefined): string | null {
-  return skippedMs === undefined ? isoOrNull(atMs) : localText(skippedMs);
+/** A local time that the clock skips keeps its time of day, with the offset from before the change (gateway.V4). */
+function boundText(
+  atMs: number | null,
+  skippedMs: number | undefined,
+  zone: string,
+): string | null {
+  if (skippedMs === undefined) return isoOrNull(atMs);
+  const minutes = (skippedMs - instantBeforeChange(skippedMs, timeZone(zone))) / 60_000;
+  return iso(skippedMs).replace("Z", `${minutes < 0 ? "-" : "+"}${timeOfDay(Math.abs(minutes))}`);
 }
 
 function localText(localMs: number): string {

@@ -46,7 +46,18 @@ Deno.test("a startAt or endAt in a skipped or repeated hour keeps its time of da
 
   const { startAt } = await ask("PUT /schedule/s", { ...daily, job });
   const again = await ask("POST /schedule/preview", { id: "s", ...daily, startAt, job });
-  assert.deepEqual([startAt, again["change"]], ["2027-03-28T02:30:00", "unchanged"]);
+  assert.deepEqual([startAt, again["change"]], ["2027-03-28T02:30:00.000+01:00", "unchanged"]);
+  for (
+    const [timezone, local, offset] of [["Europe/London", "2027-03-28T01:30", "+00:00"], [
+      "America/New_York",
+      "2027-03-14T02:30",
+      "-05:00",
+    ]]
+  ) {
+    const { startAt } = await ask("PUT /schedule/s", { ...daily, timezone, startAt: local, job });
+    assert.equal(startAt, `${local}:00.000${offset}`);
+    assert.equal((await fires({ ...daily, timezone, startAt }))[1]?.slice(6), local?.slice(11));
+  }
 });
 
 Deno.test("weekends can be moved like holidays, and a schedule that doesn't say so gets a warning", async () => {

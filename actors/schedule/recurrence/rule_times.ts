@@ -15,7 +15,7 @@ import { everyWithin, timesWithin } from "./daily.ts";
 import { everyTimes } from "./every.ts";
 import type { RuleTimes } from "./occurrence.ts";
 import { parseRrule } from "./rrule.ts";
-import { DAY_MS, OFFSET_MS_MAX, type TimeZone } from "./zone.ts";
+import { DAY_MS, instantBeforeChange, OFFSET_MS_MAX, type TimeZone } from "./zone.ts";
 
 /** The context of a rule's times. */
 export interface RuleContext
@@ -54,8 +54,7 @@ export function ruleTimes(rule: ScheduleRule, context: RuleContext): readonly Na
 
 /** An interval that starts in a skipped hour counts as if the clock had not changed yet: 02:30 is 03:30. */
 function intervalStart(startAtMs: number, { startLocalMs, zone }: RuleContext): number {
-  if (startLocalMs === undefined) return startAtMs;
-  return startLocalMs - zone.stretchAt(startAtMs - 1).offsetMs;
+  return startLocalMs === undefined ? startAtMs : instantBeforeChange(startLocalMs, zone);
 }
 
 /** For schedules stored without a reading. */

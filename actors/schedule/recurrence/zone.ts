@@ -184,3 +184,8 @@ function dropOldest<K>(kept: Map<K, unknown>, max: number): void {
     return;
   }
 }
+
+/** The instant that a skipped local time would be if the clock had not been put forward: 02:30 is 03:30. */
+export function instantBeforeChange(localMs: number, zone: TimeZone): number {
+  return localMs - zone.stretchAt(firstInstantOf(localMs, zone) - 1).offsetMs;
+}
