@@ -25,7 +25,7 @@ import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.t
 import type { NodeView, QueueSettings } from "../services/jobs/service.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
 import { Fault } from "../runtime/fault.ts";
-import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import { type InstanceId, type NodeName, versionOfInstance } from "../runtime/ids.ts";
 import type { MemberView } from "../runtime/membership/swim_events.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
@@ -126,7 +126,10 @@ export class NodeCluster {
       // Finds out whether a start was lost there.
       confirm: (at, key) => void this.cluster.calls.askUntilHandled(at, CONFIRM, key),
     };
-    this.link = linkOf(this.cluster);
+    const link = linkOf(this.cluster);
+    // Nodes before 0.3.0 would log a warning about messages that they don't know.
+    const others = () => link.others().filter(({ boot }) => versionOfInstance(boot) !== null);
+    this.link = { ...link, others };
     const { calls } = this.cluster;
     this.peers = {
       others: () => this.#others(),

@@ -341,7 +341,7 @@ export const TRANSPORT_KEYS_HELD_MAX = 4_096;
 
 /** Pause before a failed store is asked again for work under way, ms. */
 export const STORE_RETRY_MIN_MS = 50;
-/** The same for what is not urgent: adoption, parked jobs, a store that cannot be opened. */
+/** The same for what is not urgent: adoption, a store that cannot be opened. */
 export const STORE_RETRY_MAX_MS = 1_000;
 /** A failed write makes the node unready for this long, ms: longer than load balancers take between two checks. */
 export const WRITE_FAULT_SHOWN_MS = 5_000;

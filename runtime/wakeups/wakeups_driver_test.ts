@@ -12,10 +12,13 @@ import { dueEntry, DueModel } from "../testing/due_model.ts";
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { BACKLOGS_RESCAN_MAX } from "./lane_pager.ts";
 import type { WakeEnd, WindowRead } from "./window_events.ts";
-import { WakeupsDriver } from "./wakeups_driver.ts";
+import type { WakeAdmission } from "./wake_admission.ts";
+import { WakeupsDriver, type WakeupsOptions } from "./wakeups_driver.ts";
 
 /** A driver over a model of the index; its admission control has `room`, its wake-ups end when the test says so. */
-function setup() {
+function setup(
+  { writes, beforeWake }: Pick<WakeupsOptions, "writes"> & Pick<WakeAdmission, "beforeWake"> = {},
+) {
   const clock = new VirtualClock();
   const model = new DueModel(100);
   const state = { mayWake: true, room: Infinity, broken: false, reads: [] as WindowRead[] };
@@ -52,7 +55,9 @@ function setup() {
     admission: {
       reserve: () => state.room > 0 && state.room-- > 0 ? "held" : "no-queue",
       wakeEnded: () => void state.room++,
+      ...beforeWake && { beforeWake },
     },
+    ...writes && { writes },
     mayWake: () => state.mayWake,
     isActive: (id) => active.has(id),
     activeCount: () => active.size,
@@ -288,4 +293,38 @@ Deno.test("rescans read backlogs in turn, other queues at once, and all for new 
   driver.gained();
   await settle();
   assert.equal(driver.size, model.entries.size);
+});
+
+Deno.test("a node that is alone reads rarely while idle, and every second while a wake-up fails (wakeups.K3)", async () => {
+  const { clock, model, state, driver, woken, miss } = setup({ writes: () => 0 });
+  driver.start();
+  await clock.pass(10 * WINDOW_RESCAN_MS);
+  state.reads.length = 0;
+  model.put(dueEntry("unannounced", clock.wallMs()));
+  await clock.pass(9 * WINDOW_RESCAN_MS);
+  assert.deepEqual([driver.isIdle, state.reads], [true, []]);
+  await clock.pass(WINDOW_RESCAN_MS);
+  assert.equal(woken.length, 1);
+  for (let times = 2; times <= 6; times++) {
+    miss("unannounced");
+    await clock.pass(WINDOW_RESCAN_MS);
+    assert.equal(woken.length, times);
+  }
+});
+
+Deno.test("an entry whose wake-up was put off keeps its place among those of equal time", async () => {
+  let asked = 0;
+  const { clock, state, driver, woken, announce, end } = setup({
+    beforeWake: () => Promise.resolve(++asked === 1 ? "again" : "wake"),
+  });
+  state.room = 1;
+  driver.start();
+  await settle();
+  for (const id of ["z", "b", "a"]) announce(dueEntry(id, clock.wallMs()));
+  for (const id of ["z", "b", "a"]) {
+    await settle();
+    assert.equal(woken.at(-1), id);
+    end(id);
+  }
+  assert.equal(asked, 4);
 });
