@@ -68,12 +68,16 @@ async function schedulesReport(user: User): Promise<void> {
   await user.fill({ Name: "nightly", Handler: "bill", Payload: '{"customer": 1}', At: "02:30" });
   await user.fill({ "Time zone": "berlin", "Must have succeeded by": "06:00" });
   await user.sees("The clocks go forward");
+  await user.page.getByText("clock changes and failures").click();
+  await user.fill({ "Alert after failures in a row": "3" });
   await picture(user.page, "task-schedule");
   await user.press("Create the schedule");
   await user.sees("Every day at 02:30");
   for (const text of [/^Handlerbill$/, /^Missed runsrun once$/, "No runs yet"]) {
     await user.sees(text);
   }
+  await user.sees("3 failures in a row");
+  await user.sees(/^Must have succeeded by: no alert rule/);
   await picture(user.page, "task-schedule-saved");
   const { cron, timezone, succeedBy } = await user.stored("/schedule/nightly");
   assert.deepEqual([cron, timezone, succeedBy], ["30 2 * * *", "Europe/Berlin", "06:00"]);
@@ -164,6 +168,35 @@ async function limitsTenant(user: User): Promise<void> {
   await user.page.waitForSelector('.state-tabs [aria-current] b:text-is("3")');
   assert.equal(await user.field("Tenant").inputValue(), "other");
   await picture(user.page, "task-tenant-jobs");
+}
+
+async function pausesAll(user: User): Promise<void> {
+  await user.follow("Queues");
+  await user.press("Pause all…");
+  await user.press("Pause the queues");
+  await user.page.waitForSelector('tr[data-key="mail"] .badge.paused');
+  assert.equal((await user.stored("/queue/mail"))["pausedBy"], "*");
+  await picture(user.page, "task-pause");
+  await user.press("Resume all");
+  await user.page.waitForSelector('tr[data-key="mail"] .badge.active');
+}
+
+async function choosesEvents(user: User): Promise<void> {
+  const event = (day: string, summary: string) =>
+    `BEGIN:VEVENT\nUID:${day}\nDTSTART;VALUE=DATE:${day}\nSUMMARY:${summary}\nEND:VEVENT\n`;
+  const events = event("20990101", "New Year") + event("20990103", "Working day");
+  await user.follow("Calendars");
+  await user.press("New calendar…");
+  await user.fill({ Name: "days-off" });
+  const text = `BEGIN:VCALENDAR\nVERSION:2.0\n${events}END:VCALENDAR\n`;
+  await user.upload("Add from a file", { name: "days.ics", text });
+  await user.page.getByText("Choose events").click();
+  await user.fill({ "Title doesn't contain": "working" });
+  await user.sees("Saving adds 1 date from 1 of 2 events");
+  await picture(user.page, "task-events");
+  await user.press("Save");
+  await user.page.getByRole("heading", { name: "days-off" }).waitFor();
+  assert.deepEqual((await user.stored("/calendar/days-off"))["dates"], ["2099-01-01"]);
 }
 
 async function tellsSlack(user: User): Promise<void> {
@@ -290,10 +323,12 @@ const TASKS = {
   "a sheet of a workbook is chosen, and a column renamed": importsWorkbook,
   "a customer's failed job is mended and runs": mendsJob,
   "one tenant is held to two at once": limitsTenant,
+  "all queues are paused and resumed": pausesAll,
   "Slack is told of a failure": tellsSlack,
   "a channel that can't be reached shows its error": seesBrokenChannel,
   ...(LONG && {
     "a schedule gets a calendar, keeps all else, and shows that it failed": editsSchedule,
+    "a calendar gets the chosen events of an .ics file": choosesEvents,
     "a job is made and opened by keyboard": worksByKeyboard,
     "a flow is started, and a webhook hears of it": startsFlowWithWebhook,
   }),

@@ -19,6 +19,11 @@ const SHOWN = 6;
 const DATE = new Intl.DateTimeFormat("en-GB", {
   ...{ weekday: "short", day: "numeric", month: "short", year: "numeric", timeZone: "UTC" },
 });
+/** The labels of the fields that need an alert rule. */
+const ALERT_FIELDS = {
+  succeedBy: "Must have succeeded by",
+  alertAfterFailures: "Alert after failures in a row",
+};
 /** What a note means for a time that is skipped, and for one that fires. */
 const NOTES = {
   "dst-gap": ["Skipped: the clocks jump over it", "The clocks go forward: runs after the jump"],
@@ -50,8 +55,10 @@ export function firesList(times) {
  * @param {string} text
  */
 export function warningNote(text) {
-  const isOfAlerts = /^(succeedBy|alertAfterFailures):/.test(text);
-  return el("p", { class: "note" }, text, isOfAlerts && [" ", link("/alerts", "Open Alerts")]);
+  const [, name = "", problem] = /^(\w+): (.*)/.exec(text) ?? [];
+  if (!Object.hasOwn(ALERT_FIELDS, name)) return el("p", { class: "note" }, text);
+  const said = `${ALERT_FIELDS[name]}: ${problem}. `;
+  return el("p", { class: "note" }, said, link("/alerts", "Open Alerts"));
 }
 
 /**

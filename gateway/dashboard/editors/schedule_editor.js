@@ -4,6 +4,7 @@
  */
 import { call, get, part, post } from "../api.js";
 import {
+  checkField,
   choicesField,
   durationField,
   fieldRow,
@@ -87,8 +88,9 @@ async function requestOf(id) {
   return Object.fromEntries(members.filter(([name]) => !NOT_ASKED.includes(name)));
 }
 
-function saved({ id, warnings }) {
-  return { path: `/schedules/${part(id)}`, said: "Saved", warnings };
+/** Its page shows the warnings. */
+function saved({ id }) {
+  return { path: `/schedules/${part(id)}`, said: "Saved" };
 }
 
 async function scheduleForm(id) {
@@ -109,7 +111,7 @@ async function scheduleForm(id) {
   });
   const reveal = () => {
     flow.hidden = kind.value === "job";
-    job.hidden = deadline.hidden = !flow.hidden;
+    job.hidden = !flow.hidden;
   };
   const kind = select([["job", "A job"], ["flow", "A flow of jobs"]], "job", { oninput: reveal });
   const name = nameField("id", { placeholder: "Defaults to the handler name" });
@@ -149,6 +151,7 @@ function exclusionFields(choices) {
       choices,
       hint: [link("/calendars", "Calendars"), " hold dates for many schedules."],
     }),
+    checkField("Skip Saturdays and Sundays", "exclude.weekends", { omitted: true }),
     fieldRow(
       listField("Skip these dates", "exclude.dates", { hint: "Such as 2027-12-24, 2027-12-31." }),
       policyField("Runs on skipped dates", "exclude.move"),
@@ -164,7 +167,7 @@ function exclusionFields(choices) {
 
 function policyFields() {
   return folded(
-    "Overlaps, outages and clock changes",
+    "Overlaps, outages, clock changes and failures",
     fieldRow(
       policyField("If the last run is still running", "overlap"),
       policyField("Missed runs", "misfire.policy"),
@@ -174,6 +177,7 @@ function policyFields() {
       policyField("Times that come twice", "dst.overlap"),
     ),
     fieldRow(
+      numberField("Alert after failures in a row", "alertAfterFailures", { min: 1 }),
       numberField("Pause after failures in a row", "pauseAfterFailures", { min: 1 }),
       durationField("Jitter", "jitter", { hint: "Each run is late by up to this." }),
     ),

@@ -53,6 +53,7 @@ const USUAL_EVENTS = [
   "sla.start",
   "sla.finish",
   "schedule.missed",
+  "schedule.failing",
   "schedule.paused",
   "node.lost",
   "store.down",

@@ -143,13 +143,16 @@ export function selectField(label, path, { choices, hint, ...attributes }) {
  * True or false.
  * @param {string} label
  * @param {string} path
- * @param {{hint?: string}} [options]
+ * @param {{hint?: string, omitted?: boolean}} [options] `omitted`: false is left out of the body
  */
-export function checkField(label, path, { hint = "" } = {}) {
+export function checkField(label, path, { hint = "", omitted = false } = {}) {
   const box = el("input", { type: "checkbox" });
   const text = el("span", {}, el("b", {}, label), ` ${hint}`);
   const node = el("div", { class: "field" }, el("label", { class: "choice" }, box, text));
-  return bind(node, path, { read: () => box.checked, write: (on) => box.checked = on === true });
+  return bind(node, path, {
+    read: () => box.checked || (omitted ? undefined : false),
+    write: (on) => box.checked = on === true,
+  });
 }
 
 /**

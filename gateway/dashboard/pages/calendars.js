@@ -2,7 +2,8 @@
  * Calendars: dates on which schedules don't fire.
  * @module
  */
-import { call, get, part, post } from "../api.js";
+import { ApiError, call, get, part, post } from "../api.js";
+import { eventChoice } from "../forms/calendar_events.js";
 import { listField } from "../forms/fields.js";
 import { contentOf, fileField } from "../forms/file_field.js";
 import { formDialog, showRefusal } from "../forms/form.js";
@@ -111,20 +112,29 @@ export function calendarPage(page) {
 /** Null: a new one. */
 function editCalendar(calendar) {
   const dates = listField("Dates", "dates", {
-    rows: 6,
+    rows: 4,
     class: "mono",
     hint: "Such as 2027-12-25, with commas or line breaks between them.",
   });
   const text = dates.querySelector("textarea");
+  const eventsPlace = el("div", {});
+  /** @type {ReturnType<typeof eventChoice> | null} of the .ics file that was chosen last */
+  let events = null;
+  const addDates = ({ dates, problem }) => {
+    if (problem !== undefined) {
+      throw new ApiError(400, { errors: [{ path: "content", message: problem }] });
+    }
+    text.value = [text.value.trim(), ...dates].filter(Boolean).join(", ");
+    toast(`Added ${many(dates.length, "date")}`);
+  };
   const add = async (file) => {
     text.form.ariaBusy = "true";
     try {
-      const read = await post("/files/calendar", {
-        fileName: file.name,
-        content: await contentOf(file),
-      });
-      text.value = [text.value.trim(), ...read.dates].filter(Boolean).join(", ");
-      toast(`Added ${many(read.dates.length, "date")}`);
+      const sent = { fileName: file.name, content: await contentOf(file) };
+      const read = await post("/files/calendar", { ...sent, preview: true });
+      events = read.events?.length > 0 ? eventChoice(sent, read) : null;
+      show(eventsPlace, events?.node);
+      if (events === null) addDates(read);
     } catch (error) {
       showRefusal(text.form, error);
     }
@@ -135,6 +145,7 @@ function editCalendar(calendar) {
       calendar === null && nameField("name", { required: true }),
       dates,
       fileField("Add from a file", { hint: ".ics, .csv, .json or .txt", chosen: add }),
+      eventsPlace,
     ],
     value: calendar ?? {},
     confirm: "Save",
@@ -143,7 +154,8 @@ function editCalendar(calendar) {
       if (others.some((one) => one.name === name)) {
         throw new Error(`There is a calendar ${name} already.`);
       }
-      return await call("PUT", `/calendar/${part(name ?? "")}`, { body: { dates } });
+      const all = events === null ? dates : [...dates ?? [], ...await events.dates()];
+      return await call("PUT", `/calendar/${part(name ?? "")}`, { body: { dates: all } });
     },
   });
 }

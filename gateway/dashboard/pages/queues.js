@@ -20,6 +20,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
+import { pauseAllButton, pauseNotes } from "../parts/queue_pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { queueActivity } from "../history/queue_activity.js";
 
@@ -46,17 +47,21 @@ export function queuesPage(page) {
   const activity = queueActivity(page, () => load());
   const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
-  show(page.view, page.head("Queues", add), list);
+  show(page.view, page.head("Queues", [pauseAllButton(() => load()), add]), list);
   const load = async () => {
     try {
-      const [{ queues }, counts] = await Promise.all([
+      const [{ queues, paused }, counts] = await Promise.all([
         get("/queues", {}, page.signal),
         get("/jobs/counts", {}, page.signal),
         tenants.update(),
       ]);
       names = queues.map(({ name }) => name);
       if (names.length === 0) {
-        return show(list, empty("No queue yet", "A queue appears with its first job or limit."));
+        return refresh(
+          list,
+          pauseNotes(paused, load),
+          empty("No queue yet", "A queue appears with its first job or limit."),
+        );
       }
       const rows = queues.map((settings) =>
         row(settings.name, {
@@ -67,7 +72,7 @@ export function queuesPage(page) {
           load,
         })
       );
-      refresh(list, table("Queues", COLUMNS, rows), tenants.card(queues));
+      refresh(list, pauseNotes(paused, load), table("Queues", COLUMNS, rows), tenants.card(queues));
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
     }
@@ -81,7 +86,7 @@ function row(name, { states, settings, activity, tenants, load }) {
     key: name,
     cells: [
       link(`/jobs?queue=${part(name)}`, name, { class: "queue-name" }),
-      badge(settings.paused ? "paused" : "active"),
+      badge(settings.paused || settings.pausedBy ? "paused" : "active"),
       activity(name),
       at("running", states.running),
       at("pending", states.pending + states.retrying),

@@ -232,7 +232,11 @@ function pauseText(note) {
 }
 
 function details(schedule) {
-  const { job, misfire, dst, exclude, pauseAfterFailures, timezone } = schedule;
+  const { job, misfire, dst, exclude, alertAfterFailures, pauseAfterFailures, timezone } = schedule;
+  const inRow = (limit) =>
+    limit && `${many(limit, "failure")} in a row; ${count(schedule.failures)} so far`;
+  // A time that the clocks skip has no zone.
+  const bound = (at) => at && (at.endsWith("Z") ? fullMoment(at, timezone) : at.replace("T", " "));
   return facts([
     ["Last run", lastRun(schedule)],
     ["Handler", job && link(`/handlers/${part(job.name)}`, job.name)],
@@ -247,17 +251,17 @@ function details(schedule) {
     ["Fired", count(schedule.fired)],
     ["Waiting", schedule.waiting > 0 ? count(schedule.waiting) : null],
     ["If still running", OVERLAPS[schedule.overlap]],
-    [
-      "Pauses after",
-      pauseAfterFailures &&
-      `${many(pauseAfterFailures, "failure")} in a row; ${count(schedule.failures)} so far`,
-    ],
+    ["Alerts after", inRow(alertAfterFailures)],
+    ["Pauses after", inRow(pauseAfterFailures)],
     ["Missed runs", missedText(misfire)],
     ["Clock changes", clockChangesText(dst)],
     ["Jitter", schedule.jitter > 0 ? span(schedule.jitter) : null],
-    ["Excluded", [...exclude.calendars, ...exclude.dates].join(", ")],
-    ["Starts", schedule.startAt && fullMoment(schedule.startAt, timezone)],
-    ["Ends", schedule.endAt && fullMoment(schedule.endAt, timezone)],
+    [
+      "Excluded",
+      [...exclude.weekends ? ["weekends"] : [], ...exclude.calendars, ...exclude.dates].join(", "),
+    ],
+    ["Starts", bound(schedule.startAt)],
+    ["Ends", bound(schedule.endAt)],
     ["Created", fullMoment(schedule.createdAt, timezone)],
   ]);
 }

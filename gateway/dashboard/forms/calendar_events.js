@@ -1,0 +1,89 @@
+/**
+ * CalendarEvents: chooses the events of an .ics file whose dates a calendar gets. Holiday calendars often also list
+ * working days, or the holidays of other regions.
+ * @module
+ */
+import { post } from "../api.js";
+import { el, show } from "../parts/dom.js";
+import { count, many } from "../parts/format.js";
+import { fieldRow, folded, listField } from "./fields.js";
+import { readFields } from "./form.js";
+
+const FIELDS = [
+  ["summary", "Title"],
+  ["category", "Category"],
+  ["location", "Location"],
+  ["description", "Description"],
+];
+const TYPING_MS = 400;
+const SHOWN_MAX = 500;
+
+/**
+ * The filter and the list of events; `dates` resolves with those of the chosen events, or rejects with the reason.
+ * @param {{fileName: string, content: string}} file
+ * @param {any} first the answer of `POST /files/calendar` without a filter
+ */
+export function eventChoice(file, first) {
+  const result = el("div", { class: "stack", "aria-live": "polite" }, preview(first));
+  const fields = (part, words) =>
+    fieldRow(FIELDS.map(([name, label]) => listField(`${label} ${words}`, `${part}.${name}`)));
+  // A path without a binding: these are not part of the calendar.
+  const filter = el(
+    "div",
+    { "data-path": "events" },
+    folded(
+      "Choose events",
+      el("small", {}, "Whole words, with commas between several; * stands for the rest of a word."),
+      fields("include", "contains"),
+      fields("exclude", "doesn't contain"),
+    ),
+  );
+  const read = (more) => post("/files/calendar", { ...file, ...readFields(filter), ...more });
+  let timer;
+  let reading = Promise.resolve();
+  const update = async () => {
+    const found = await read({ preview: true }).catch(({ message }) => ({ problem: message }));
+    show(result, preview(found));
+  };
+  filter.addEventListener("input", () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => reading = reading.then(update), TYPING_MS);
+  });
+  return {
+    node: el("div", { class: "form" }, filter, result),
+    dates: async () => (await reading.then(() => read({}))).dates,
+  };
+}
+
+function preview({ dates = [], events = [], problem = "" }) {
+  const chosen = events.filter((event) => event.chosen).length;
+  const line = ({ start, summary, categories, location, description, chosen }) =>
+    el(
+      "li",
+      { title: description },
+      el(chosen ? "span" : "s", {}, `${start} ${summary} `),
+      el(
+        "small",
+        { class: "muted" },
+        [...categories, location, description.slice(0, 80)].filter(Boolean).join(" · "),
+      ),
+    );
+  return [
+    problem === ""
+      ? el(
+        "p",
+        { class: "note" },
+        `Saving adds ${many(dates.length, "date")} from ${count(chosen)} of ${
+          many(events.length, "event")
+        }.`,
+      )
+      : el("p", { class: "note bad" }, `The file: ${problem.replace(/; "orrery calendar .*/, "")}`),
+    events.length > 0 &&
+    el(
+      "ul",
+      { class: "events", tabindex: "0", "aria-label": "Events" },
+      events.slice(0, SHOWN_MAX).map(line),
+    ),
+    events.length > SHOWN_MAX && el("small", {}, `The first ${SHOWN_MAX} are listed.`),
+  ];
+}
