@@ -25,8 +25,12 @@ const SHOWN_MAX = 500;
  */
 export function eventChoice(file, first) {
   const result = el("div", { class: "stack", "aria-live": "polite" }, preview(first));
-  const fields = (part, words) =>
-    fieldRow(FIELDS.map(([name, label]) => listField(`${label} ${words}`, `${part}.${name}`)));
+  const fields = FIELDS.map(([name, label]) =>
+    fieldRow(
+      listField(`${label} contains`, `include.${name}`),
+      listField(`${label} doesn't contain`, `exclude.${name}`),
+    )
+  );
   // A path without a binding: these are not part of the calendar.
   const filter = el(
     "div",
@@ -34,8 +38,7 @@ export function eventChoice(file, first) {
     folded(
       "Choose events",
       el("small", {}, "Whole words, with commas between several; * stands for the rest of a word."),
-      fields("include", "contains"),
-      fields("exclude", "doesn't contain"),
+      fields,
     ),
   );
   const read = (more) => post("/files/calendar", { ...file, ...readFields(filter), ...more });
@@ -50,7 +53,7 @@ export function eventChoice(file, first) {
     timer = setTimeout(() => reading = reading.then(update), TYPING_MS);
   });
   return {
-    node: el("div", { class: "form" }, filter, result),
+    node: el("div", { class: "form" }, result, filter),
     dates: async () => (await reading.then(() => read({}))).dates,
   };
 }

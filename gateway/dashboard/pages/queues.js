@@ -48,31 +48,38 @@ export function queuesPage(page) {
   const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
   show(page.view, page.head("Queues", [pauseAllButton(() => load()), add]), list);
+  /** @type {any} the latest answers */
+  let shown;
+  const draw = () => {
+    const { queues, paused, counts } = shown;
+    const rows = queues.map((settings) =>
+      row(settings.name, {
+        states: { ...NO_JOBS, ...counts.queues[settings.name] },
+        settings,
+        activity,
+        tenants,
+        load,
+      })
+    );
+    refresh(
+      list,
+      pauseNotes(paused, load),
+      rows.length === 0
+        ? empty("No queue yet", "A queue appears with its first job or limit.")
+        : table("Queues", COLUMNS, rows),
+      tenants.card(queues),
+    );
+  };
   const load = async () => {
     try {
-      const [{ queues, paused }, counts] = await Promise.all([
-        get("/queues", {}, page.signal),
-        get("/jobs/counts", {}, page.signal),
-        tenants.update(),
-      ]);
-      names = queues.map(({ name }) => name);
-      if (names.length === 0) {
-        return refresh(
-          list,
-          pauseNotes(paused, load),
-          empty("No queue yet", "A queue appears with its first job or limit."),
-        );
-      }
-      const rows = queues.map((settings) =>
-        row(settings.name, {
-          states: { ...NO_JOBS, ...counts.queues[settings.name] },
-          settings,
-          activity,
-          tenants,
-          load,
-        })
+      const [{ queues, paused }, counts] = await Promise.all(
+        ["/queues", "/jobs/counts"].map((path) => get(path, {}, page.signal)),
       );
-      refresh(list, pauseNotes(paused, load), table("Queues", COLUMNS, rows), tenants.card(queues));
+      names = queues.map(({ name }) => name);
+      shown = { queues, paused, counts };
+      draw();
+      // Counting may take a moment, and the queues don't wait for it.
+      if (await tenants.update() && document.querySelector("dialog[open]") === null) draw();
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
     }

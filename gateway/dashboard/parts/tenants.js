@@ -43,8 +43,14 @@ export class Tenants {
     this.#reload = reload;
   }
 
-  /** Counts again, unless that has just been done. */
-  update = paced(async () => this.#extent === "all" || await this.#count(false));
+  /** Counts again, unless that has just been done. Resolves with whether the counts have changed. */
+  async update() {
+    const before = JSON.stringify([this.#counted, this.#extent]);
+    if (this.#extent !== "all") await this.#countNewest();
+    return JSON.stringify([this.#counted, this.#extent]) !== before;
+  }
+
+  #countNewest = paced(() => this.#count(false));
 
   async #count(toEnd) {
     const counted = [];
@@ -124,18 +130,18 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, reload)
     const usual = queue.perKey[name];
     return el("span", { class: "muted" }, usual === null ? "no limit" : `${text(usual)} (default)`);
   };
-  const named = (verb) => ({ "aria-label": `${verb} the limits of ${key} in ${queue.name}` });
+  const named = (verb) => ({ "aria-label": `${verb} of ${key} in ${queue.name}` });
   const remove = () =>
     call("PUT", `/queue/${part(queue.name)}`, { body: { keys: { [key]: null } } });
   const buttons = el(
     "div",
     { class: "row commands", "data-needs": "admin" },
-    button("Limits…", () => editTenantLimits(queue, { key }).then(reload), named("Edit")),
+    button("Limits…", () => editTenantLimits(queue, { key }).then(reload), named("Limits")),
     own !== undefined &&
       button(
         "Remove limits",
         () => act(remove, `${key} has the queue's per-tenant limits`, reload),
-        named("Remove"),
+        named("Remove limits"),
       ),
   );
   return {
