@@ -1,4 +1,8 @@
 import assert from "node:assert/strict";
+import type { FlowPlan } from "../../actors/flow/spec.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { specOf } from "../../actors/schedule/testing/samples.ts";
+import { FEATURES, scheduleUses } from "../../actors/versions/features.ts";
 import { isOlder, type NodeVersion, VersionGate } from "../../actors/versions/version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { requireFeature } from "./gated_services.ts";
@@ -35,4 +39,22 @@ Deno.test("after a start, requests wait until the versions of all nodes are know
   others = [{ node: "a", version: "0.3.0" }];
   await gate.clock.pass(100);
   await waiting;
+});
+
+Deno.test("the new settings of schedules are features of 0.3.0", () => {
+  const { job, exclude } = specOf();
+  const flow = { nodes: [{ job }], callback: null } as unknown as FlowPlan;
+  const needs030 = (fields: Partial<ScheduleSpec>) =>
+    Object.values(FEATURES).some((feature) =>
+      feature.since === "0.3.0" && scheduleUses(feature, specOf(fields), 0)
+    );
+  const added = [
+    { alertAfterFailures: 3 },
+    { flow, succeedByMinute: 360 },
+    { exclude: { ...exclude, weekends: true } },
+    { startLocalMs: 1 },
+    { endLocalMs: 1 },
+  ];
+  assert.deepEqual(added.filter((fields) => !needs030(fields)), []);
+  assert.deepEqual([{ flow }, { succeedByMinute: 360 }].filter(needs030), []);
 });

@@ -5,6 +5,8 @@ import { incidentId, subjectOf } from "../../actors/alert/ids.ts";
 import { draftOfIncident, INCIDENT_KIND } from "../../actors/alert/incident/codec.ts";
 import { RECHECKS } from "../../actors/alert/incident/recheck_driver.ts";
 import { eventOf, ruleOf } from "../../actors/alert/testing/samples.ts";
+import { draftOfWebhook, newWebhook } from "../../actors/webhook/codec.ts";
+import type { WebhookSpec } from "../../actors/webhook/state.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 type Node = ReturnType<typeof virtualNode>;
@@ -169,18 +171,44 @@ const CASES: Readonly<Record<AlertKind, Readonly<Record<string, Case>>>> = {
   },
 };
 
+function failingNode() {
+  const channels = { ops: { type: "slack", urlEnv: "ORRERY_NOT_SET" } };
+  const node = virtualNode(NOW, { alerts: { channels } });
+  node.failing.add("work");
+  const statuses = async () =>
+    (await node.ask<{ alerts: { status: string }[] }>("GET /alerts")).alerts
+      .map(({ status }) => status);
+  return { node, statuses };
+}
+
+Deno.test("a lasting incident stays open while its cause remains", async () => {
+  const pausedWebhook: Act = async (node) => {
+    const spec = { name: "hook" } as WebhookSpec;
+    const draft = draftOfWebhook({ ...newWebhook(spec, 0), paused: "failing" });
+    await Promise.all([node.world.system.create(draft), node.pass("1s")]);
+    await noticed({ kind: "webhook.paused", subject: "hook", lasts: true })(node);
+  };
+  const causes = [
+    ["sla.start", heldJob],
+    ["schedule.missed", lateRun],
+    ["schedule.failing", failingRun],
+    ["schedule.paused", pausingRun],
+    ["webhook.paused", pausedWebhook],
+  ] as const;
+  for (const [kind, raise] of causes) {
+    const { node, statuses } = failingNode();
+    await inTurn(rule(kind), raise, wait("2h"))(node);
+    assert.deepEqual(await statuses(), ["firing"], kind);
+  }
+});
+
 for (const kind of ALERT_KINDS) {
   Deno.test(`an incident of ${kind} ends in each of its ways (alert.IN7)`, async () => {
     const cases = Object.entries(CASES[kind] ?? {});
     assert.ok(cases.length > 0, `${kind} needs a way to end, and a case here`);
     assert.notEqual(RECHECKS[kind], undefined);
     for (const [title, [raise, end, within]] of cases) {
-      const channels = { ops: { type: "slack", urlEnv: "ORRERY_NOT_SET" } };
-      const node = virtualNode(NOW, { alerts: { channels } });
-      const statuses = async () =>
-        (await node.ask<{ alerts: { status: string }[] }>("GET /alerts")).alerts
-          .map(({ status }) => status);
-      node.failing.add("work");
+      const { node, statuses } = failingNode();
       await inTurn(rule(kind), raise, wait("3s"))(node);
       assert.deepEqual(await statuses(), ["firing"], `before ${title}`);
       await inTurn(end, wait(within))(node);
