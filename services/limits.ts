@@ -34,8 +34,6 @@ export const REORDER_BUFFERED_MAX = 1_000;
 /** Jobs whose latest version is remembered to keep their events in order: ~2 MB. */
 export const REORDER_JOBS_MAX = 20_000;
 
-/** Bytes after which a page of a job's steps is cut short: all of them could take 250 MB. */
-export const STEPS_PAGE_BYTES_MAX = 8 * 1024 * 1024;
 /** Items of a list that are asked for at once; the page ends early at its bound of bytes. */
 export const LIST_STEP = 50;
 

@@ -12,7 +12,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
-import { LOG_LINES_MAX } from "../limits.ts";
+import { LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { jobId } from "../schemas/fields.ts";
@@ -229,14 +229,16 @@ function stepsRoute(): Route {
     params: jobParams,
     query: stepsQuery,
     responses: { 200: { description: "The steps, in their order", schema: stepsResponseSchema } },
-    handle: async ({ params: { id }, query: { after } }, { jobs }) => {
-      const page = await jobs.steps(id, after);
-      if (page === undefined) return missing("job", id);
+    handle: async ({ params: { id }, query: { after = 0 } }, { jobs }) => {
+      const steps = await jobs.steps(id, { after, bytesMax: LIST_BYTES_MAX });
+      if (steps === undefined) return missing("job", id);
       // Results are JSON text already, and are spliced.
-      const texts = page.steps.map(({ name, result }) =>
+      const texts = steps.map(({ name, result }) =>
         `{"name":${JSON.stringify(name)},"result":${result}}`
       );
-      const next = page.next === undefined ? "" : `,"next":${page.next}`;
+      const end = after + steps.length;
+      const following = steps.length === 0 ? [] : await jobs.steps(id, { after: end, bytesMax: 1 });
+      const next = following?.length ? `,"next":${end}` : "";
       return new JsonText(`{"steps":[${texts.join(",")}]${next}}`);
     },
   });

@@ -122,3 +122,17 @@ Deno.test("GET /job/{id}/steps tells what attempts completed, in its order", asy
   });
   assert.equal((await ask("GET /job/nope/steps")).status, 404);
 });
+
+Deno.test("GET /job/{id}/steps says where to go on after a page of 8 MiB", async () => {
+  const { ask, jobs } = setup();
+  await ask("POST /job", { body: { name: "mail", id: "job-1" } });
+  const result = JSON.stringify("x".repeat(250_000));
+  jobs.stepsOf.set("job-1", Array.from({ length: 36 }, (_, at) => ({ name: `${at}`, result })));
+  const page = async (after: number) => {
+    const { steps, next } = stepsResponseSchema.parse(
+      (await ask(`GET /job/job-1/steps?after=${after}`)).json,
+    );
+    return [steps.length, next];
+  };
+  assert.deepEqual([await page(0), await page(34)], [[34, 34], [2, undefined]]);
+});

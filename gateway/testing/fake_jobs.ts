@@ -212,10 +212,11 @@ export class FakeJobService implements JobService {
     });
   }
 
-  steps(id: string): ReturnType<JobService["steps"]> {
-    return this.#reach(() =>
-      this.records.has(id) ? { steps: this.stepsOf.get(id) ?? [] } : undefined
-    );
+  steps(id: string, { after = 0, bytesMax = Infinity } = {}): ReturnType<JobService["steps"]> {
+    let bytes = 0;
+    const steps = (this.stepsOf.get(id) ?? []).slice(after)
+      .filter(({ result }) => (bytes += result.length) - result.length < bytesMax);
+    return this.#reach(() => this.records.has(id) ? steps : undefined);
   }
 
   queue(name: string): Promise<QueueSettings> {

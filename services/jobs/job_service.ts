@@ -25,10 +25,8 @@ import {
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
-import { utf8Bytes } from "../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { STEPS_PAGE_BYTES_MAX } from "../limits.ts";
 import { unanswered } from "../refused.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -48,11 +46,12 @@ import type {
   JobPage,
   JobRecord,
   JobService,
+  JobStep,
   QueueSettings,
   QueueUse,
   RequestedBy,
   RetryOptions,
-  StepPage,
+  StepRange,
   SubmitOutcome,
 } from "./service.ts";
 
@@ -208,23 +207,17 @@ class Jobs implements JobService {
     return snapshot?.kind === JOB_KIND ? lines : undefined;
   }
 
-  async steps(id: string, after = 0): Promise<StepPage | undefined> {
+  async steps(id: string, range: StepRange = {}): Promise<readonly JobStep[] | undefined> {
     const record = await this.get(id);
     if (record === undefined) return undefined;
     const lines = await this.#system.journal({
       id: actorId(id),
       stream: stepStream(record.job.run),
-      after,
+      after: 0,
       limit: JOURNAL_LINES_MAX,
-      bytesMax: STEPS_PAGE_BYTES_MAX,
+      ...range,
     });
-    const steps = lines.map(({ text }) => decodeStep(text)).map(([name, result]) => ({
-      name,
-      result,
-    }));
-    const isFull =
-      lines.reduce((sum, { text }) => sum + utf8Bytes(text), 0) >= STEPS_PAGE_BYTES_MAX;
-    return isFull ? { steps, next: lines.at(-1)!.n } : { steps };
+    return lines.map(({ text }) => decodeStep(text)).map(([name, result]) => ({ name, result }));
   }
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {

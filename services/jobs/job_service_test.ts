@@ -199,14 +199,12 @@ Deno.test("logs() gives a job's lines, none for a quiet one, nothing for no job"
 Deno.test("steps() gives what a job's attempts completed, in its order", async () => {
   const { service, system, plant } = setup();
   const { id } = plant("one", "running");
-  assert.deepEqual(await service.steps("one"), { steps: [] });
+  assert.deepEqual(await service.steps("one"), []);
   await system.append({ id, stream: "step", lines: ['["charge",{"id":7}]', '["mail",null]'] });
-  assert.deepEqual(await service.steps("one"), {
-    steps: [
-      { name: "charge", result: '{"id":7}' },
-      { name: "mail", result: "null" },
-    ],
-  });
+  assert.deepEqual(await service.steps("one"), [
+    { name: "charge", result: '{"id":7}' },
+    { name: "mail", result: "null" },
+  ]);
   assert.equal(await service.steps("two"), undefined);
 });
 
@@ -218,10 +216,9 @@ Deno.test("steps() gives large results page by page", async () => {
     (_, at) => JSON.stringify([`${at}`, "x".repeat(250_000)]),
   );
   await system.append({ id, stream: "step", lines });
-  const first = await service.steps("one");
-  assert.deepEqual([first?.steps.length, first?.next], [34, 34]);
-  const rest = await service.steps("one", first?.next);
-  assert.deepEqual([rest?.steps[0]?.name, rest?.steps.length, rest?.next], ["34", 6, undefined]);
+  assert.equal((await service.steps("one"))?.length, 40);
+  const page = await service.steps("one", { after: 30, bytesMax: 600_000 });
+  assert.deepEqual(page?.map(({ name }) => name), ["30", "31", "32"]);
 });
 
 // Commands ----------------------------------------------------------------------------------------

@@ -201,11 +201,12 @@ export interface JobStep {
   readonly result: string;
 }
 
-/** Steps of a job; all of them, unless their results are very large. */
-export interface StepPage {
-  readonly steps: readonly JobStep[];
-  /** There may be more after this number. */
-  readonly next?: number;
+/** Selects a part of a job's steps. */
+export interface StepRange {
+  /** How many are left out at the beginning. */
+  readonly after?: number;
+  /** They end with the one that brings them to so many bytes. */
+  readonly bytesMax?: number;
 }
 
 /** The event feed: the latest `EVENTS_BUFFERED_MAX` changes of which this node heard, and the ones to come. */
@@ -260,7 +261,7 @@ export interface JobService {
     query: { after: number; limit: number },
   ): Promise<readonly { n: number; text: string }[] | undefined>;
   /** The durable steps that a job's attempts completed, in their order; undefined when there is no such job. */
-  steps(id: string, after?: number): Promise<StepPage | undefined>;
+  steps(id: string, range?: StepRange): Promise<readonly JobStep[] | undefined>;
   queue(name: string): Promise<QueueSettings>;
   /** The queues that are configured or were ever set. */
   queueSettings(): Promise<readonly QueueSettings[]>;

@@ -151,8 +151,11 @@ export class NamespacedJobs implements JobService {
     return await this.get(id) === undefined ? undefined : await this.jobs.logs(id, query);
   }
 
-  async steps(id: string, after?: number): ReturnType<JobService["steps"]> {
-    return await this.get(id) === undefined ? undefined : await this.jobs.steps(id, after);
+  async steps(
+    id: string,
+    range?: Parameters<JobService["steps"]>[1],
+  ): ReturnType<JobService["steps"]> {
+    return await this.get(id) === undefined ? undefined : await this.jobs.steps(id, range);
   }
 
   async queue(name: string): Promise<QueueSettings> {
