@@ -1,0 +1,46 @@
+/**
+ * Random handler programs, job options, changes of settings and faults on real nodes, judged by the handlers' own
+ * record. docs/guarantees.md says how to run it for longer, with one seed, or against a release.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { runSeed, type Verdict } from "./guarantees/run.ts";
+import { STORES } from "./guarantees/stores.ts";
+import { LONG } from "./support/test_length.ts";
+
+const FIRST_SEED = Number(Deno.env.get("ORRERY_TESTS_SEED") ?? 1);
+const MINUTES = Number(Deno.env.get("ORRERY_TESTS_MINUTES") ?? (LONG ? 20 : 0));
+const SOURCE = Deno.env.get("ORRERY_TESTS_SOURCE");
+/** The short form shares its machine with other tests. */
+const PATIENCE_MS = LONG ? 15_000 : 60_000;
+
+function violationsOf({ violations, kept }: Verdict): string {
+  const lines = [...violations].map(([guarantee, details]) =>
+    `  ${guarantee}, ${details.length} times, first: ${details[0]}`
+  );
+  return [...lines, `  logs and record: ${kept}`].join("\n");
+}
+
+for (const [name, openStore] of Object.entries(STORES)) {
+  Deno.test(`the guarantees hold for random programs and faults on ${name}`, async () => {
+    const untilMs = Date.now() + MINUTES * 60_000;
+    const failures: string[] = [];
+    let seed = FIRST_SEED;
+    do {
+      await using store = await openStore();
+      const verdict = await runSeed(store, {
+        seed,
+        long: LONG,
+        patienceMs: PATIENCE_MS,
+        source: SOURCE,
+      });
+      const broken = verdict.violations.size > 0;
+      const line = `seed ${seed} on ${name}: ${verdict.summary}` +
+        (broken ? `\n${violationsOf(verdict)}` : ", no violation");
+      if (LONG) console.log(line);
+      if (broken) failures.push(line);
+      seed++;
+    } while (Date.now() < untilMs);
+    assert.ok(failures.length === 0, failures.join("\n"));
+  });
+}
