@@ -3,7 +3,8 @@
  * it was told.
  * @module
  */
-import { createClient, type Job, RefusedError, UnreachableError } from "../../gateway/client.ts";
+import { createClient, RefusedError, UnreachableError } from "../../gateway/client.ts";
+import type { Job } from "../../gateway/client/api_types.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import type { Program } from "./interpreter.ts";
 import type { PlannedJob, QueueSettings, Request } from "./plan.ts";
@@ -120,7 +121,7 @@ export class Application {
     do {
       const query = { limit: "200", ...(state && { state }), ...(cursor !== null && { cursor }) };
       const page = await this.#insist(() => this.#client.jobs(query));
-      jobs.push(...page.jobs);
+      jobs.push(...page.jobs as readonly Job[]);
       cursor = page.cursor as string | null;
     } while (cursor !== null);
     return jobs;
