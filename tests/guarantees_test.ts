@@ -8,7 +8,8 @@ import { runSeed, type Verdict } from "./guarantees/run.ts";
 import { STORES } from "./guarantees/stores.ts";
 import { LONG } from "./support/test_length.ts";
 
-const FIRST_SEED = Number(Deno.env.get("ORRERY_TESTS_SEED") ?? 1);
+/** The default is a seed whose deployment leaves some nodes without the new handler. */
+const FIRST_SEED = Number(Deno.env.get("ORRERY_TESTS_SEED") ?? 5);
 const MINUTES = Number(Deno.env.get("ORRERY_TESTS_MINUTES") ?? (LONG ? 20 : 0));
 const SOURCE = Deno.env.get("ORRERY_TESTS_SOURCE");
 /** The short form shares its machine with other tests. */

@@ -11,6 +11,7 @@ import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
 /** Long files of {@link REAL_TESTS}, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
+  "tests/guarantees_test.ts",
   "tests/package_test.ts",
   "tests/dashboard_test.ts",
   "tests/cluster_store_faults_test.ts",
