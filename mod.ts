@@ -14,4 +14,4 @@ export type {
   ParentView,
   SubmitOptions,
 } from "./actors/executor/define.ts";
-export type { AsJson } from "./gateway/client/shapes.ts";
+export type { AsJson } from "./sdk/typescript/client/shapes.ts";

@@ -10,8 +10,8 @@
  * @module
  */
 import type { JobDefinition } from "./actors/executor/define.ts";
-import { type AnyHandlers, type Client, createClient } from "./gateway/client.ts";
-import type { HandlerSource } from "./gateway/client/shapes.ts";
+import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
+import type { HandlerSource } from "./sdk/typescript/client/shapes.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
 import { parseInstant } from "./runtime/instant.ts";

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { orderOf } from "../actors/executor/testing/orders.ts";
-import { createExecutor } from "../actors/executor/executor.ts";
+import { orderOf } from "../executor/testing/orders.ts";
+import { createExecutor } from "../executor/executor.ts";
 import type { AttemptKey, AttemptOutcome } from "../actors/executor/port.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 

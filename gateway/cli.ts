@@ -5,9 +5,9 @@
  * @module
  */
 import manifest from "../deno.json" with { type: "json" };
-import { execute } from "./cli/execute.ts";
-import { PROCESS_WORLD } from "./cli/process_world.ts";
-import { terminalWorld } from "./cli/terminal/terminal_world.ts";
+import { execute } from "../cli/execute.ts";
+import { PROCESS_WORLD } from "../cli/process_world.ts";
+import { terminalWorld } from "../cli/terminal/terminal_world.ts";
 
 if (import.meta.main) {
   const world = await terminalWorld(PROCESS_WORLD);

@@ -53,8 +53,7 @@ export const EVENT_REREAD_MS = 10_000;
 /** What event streams tell clients to wait before they come back, ms. */
 export const EVENT_RETRY_MS = 2_000;
 
-/** Nesting of a job's JSON: deeper than anything real, far from any stack's end. */
-export const JSON_DEPTH_MAX = 64;
+export { JSON_DEPTH_MAX } from "../services/limits.ts";
 /** Values of one body that are parsed: ~35 MB. A flow of the largest size can have no more. */
 export const JSON_VALUES_MAX = FLOW_BODY_BYTES_MAX / 2;
 /** The same of one job of an array, whose payload can have no more. An array with more is parsed job by job. */

@@ -72,3 +72,6 @@ invariant(2 * POLL_HOLD_MS < ASK_DEADLINE_MS, "a held ask is answered in time");
 invariant(SUBSCRIBER_LEASE_MS > ASK_DEADLINE_MS + POLL_HOLD_MS, "a lost answer costs no lease");
 invariant(REORDER_WAIT_MS > POLL_BATCH_MS, "an event waits for those that are being gathered");
 invariant(LIST_STEP <= FIND_LIMIT_MAX, "a step is at most a page");
+
+/** Nesting of a job's JSON: deeper than anything real, far from any stack's end. */
+export const JSON_DEPTH_MAX = 64;

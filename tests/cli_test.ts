@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { COMMANDS } from "../gateway/cli/commands.ts";
+import { COMMANDS } from "../cli/commands.ts";
 import { type CliOutcome, runCli } from "./support/cli.ts";
 import { eventually } from "./support/eventually.ts";
 import { nodeSuite, type SuiteContext } from "./support/suite.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createClient, type JobEvent, JobNotCompletedError } from "../gateway/client.ts";
+import { createClient, type JobEvent, JobNotCompletedError } from "../sdk/typescript/client.ts";
 import { nodeSuite } from "./support/suite.ts";
 
 /** The handlers' types; their code only runs on the node. */

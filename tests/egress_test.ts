@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { type ExchangeRules, performExchange } from "../actors/executor/builtin/http_request.ts";
+import { type ExchangeRules, performExchange } from "../runtime/http/http_request.ts";
 import { Authority } from "./support/authority.ts";
 import { Client } from "./support/client.ts";
 import { EgressProxy } from "./support/egress_proxy.ts";

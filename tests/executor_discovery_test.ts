@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { listHandlerFiles } from "../actors/executor/catalog/discovery.ts";
+import { listHandlerFiles } from "../executor/catalog/discovery.ts";
 
 Deno.test("listHandlerFiles() follows links to files, not to folders, and skips broken ones", async () => {
   const dir = await Deno.makeTempDir();

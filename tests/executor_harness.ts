@@ -3,9 +3,9 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { orderOf } from "../actors/executor/testing/orders.ts";
-import { createExecutor } from "../actors/executor/executor.ts";
-import type { ExecutorOptions } from "../actors/executor/options.ts";
+import { orderOf } from "../executor/testing/orders.ts";
+import { createExecutor } from "../executor/executor.ts";
+import type { ExecutorOptions } from "../executor/options.ts";
 import type {
   AttemptKey,
   AttemptOrder,

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { draftOfState, newJob } from "../actors/job/codec.ts";
 import { SPEC_DEFAULTS } from "../actors/job/spec.ts";
-import { execute } from "../gateway/cli/execute.ts";
-import { fakeWorld } from "../gateway/cli/testing/fake_world.ts";
-import { createClient } from "../gateway/client.ts";
+import { execute } from "../cli/execute.ts";
+import { fakeWorld } from "../cli/testing/fake_world.ts";
+import { createClient } from "../sdk/typescript/client.ts";
 import { FakeSystem } from "../gateway/testing/fake_system.ts";
 import { makeWorld } from "../node/test_node/test_node.ts";
 import { TimeKeeper } from "../node/test_node/time_keeper.ts";

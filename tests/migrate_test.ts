@@ -3,9 +3,9 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { execute } from "../gateway/cli/execute.ts";
-import { fakeWorld } from "../gateway/cli/testing/fake_world.ts";
-import { createClient } from "../gateway/client.ts";
+import { execute } from "../cli/execute.ts";
+import { fakeWorld } from "../cli/testing/fake_world.ts";
+import { createClient } from "../sdk/typescript/client.ts";
 import { isInstalled } from "../tools/programs.ts";
 import { FlowProducer, PgBoss, Queue, Worker } from "./migrate/deps.ts";
 import { startPostgres } from "./migrate/postgres.ts";

@@ -1,6 +1,6 @@
 /** A node with HTTPS, whose certificate and secrets are replaced as Kubernetes does it: by swapping a link. */
 import assert from "node:assert/strict";
-import { createClient } from "../gateway/client.ts";
+import { createClient } from "../sdk/typescript/client.ts";
 import { isInstalled } from "../tools/programs.ts";
 import { Authority } from "./support/authority.ts";
 import { runCli } from "./support/cli.ts";

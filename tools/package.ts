@@ -11,7 +11,18 @@
 import { ts } from "./rules/deps.ts";
 
 const DIST = "dist";
-const FOLDERS = ["actors", "config", "gateway", "node", "runtime", "services"];
+const FOLDERS = [
+  "actors",
+  "cli",
+  "config",
+  "dashboard",
+  "executor",
+  "gateway",
+  "node",
+  "runtime",
+  "sdk",
+  "services",
+];
 const MODULES = [
   ...["deps.ts", "dev.ts", "main.ts", "mod.ts", "node.ts", "testing.ts", "version.ts"],
   "doctor.ts",
@@ -89,7 +100,7 @@ for (const path of files.filter((path) => !path.endsWith(".ts"))) {
   Deno.mkdirSync(`${DIST}/${path.slice(0, path.lastIndexOf("/"))}`, { recursive: true });
   Deno.copyFileSync(path, `${DIST}/${path}`);
 }
-// Handlers without a project run with this file (actors/executor/project/).
+// Handlers without a project run with this file (executor/project/).
 const { name, version, imports } = JSON.parse(Deno.readTextFileSync("deno.json"));
 const config = { name, version, imports: { ...imports, orrery: "./mod.js" } };
 Deno.writeTextFileSync(`${DIST}/deno.json`, JSON.stringify(config, null, 2));

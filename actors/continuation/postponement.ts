@@ -5,7 +5,7 @@
  * histories knows that such an attempt is repeated under its number.
  * @module
  */
-import type { ErrorReport } from "../executor/port.ts";
+import type { AttemptOutcome, ErrorReport } from "../executor/port.ts";
 import type { JobState } from "../job/state.ts";
 
 /** The error by which an interrupted attempt is known as a postponed one. */
@@ -28,4 +28,9 @@ export function postponedReport(atMs: number): ErrorReport {
 export function wasPostponed({ attempts }: Pick<JobState, "attempts">): boolean {
   const last = attempts.at(-1);
   return last?.outcome === "interrupted" && last.error?.name === POSTPONED_NAME;
+}
+
+/** Tells whether `outcome` is that of an attempt that postponed its job. */
+export function isPostponed(outcome: AttemptOutcome): boolean {
+  return outcome.kind === "interrupted" && outcome.postponedToMs !== undefined;
 }

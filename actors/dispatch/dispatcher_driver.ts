@@ -29,7 +29,7 @@ import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { AdmissionResult, WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
-import { isPostponed } from "../executor/continuation/postpone.ts";
+import { isPostponed } from "../continuation/postponement.ts";
 import type {
   AttemptKey,
   AttemptOrder,

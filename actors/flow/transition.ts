@@ -35,7 +35,7 @@ import type {
 } from "./messages.ts";
 import { FLOW_JOB_KEPT_MIN_MS } from "./spec.ts";
 import { type FlowState, hasEnded, isSettled, isWaiting, type NodeEnd } from "./state.ts";
-import { Statuses } from "./transition/statuses.ts";
+import { Statuses } from "./statuses.ts";
 
 /** What a reducer of the flow returns. */
 export type FlowStep = Step<FlowState, FlowReply, FlowEffect>;

@@ -31,7 +31,7 @@ import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { forgetParent, purge } from "./commands/purge.ts";
 import { isOwn } from "../ownership/ownership.ts";
-import { concludes } from "./start/provisional.ts";
+import { concludes } from "./provisional_start.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";

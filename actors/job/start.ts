@@ -17,7 +17,7 @@ import type { SubmissionScope } from "../continuation/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
-import { fenceOf, mayStartProvisionally } from "./start/provisional.ts";
+import { fenceOf, mayStartProvisionally } from "./provisional_start.ts";
 import { wasPostponed } from "../continuation/postponement.ts";
 import type { JobState, RunningAttempt } from "./state.ts";
 import { traceparentOf } from "../trace/job_trace.ts";

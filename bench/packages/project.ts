@@ -3,7 +3,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { declaredPermissions } from "../../actors/executor/catalog/declared_permissions.ts";
+import { declaredPermissions } from "../../executor/catalog/declared_permissions.ts";
 
 const HANDLERS = fileURLToPath(new URL("./handlers", import.meta.url));
 const PLAIN = fileURLToPath(new URL("./_plain.ts", import.meta.url));

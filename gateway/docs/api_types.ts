@@ -20,7 +20,7 @@ const HEADER = `/**
  */
 `;
 
-/** The text of `gateway/client/api_types.ts`. */
+/** The text of `sdk/typescript/client/api_types.ts`. */
 export function apiTypesText(): string {
   return typesText({
     output: [
@@ -34,7 +34,7 @@ export function apiTypesText(): string {
   });
 }
 
-/** The text of `gateway/client/inbox/api_types.ts`. */
+/** The text of `sdk/typescript/client/inbox_types.ts`. */
 export function inboxTypesText(): string {
   return typesText({
     output: [failuresResponseSchema, ruleResponseSchema, channelResponseSchema],

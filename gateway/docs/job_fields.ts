@@ -33,7 +33,7 @@ interface Field {
   readonly schema: JsonSchema;
 }
 
-/** The text of `gateway/cli/requests/job_fields.ts`. */
+/** The text of `services/import/job_fields.ts`. */
 export function jobFieldsText(): string {
   const { root, named } = jsonSchemaOf(jobRequestSchema, "input");
   const fieldsOf = ({ properties = {} }: JsonSchema, prefix: string): readonly Field[] =>

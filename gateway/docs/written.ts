@@ -7,7 +7,7 @@ import { jobFieldsText } from "./job_fields.ts";
 
 /** By their paths. */
 export const WRITTEN_FILES: Readonly<Record<string, () => string>> = {
-  "gateway/client/api_types.ts": apiTypesText,
-  "gateway/client/inbox/api_types.ts": inboxTypesText,
-  "gateway/cli/requests/job_fields.ts": jobFieldsText,
+  "sdk/typescript/client/api_types.ts": apiTypesText,
+  "sdk/typescript/client/inbox_types.ts": inboxTypesText,
+  "services/import/job_fields.ts": jobFieldsText,
 };

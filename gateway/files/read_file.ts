@@ -6,12 +6,12 @@ import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
-import { FileError, orFileError } from "../cli/import/file_error.ts";
-import { type FileOptions, jobsOf } from "../cli/import/job_file.ts";
-import type { JobTable } from "../cli/import/job_table.ts";
-import { rehearsal } from "../cli/runs/rehearsal.ts";
-import type { FileInput } from "../cli/world.ts";
-import { writeJson } from "../client/json_text.ts";
+import { FileError, orFileError } from "../../services/import/file_error.ts";
+import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
+import type { JobTable } from "../../services/import/job_table.ts";
+import { rehearsal } from "../jobs/submit/rehearsal.ts";
+import type { FileInput } from "../../services/import/file_input.ts";
+import { writeJson } from "../../sdk/typescript/client/json_text.ts";
 import {
   FILE_LINES_MAX,
   type FileOutcome,

@@ -2,8 +2,8 @@
  * Resolvers: GraphQL's fields, each by what it asks.
  * @module
  */
-import { EventParser } from "../client/event_source.ts";
-import { isFinal, type JobStateName } from "../client/shapes.ts";
+import { EventParser } from "../../sdk/typescript/client/event_source.ts";
+import { isFinal, type JobStateName } from "../../sdk/typescript/client/shapes.ts";
 import {
   type Args,
   MUTATIONS,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createTestNode } from "../../testing.ts";
-import { HISTORY_COMMAND } from "../cli/history/history_command.ts";
+import { HISTORY_COMMAND } from "../../cli/requests/history_command.ts";
 import { setup } from "../testing/setup.ts";
 
 Deno.test("GET /history tells what became of a node's jobs, and when", async () => {

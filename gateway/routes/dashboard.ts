@@ -7,7 +7,7 @@
  */
 import { z } from "../../deps.ts";
 import { callerResponseSchema, callerView } from "../auth/oidc/caller_view.ts";
-import { type Asset, type Dashboard, dashboardAssets } from "../dashboard/assets.ts";
+import { type Asset, type Dashboard, dashboardAssets } from "../../dashboard/assets.ts";
 import { type Route, route } from "../http/route.ts";
 
 const POLICY = [

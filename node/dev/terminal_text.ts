@@ -2,7 +2,7 @@
  * TerminalText: the output of `orrery dev`: lines of the node's log, and the progress of jobs.
  * @module
  */
-import { decodedUrl } from "../../actors/executor/attempt/stack_url.ts";
+import { decodedUrl } from "../../executor/attempt/stack_url.ts";
 import { styleText } from "node:util";
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import type { AttemptRecord, JobState } from "../../actors/job/state.ts";

@@ -2,8 +2,8 @@
  * Egress: checks which way `http` jobs, webhooks and alerts take, and who checks their targets.
  * @module
  */
-import { connectToProxy } from "../../actors/executor/builtin/connection.ts";
-import { proxyOf, usesProxy, type Variables } from "../../actors/executor/builtin/proxy.ts";
+import { connectToProxy } from "../../runtime/http/connection.ts";
+import { proxyOf, usesProxy, type Variables } from "../../runtime/http/proxy.ts";
 import type { Config } from "../../config/schema.ts";
 import { error, type Findings, ok, reasonOf, warning } from "./finding.ts";
 

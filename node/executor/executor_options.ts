@@ -2,7 +2,7 @@
  * ExecutorOptions of a node: what its configuration says about running attempts.
  * @module
  */
-import type { ExecutorOptions } from "../../actors/executor/options.ts";
+import type { ExecutorOptions } from "../../executor/options.ts";
 import { hasRole } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 

@@ -4,8 +4,8 @@
  */
 import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
-import { createExecutor } from "../../actors/executor/executor.ts";
-import type { InlineRun } from "../../actors/executor/inline.ts";
+import { createExecutor } from "../../executor/executor.ts";
+import type { InlineRun } from "../../executor/inline.ts";
 import type { AttemptOrder, Executor } from "../../actors/executor/port.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { AttemptOrder } from "../../actors/executor/port.ts";
-import type { InlineRun } from "../../actors/executor/inline.ts";
+import type { InlineRun } from "../../executor/inline.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import type { Quotas } from "../../actors/quota/quotas_driver.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";

@@ -6,14 +6,14 @@
  * @module
  */
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
-import { isPostponed } from "../../actors/executor/continuation/postpone.ts";
+import { isPostponed } from "../../actors/continuation/postponement.ts";
 import type {
   AttemptKey,
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
 } from "../../actors/executor/port.ts";
-import { withEnds } from "../../actors/executor/reports.ts";
+import { withEnds } from "../../executor/reports.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { type Histogram, HistogramMetric, type Metric } from "../../runtime/telemetry/meters.ts";

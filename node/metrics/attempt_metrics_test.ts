@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { orderOf } from "../../actors/executor/testing/orders.ts";
+import { orderOf } from "../../executor/testing/orders.ts";
 import type { AttemptReports } from "../../actors/executor/port.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import { Exposition } from "../../runtime/telemetry/exposition.ts";

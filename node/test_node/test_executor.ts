@@ -4,15 +4,12 @@
  * What a job sees is the same as on a node; permissions are not enforced.
  * @module
  */
-import {
-  type ReportsWithSubmit,
-  Submissions,
-} from "../../actors/executor/continuation/submissions.ts";
-import { echo, fail, noop } from "../../actors/executor/builtin/simple.ts";
-import { describe, type Description } from "../../actors/executor/catalog/description.ts";
+import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
+import { echo, fail, noop } from "../../executor/builtin/simple.ts";
+import { describe, type Description } from "../../executor/catalog/description.ts";
 import type { JobDefinition } from "../../actors/executor/define.ts";
-import { stoppedBefore } from "../../actors/executor/host/attempt_outcomes.ts";
-import { type InlineRun, InlineRunner } from "../../actors/executor/inline.ts";
+import { stoppedBefore } from "../../executor/host/attempt_outcomes.ts";
+import { type InlineRun, InlineRunner } from "../../executor/inline.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
@@ -21,7 +18,7 @@ import type {
   HandlerInfo,
   HandlersStatus,
 } from "../../actors/executor/port.ts";
-import { withEnds } from "../../actors/executor/reports.ts";
+import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/continuation/submit_call.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 

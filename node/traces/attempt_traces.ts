@@ -2,20 +2,20 @@
  * AttemptTraces: a span for each attempt that a node's executor runs, ended with its outcome.
  *
  * Intuition: an executor's only input are orders, its only output are reports. The process that runs the handler gets
- * the span's context, and makes it active for the handler (actors/executor/worker/spans.ts).
+ * the span's context, and makes it active for the handler (executor/worker/spans.ts).
  *
  * Invariants: node.TR1. Every attempt of a traced job that is passed to the executor has one span, ended with its
  * outcome (executor.E1). node.TR2. Attempts of jobs that are not traced have none.
  * @module
  */
-import { isPostponed } from "../../actors/executor/continuation/postpone.ts";
+import { isPostponed } from "../../actors/continuation/postponement.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
   Executor,
 } from "../../actors/executor/port.ts";
-import { withEnds } from "../../actors/executor/reports.ts";
+import { withEnds } from "../../executor/reports.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Attributes, Span, SpanError } from "../../runtime/telemetry/tracer.ts";
 import type { NodeTraces } from "./node_traces.ts";

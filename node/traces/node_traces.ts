@@ -13,14 +13,14 @@
  * Names and attributes are those of OpenTelemetry's conventions for messaging: the queue is the destination.
  * @module
  */
-import type { CodeSpans } from "../../actors/executor/attempt/spans.ts";
+import type { CodeSpans } from "../../executor/attempt/spans.ts";
 import type {
   AttemptOrder,
   AttemptReports,
   AttemptTrace,
   Executor,
 } from "../../actors/executor/port.ts";
-import { codeSpansOf } from "../../actors/executor/worker/spans.ts";
+import { codeSpansOf } from "../../executor/worker/spans.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/trace/job_trace.ts";
 import type { Clock } from "../../runtime/clock.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { orderOf } from "../../actors/executor/testing/orders.ts";
+import { orderOf } from "../../executor/testing/orders.ts";
 import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/executor/port.ts";
 import { jobEventOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import type { JobService, SubmitOutcome } from "../../services/jobs/service.ts";

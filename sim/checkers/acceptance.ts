@@ -8,7 +8,7 @@ import type { JobState } from "../../actors/job/state.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { CONCURRENT_WRITER } from "../world/concurrent_writer.ts";
 import type { Command, Commit } from "../record/events.ts";
-import { isRerun } from "./change/changes.ts";
+import { isRerun } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 
 /** Promise promise.P1. */

@@ -4,23 +4,23 @@
  */
 import { accepted, commands } from "./acceptance.ts";
 import { atMostOnce, attempts } from "./attempts.ts";
-import { expiry, reruns } from "./change/changes.ts";
+import { expiry, reruns } from "./changes.ts";
 import type { Checker } from "./checker.ts";
-import { breaches, noted } from "./deadline/deadlines.ts";
-import { fires, overlaps, skips } from "./schedule/fires.ts";
-import { promised } from "./schedule/promised.ts";
-import { flowEnds, order } from "./flow/order.ts";
+import { breaches, noted } from "./deadlines.ts";
+import { fires, overlaps, skips } from "./fires.ts";
+import { promised } from "./promised.ts";
+import { flowEnds, order } from "./order.ts";
 import { lateness } from "./lateness.ts";
-import { paces, permits, starvation } from "./limit/limits.ts";
+import { paces, permits, starvation } from "./limits.ts";
 import { completion, transitions } from "./life.ts";
-import { ownership } from "./owner/ownership.ts";
+import { ownership } from "./ownership.ts";
 import { durableReports, logOrder, noCrash, noHammering, settledOnce } from "./reports.ts";
 import { indexAgrees, liveness, nothingLeft, owners } from "./rest.ts";
-import { fences, provisional } from "./start/provisional.ts";
+import { fences, provisional } from "./provisional.ts";
 import { priority, room } from "./room.ts";
 import { backoff, cancelled, noEarlyStart, startedAsCommitted } from "./starts.ts";
-import { covered, throttled, unique } from "./unique/keys.ts";
-import { submissions } from "./submission/submissions.ts";
+import { covered, throttled, unique } from "./keys.ts";
+import { submissions } from "./submissions.ts";
 import { fence, takeover, versions } from "./store_rules.ts";
 
 /** What every run is checked for. */

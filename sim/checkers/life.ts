@@ -4,7 +4,7 @@
  */
 import type { JobStateName } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { isRerun } from "./change/changes.ts";
+import { isRerun } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 
 /** The allowed next states of each state. */

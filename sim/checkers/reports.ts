@@ -4,7 +4,7 @@
  */
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import { isRerun } from "./change/changes.ts";
+import { isRerun } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 import { TakenOverShards } from "./starts.ts";
 

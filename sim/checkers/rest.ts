@@ -11,7 +11,7 @@ import type { Store } from "../../runtime/store/port.ts";
 import type { SimProcess } from "../node/process.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";
-import { limiterCount } from "./limit/limits.ts";
+import { limiterCount } from "./limits.ts";
 
 /** After all faults a node processes everything that is due within this time, ms. */
 export const HEALING_MS_MAX = 90_000;

@@ -12,10 +12,7 @@ import type {
   AttemptReports,
   Executor,
 } from "../../actors/executor/port.ts";
-import {
-  type ReportsWithSubmit,
-  Submissions,
-} from "../../actors/executor/continuation/submissions.ts";
+import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import { readSubmission } from "../../gateway/jobs/submit/handler_submission.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";

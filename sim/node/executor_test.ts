@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { orderOf } from "../../actors/executor/testing/orders.ts";
+import { orderOf } from "../../executor/testing/orders.ts";
 import type { AttemptOrder, AttemptReports } from "../../actors/executor/port.ts";
 import type { SimEvent } from "../record/events.ts";
 import { Random } from "../world/random.ts";

@@ -3,7 +3,7 @@
  * collected.
  * @module
  */
-import { orderOf } from "../../actors/executor/testing/orders.ts";
+import { orderOf } from "../../executor/testing/orders.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
 import { draftOfJob, encodeJob, newJob } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";

@@ -1,6 +1,6 @@
 /** Alerts that are set on one node apply on all, and every node shows the same inbox. */
 import assert from "node:assert/strict";
-import { createClient } from "../../gateway/client.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import type { RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";

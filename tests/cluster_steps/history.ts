@@ -2,7 +2,7 @@
  * History: one node tells what all of them ran.
  * @module
  */
-import type { JobHistory } from "../../gateway/client.ts";
+import type { JobHistory } from "../../sdk/typescript/client.ts";
 import type { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 

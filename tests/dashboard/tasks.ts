@@ -15,7 +15,7 @@ export const BILL = `export default { name: "bill", async run(ctx, { customer, i
   if (!await ctx.step("read the account", () => iban ?? null)) throw new Error("customer " + customer + " has no IBAN");
 } };`;
 const WORKBOOK = new URL(
-  "../../gateway/cli/import/workbook/testing/xlsxwriter.xlsx",
+  "../../services/import/workbook/testing/xlsxwriter.xlsx",
   import.meta.url,
 );
 const ROWS = LONG ? 5_000 : 600;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { createClient } from "../../gateway/client.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
 import type { ClusterView } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";

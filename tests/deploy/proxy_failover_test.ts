@@ -1,6 +1,6 @@
 /** Three nodes behind a proxy of `deploy/`, under load, while one is killed, the proxy reloads and one drains. */
 import assert from "node:assert/strict";
-import { createClient } from "../../gateway/client.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { readLedger, reconcileJobs } from "../support/reconciliation.ts";

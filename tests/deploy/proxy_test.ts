@@ -1,7 +1,7 @@
 /** Two nodes behind the real proxies, configured with the files of `deploy/`. */
 import assert from "node:assert/strict";
 import { freePort } from "../../bench/harness/redis.ts";
-import { createClient } from "../../gateway/client.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { findBrowser, openPage, startBrowser } from "../support/browser.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";

@@ -3,8 +3,8 @@
  * it was told.
  * @module
  */
-import { createClient, RefusedError, UnreachableError } from "../../gateway/client.ts";
-import type { Job } from "../../gateway/client/api_types.ts";
+import { createClient, RefusedError, UnreachableError } from "../../sdk/typescript/client.ts";
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import type { Program } from "./interpreter.ts";
 import type { PlannedJob, QueueSettings, Request } from "./plan.ts";

@@ -2,7 +2,7 @@
  * What the checks of the guarantees test judge, and what they report.
  * @module
  */
-import type { Job } from "../../gateway/client/api_types.ts";
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import type { Application, Occurrence } from "./application.ts";
 import type { Attempt } from "./attempts.ts";
 import type { Payload } from "./interpreter.ts";

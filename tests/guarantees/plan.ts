@@ -5,7 +5,7 @@
  * may need several runs to fail again.
  * @module
  */
-import type { SubmitOptions } from "../../gateway/client.ts";
+import type { SubmitOptions } from "../../sdk/typescript/client.ts";
 import { Random } from "../../sim/world/random.ts";
 import type { Payload, Program } from "./interpreter.ts";
 import { drawProgram, drawSteadySteps, HANDLERS } from "./programs.ts";

@@ -2,7 +2,7 @@
  * One run of the guarantees test: follows the plan of a seed on real nodes, then checks what happened.
  * @module
  */
-import type { Job } from "../../gateway/client/api_types.ts";
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { pause } from "../support/eventually.ts";
 import { Application } from "./application.ts";
 import { attemptsByJob } from "./attempts.ts";

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { createClient } from "../../gateway/client.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import type { NodeView } from "../../services/jobs/service.ts";
 import { VERSION } from "../../version.ts";

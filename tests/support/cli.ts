@@ -2,8 +2,8 @@
  * Cli: the command line in this process, with its output: a process of its own would take half a second.
  * @module
  */
-import { execute } from "../../gateway/cli/execute.ts";
-import { PROCESS_WORLD } from "../../gateway/cli/process_world.ts";
+import { execute } from "../../cli/execute.ts";
+import { PROCESS_WORLD } from "../../cli/process_world.ts";
 
 /** The result of a command. */
 export interface CliOutcome {

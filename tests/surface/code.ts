@@ -11,7 +11,18 @@ import { NOTHING, type Shape, shapeOf } from "./shape.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const IMPORTED = ["mod.ts", "node.ts", "gateway/client.ts"];
-const FOLDERS = ["actors", "config", "gateway", "node", "runtime", "services"];
+const FOLDERS = [
+  "actors",
+  "cli",
+  "config",
+  "dashboard",
+  "executor",
+  "gateway",
+  "node",
+  "runtime",
+  "sdk",
+  "services",
+];
 const FOR_TESTS = /_test\.ts$|\/testing\//;
 /** Only texts with one of these are parsed. */
 const SURFACE = /\bevent: "|"ORRERY_|headers/;

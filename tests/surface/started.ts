@@ -4,9 +4,9 @@
  */
 import { FLAGS, variableOf } from "../../config/flags.ts";
 import { configJsonSchema } from "../../config/schema.ts";
-import { EXIT, operandRange } from "../../gateway/cli/command.ts";
-import { COMMANDS } from "../../gateway/cli/commands.ts";
-import { GLOBAL_OPTIONS, type OptionForm, OPTIONS } from "../../gateway/cli/options.ts";
+import { EXIT, operandRange } from "../../cli/command.ts";
+import { COMMANDS } from "../../cli/commands.ts";
+import { GLOBAL_OPTIONS, type OptionForm, OPTIONS } from "../../cli/options.ts";
 import { type Json, shapeOfSchema } from "./json_schema.ts";
 import { NOTHING, type Shape, shapeOf } from "./shape.ts";
 

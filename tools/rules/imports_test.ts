@@ -21,12 +21,16 @@ Deno.test("checkImports() lets imports point one way only", () => {
     ["actors/job/job.ts", "../../runtime/system/node_system.ts", true],
     ["actors/job/job.ts", "../../gateway/app.ts", true],
     ["actors/job/job.ts", "../../deps.ts", true],
-    ["actors/executor/pool.ts", "../../deps.ts", false],
-    ["actors/executor/pool.ts", "../../gateway/app.ts", true],
+    ["executor/pool.ts", "../deps.ts", false],
+    ["executor/pool.ts", "../gateway/app.ts", true],
     ["gateway/app.ts", "../runtime/system/actor_system.ts", false],
     ["gateway/app.ts", "../runtime/system/node_system.ts", true],
     ["gateway/app.ts", "../actors/job/state.ts", false],
-    ["gateway/app.ts", "../actors/executor/pool.ts", true],
+    ["actors/job/job.ts", "../../executor/pool.ts", true],
+    ["gateway/app.ts", "../executor/pool.ts", true],
+    ["gateway/app.ts", "../cli/execute.ts", true],
+    ["services/import/table.ts", "../../cli/world.ts", true],
+    ["sdk/typescript/client.ts", "../../runtime/ids.ts", true],
     ["gateway/app.ts", "../actors/executor/port.ts", false],
     ["main.ts", "./runtime/system/node_system.ts", false],
     ["main.ts", "./gateway/app.ts", false],
@@ -49,7 +53,7 @@ Deno.test("checkImports() lets third parties in through deps.ts alone", () => {
     ["runtime/ids_test.ts", "hono", true],
     ["tests/executor_handlers/good.ts", "orrery", false],
     ["gateway/app.ts", "orrery", false],
-    ["actors/executor/worker/spans.ts", "@opentelemetry/api", false],
+    ["executor/worker/spans.ts", "@opentelemetry/api", false],
   ];
   for (const [path, specifier, forbidden] of cases) {
     assert.equal(forbids(path, specifier), forbidden, `${path} → ${specifier}`);
@@ -77,7 +81,7 @@ Deno.test("isCore() tells cores from drivers and tests", () => {
   assert.equal(isCore("runtime/system/actor_system.ts"), true);
   assert.equal(isCore("runtime/system/system_clock.ts"), false);
   assert.equal(isCore("actors/executor/port.ts"), true);
-  assert.equal(isCore("actors/executor/pool.ts"), false);
+  assert.equal(isCore("executor/pool.ts"), false);
   assert.equal(isCore("runtime/ids_test.ts"), false);
   assert.equal(isCore("runtime/store/testing/write_contract.ts"), false);
   assert.equal(isCore("gateway/app.ts"), false);

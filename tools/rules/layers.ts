@@ -20,6 +20,7 @@ const SURFACE: readonly string[] = [
   "runtime/memory/**",
   "runtime/actor/*.ts",
   "runtime/files/*.ts",
+  "runtime/http/*.ts",
   "runtime/json/*.ts",
   "runtime/store/port.ts",
   "runtime/store/cursor.ts",
@@ -40,8 +41,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "runtime", files: ["runtime/**"], mayImport: ["runtime/**", DEPS] },
   {
     name: "executor",
-    files: ["actors/executor/**"],
-    mayImport: [...SURFACE, LOG, REDACT, "actors/**", DEPS],
+    files: ["executor/**"],
+    mayImport: [...SURFACE, LOG, REDACT, "executor/**", "actors/**", DEPS],
   },
   {
     name: "cron",
@@ -49,10 +50,37 @@ export const LAYERS: readonly Layer[] = [
     mayImport: ["actors/schedule/**", DEPS],
   },
   { name: "actors", files: ["actors/**"], mayImport: [...SURFACE, "actors/**"] },
+  { name: "client", files: ["sdk/**"], mayImport: ["sdk/**"] },
+  {
+    name: "imported files",
+    files: ["services/import/**"],
+    mayImport: [...SURFACE, "actors/**", "services/**", "sdk/**"],
+  },
   {
     name: "services",
     files: ["services/**"],
     mayImport: [...SURFACE, LOG, "actors/**", "services/**"],
+  },
+  {
+    name: "dashboard",
+    files: ["dashboard/**"],
+    mayImport: ["dashboard/**", "runtime/ring/hash.ts"],
+  },
+  {
+    name: "command line",
+    files: ["cli/**", "gateway/cli.ts"],
+    mayImport: [
+      ...SURFACE,
+      "runtime/transport/zmq/key_file.ts",
+      "runtime/store/sqlite/store_file.ts",
+      "actors/calendar/*.ts",
+      "actors/schedule/recurrence/*.ts",
+      "services/**",
+      "gateway/jobs/submit/rehearsal.ts",
+      "sdk/**",
+      "cli/**",
+      "deno.json",
+    ],
   },
   {
     name: "gateway",
@@ -88,9 +116,9 @@ export const LAYERS: readonly Layer[] = [
       "actors/webhook/*.ts",
       "actors/executor/port.ts",
       "actors/dispatch/step_journal.ts",
-      "runtime/transport/zmq/key_file.ts",
-      "runtime/store/sqlite/store_file.ts",
       "runtime/ring/hash.ts",
+      "dashboard/assets.ts",
+      "sdk/**",
       "gateway/**",
       "services/**",
       DEPS,
@@ -126,8 +154,8 @@ export const LAYERS: readonly Layer[] = [
  * package's files. Other code of hosts and workers runs among the packages of handlers, and imports none. */
 export const THIRD_PARTY_IMPORTERS: readonly string[] = [
   "**/deps.ts",
-  "actors/executor/worker/spans.ts",
-  "actors/executor/pool/host_process.ts",
+  "executor/worker/spans.ts",
+  "executor/pool/host_process.ts",
   "runtime/transport/zmq/library.ts",
 ];
 /** What tests may import by name: third parties of their own, and what handlers of users import: Orrery, spans. */
@@ -156,13 +184,11 @@ export const DRIVERS: readonly string[] = [
   "runtime/transport/memory.ts",
   "runtime/transport/contract.ts",
   "runtime/transport/zmq/**",
-  "actors/executor/**",
+  "runtime/http/**",
 ];
 /** Files among the drivers' folders that are cores all the same. */
 export const CORES_AMONG_DRIVERS: readonly string[] = [
   "runtime/system/actor_system.ts",
-  "actors/executor/define.ts",
-  "actors/executor/port.ts",
 ];
 
 /** Cores that may import `deps.ts`: schemas are made of a library's values, and cron texts are read

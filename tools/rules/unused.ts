@@ -10,12 +10,12 @@ import type { Finding } from "./findings.ts";
 import { isTest, resolveSpecifier } from "./imports.ts";
 import { matchesAny, PATTERNS } from "./layers.ts";
 
-/** What others run: users' programs, and texts that are run as modules (`actors/executor/host/entry.ts`). */
+/** What others run: users' programs, and texts that are run as modules (`executor/host/entry.ts`). */
 const RUN_BY_OTHERS: readonly string[] = [
   ...["mod.ts", "node.ts", "testing.ts", "gateway/client.ts"],
-  "actors/executor/host/main.ts",
-  "actors/executor/worker/boot.ts",
-  "actors/executor/worker/describe.ts",
+  "executor/host/main.ts",
+  "executor/worker/boot.ts",
+  "executor/worker/describe.ts",
   "examples/**",
   "bench/packages/handlers/**",
 ];

@@ -9,9 +9,9 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
-import { isPublicAddress } from "../../executor/builtin/addresses.ts";
-import { AddressRefusedError } from "../../executor/builtin/connection.ts";
-import type { EgressSettings } from "../../executor/builtin/proxy.ts";
+import { isPublicAddress } from "../../../runtime/http/addresses.ts";
+import { AddressRefusedError } from "../../../runtime/http/connection.ts";
+import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import type { HandlerContext } from "../../executor/define.ts";
 import type {
   AlertChannel,

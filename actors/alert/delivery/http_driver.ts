@@ -7,9 +7,9 @@
  */
 import type { Clock } from "../../../runtime/clock.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
-import { isPublicAddress } from "../../executor/builtin/addresses.ts";
-import { type Answer, performExchange } from "../../executor/builtin/http_request.ts";
-import type { EgressSettings } from "../../executor/builtin/proxy.ts";
+import { isPublicAddress } from "../../../runtime/http/addresses.ts";
+import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
+import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import type { Secrets } from "../../secret/secrets_driver.ts";
 import type { AlertChannel } from "../channel.ts";
 import type { HttpMessage } from "../channels/http_message.ts";

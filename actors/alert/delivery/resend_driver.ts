@@ -20,7 +20,7 @@ import { RESEND_EVERY_MS } from "../channels/alertmanager.ts";
 import { decodeIncident, INCIDENT_KIND, statusLabel } from "../incident/codec.ts";
 import { notificationOf } from "../incident/notification_of.ts";
 import type { AlertNotification } from "../notification.ts";
-import type { EgressSettings } from "../../executor/builtin/proxy.ts";
+import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import { sendToAlertmanagers } from "./alertmanager_driver.ts";
 
 /** How long an end is repeated, ms: longer than a restart takes. */

@@ -8,8 +8,8 @@
  * @module
  */
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
-import { isAddress } from "../../executor/builtin/addresses.ts";
-import { AddressRefusedError } from "../../executor/builtin/connection.ts";
+import { isAddress } from "../../../runtime/http/addresses.ts";
+import { AddressRefusedError } from "../../../runtime/http/connection.ts";
 import type { MailMessage } from "../channels/email.ts";
 import { DeliveryError, withHint } from "./delivery_error.ts";
 

@@ -14,10 +14,10 @@ import { retryAfterMs } from "../../job/retry_after.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { Secrets, type SecretStore } from "../../secret/secrets_driver.ts";
 import { standardHeaders } from "../../alert/delivery/signature_driver.ts";
-import { isPublicAddress } from "../../executor/builtin/addresses.ts";
-import { AddressRefusedError } from "../../executor/builtin/connection.ts";
-import { type Answer, performExchange } from "../../executor/builtin/http_request.ts";
-import type { EgressSettings } from "../../executor/builtin/proxy.ts";
+import { isPublicAddress } from "../../../runtime/http/addresses.ts";
+import { AddressRefusedError } from "../../../runtime/http/connection.ts";
+import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
+import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import { decodeEvent } from "../codec.ts";
 import type {
   DeliveryFailure,

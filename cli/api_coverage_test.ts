@@ -1,0 +1,130 @@
+/**
+ * The command line has all that the API declares: every operation, every parameter of a query, every field of a body.
+ * Each command's examples are planned, also with each of its options, and the requests are compared with OpenAPI.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { type JsonSchema, resolved } from "../gateway/docs/json_schema.ts";
+import { setup } from "../gateway/testing/setup.ts";
+import type { RequestPlan } from "./command.ts";
+import { COMMANDS, planCommand } from "./commands.ts";
+import { type OptionForm, type OptionName, OPTIONS } from "./options.ts";
+import { shellWords } from "./testing/planned.ts";
+
+/** Operations of commands that are more than one request, or pass on a whole document; those have their own tests. */
+const BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
+  "import": ["POST /jobs"],
+  "matches": ["GET /jobs/matches"],
+  "rule put": ["PUT /alerts/rules/{name}"],
+  "channel put": ["PUT /alerts/channels/{name}"],
+  "metrics": ["GET /metrics"],
+  "backup": ["POST /backup"],
+  "watch": ["GET /events", "GET /job/{id}/events"],
+  "apply": ["PUT /schedule/{id}", "POST /schedule/preview"],
+  "flow create": ["POST /flow"],
+  "health": ["GET /readyz"],
+};
+
+/** What needs no command or option, by the reason. */
+const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
+  "for browsers": [
+    ...["GET /", "GET /dashboard/settings", "GET /docs", "GET /openapi.json", "GET /jobs before"],
+    ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
+  ],
+  "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
+  "another way to do what a command does": [
+    ...["POST /graphql", "GET /healthz", "POST /job schedule"],
+    ...["POST /schedule flow", "POST /schedule reading"],
+  ],
+};
+
+interface OpenApi {
+  readonly components: { readonly schemas: Record<string, JsonSchema> };
+  readonly paths: Record<
+    string,
+    Record<string, {
+      readonly parameters?: readonly { readonly in: string; readonly name: string }[];
+      readonly requestBody?: { readonly content: Record<string, { readonly schema: JsonSchema }> };
+    }>
+  >;
+}
+
+/** `GET /jobs`, `GET /jobs state`, `POST /job retry attempts` and so on. */
+function declared({ paths, components }: OpenApi): string[] {
+  const fields = (schema: JsonSchema, prefix: string): string[] => {
+    const { properties = {}, anyOf = [], ...rest } = resolved(schema, components.schemas);
+    return "not" in rest ? [] : [
+      prefix,
+      ...anyOf.flatMap((one) => fields(one, prefix)),
+      ...Object.entries(properties).flatMap(([name, one]) => fields(one, `${prefix} ${name}`)),
+    ];
+  };
+  return Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).flatMap(([method, { parameters = [], requestBody }]) => {
+      const operation = `${method.toUpperCase()} ${path}`;
+      return [
+        ...fields(requestBody?.content["application/json"]?.schema ?? {}, operation),
+        ...parameters.filter((one) => one.in === "query").map(({ name }) => `${operation} ${name}`),
+      ];
+    })
+  );
+}
+
+/** The same of one request. */
+function sent({ method, path, body }: RequestPlan, { paths }: OpenApi): string[] {
+  const { pathname, searchParams } = new URL(path, "http://node");
+  const route = pathname in paths ? pathname : Object.keys(paths)
+    .find((one) => new RegExp(`^${one.replace(/\{\w+\}/g, "[^/]+")}$`).test(pathname));
+  const fields = (value: unknown, prefix: string): string[] => [
+    prefix,
+    ...Object.entries(typeof value === "object" ? value ?? {} : {})
+      .flatMap(([name, one]) => fields(one, `${prefix} ${name}`)),
+  ];
+  return fields(
+    { ...Object.fromEntries(searchParams), ...JSON.parse(body ?? "{}") },
+    `${method} ${route}`,
+  );
+}
+
+/** Plans of `example`: alone, with each option, and with as many as go together. */
+function plansOf(example: string, options: readonly OptionName[]): RequestPlan[] {
+  const plans: RequestPlan[] = [];
+  const isTaken = (args: readonly string[]) => {
+    const plan = planCommand(args, "http://node", () => "{}");
+    return plan.kind === "plan" && plans.push(plan) > 0;
+  };
+  const words = shellWords(example);
+  isTaken(words);
+  let together = words;
+  for (const option of options) {
+    const { takes }: OptionForm = OPTIONS[option];
+    const forms = takes === undefined
+      ? [`--${option}`]
+      : ["1/1s-2", "1", "today", "@file", takes.split("|")[0]].map((value) =>
+        `--${option}=${value}`
+      );
+    forms.some((form) => isTaken([...words, form]));
+    together = forms.map((form) => [...together, form]).find(isTaken) ?? together;
+  }
+  return plans;
+}
+
+Deno.test("the command line has every operation, parameter and field of the API", async () => {
+  const api = (await setup().ask("GET /openapi.json")).json as unknown as OpenApi;
+  const all = new Set(declared(api));
+  const covered = new Set(
+    Object.values(COMMANDS).filter((command) => "request" in command)
+      .flatMap(({ examples, options = [] }) =>
+        examples.flatMap((example) => plansOf(example, options))
+      )
+      .flatMap((plan) => sent(plan, api)),
+  );
+  const exempt = [...Object.values(BY_COMMAND), ...Object.values(LEFT_OUT)].flat();
+  assert.deepEqual(Object.keys(BY_COMMAND).filter((name) => !(name in COMMANDS)), []);
+  const missing = [...all.difference(covered)]
+    .filter((part) => !exempt.some((one) => `${part} `.startsWith(`${one} `)));
+  assert.deepEqual({ missing, gone: exempt.filter((one) => !all.has(one)) }, {
+    missing: [],
+    gone: [],
+  });
+});

@@ -1,0 +1,109 @@
+/**
+ * Migrate: `import` from another scheduler: opens the source, imports its entries, and prints the report.
+ * @module
+ */
+import { namedZone } from "../../actors/schedule/recurrence/zone.ts";
+import { TextError } from "../../runtime/files/text.ts";
+import { EXIT, type ExitCode, type ProgramPlan } from "../command.ts";
+import { connect } from "../connection.ts";
+import { FileError } from "../../services/import/file_error.ts";
+import { Progress } from "../progress.ts";
+import type { World } from "../world.ts";
+import { type Entry, SourceUnreachable } from "./entry.ts";
+import { Importer } from "./importer.ts";
+import { Report } from "./report.ts";
+import { bullMqEntries } from "./sources/bullmq.ts";
+import { crontabEntries } from "./sources/crontab.ts";
+import { pgBossEntries } from "./sources/pg_boss.ts";
+import { sidekiqEntries } from "./sources/sidekiq.ts";
+
+type Source = "crontab" | "sidekiq" | "bullmq" | "pg-boss";
+
+/** Far more than any file of schedules has. */
+const FILE_CHARS_MAX = 1024 * 1024;
+
+/** Imports what the operand names. */
+export async function migrate(source: Source, plan: ProgramPlan, world: World): Promise<ExitCode> {
+  const { values, json } = plan;
+  if (values.timezone !== undefined) namedZone(values.timezone);
+  const report = new Report(values["dry-run"] === true);
+  const importer = new Importer(connect(plan, world), report, world.wallMs);
+  const progress = new Progress(world);
+  let read = 0;
+  try {
+    for await (const entry of await entriesOf(source, plan, world)) {
+      if (entry.kind !== "in-use") await importer.add(entry);
+      else if (report.dryRun || values.force === true) report.note(source, [entry.text]);
+      else {
+        world.complain(`nothing is imported: ${entry.text}\n--force imports all the same.`);
+        return EXIT.refused;
+      }
+      progress.show({ done: ++read, total: null, note: `${read} read` });
+    }
+    await importer.end();
+  } catch (error) {
+    progress.end();
+    if (error instanceof FileError || error instanceof TextError) {
+      throw new Error(`${plan.operands[0]}: ${error.message}`);
+    }
+    if (read > 0 && !report.dryRun) {
+      world.complain(`stopped with ${report.summary()}; the same command goes on from there`);
+    }
+    if (!(error instanceof SourceUnreachable)) throw error;
+    world.complain(error.message);
+    return EXIT.unreachable;
+  }
+  progress.end();
+  world.print(json ? JSON.stringify(report) : report.text());
+  return report.skipped.length === 0 ? EXIT.done : EXIT.refused;
+}
+
+async function entriesOf(
+  source: Source,
+  { operands: [operand = "-"], values }: ProgramPlan,
+  world: World,
+): Promise<Iterable<Entry> | AsyncIterable<Entry>> {
+  const { timezone, queue, name, prefix, user, home, "id-prefix": idPrefix = `${source}:` } =
+    values;
+  const options = { idPrefix, timezone, queue, name, prefix, nowMs: world.wallMs() };
+  const text = operand.includes("://") ? operand : await textOf(operand, world);
+  switch (source) {
+    case "crontab": {
+      if (user === undefined && /(^|\/)(etc\/crontab$|cron\.d\/)/.test(operand)) {
+        throw new FileError("names a user in each line: --user NAME imports the lines of one");
+      }
+      const login = user ?? world.env("LOGNAME");
+      const ownHome = login === world.env("LOGNAME") ? world.env("HOME") : undefined;
+      return crontabEntries(text, { ...options, user, login, home: home ?? ownHome });
+    }
+    case "sidekiq":
+      return await sidekiqEntries(text, options);
+    case "bullmq":
+      return bullMqEntries(urlOf(text, "redis"), options);
+    case "pg-boss":
+      return pgBossEntries(urlOf(text, "postgres"), options);
+  }
+}
+
+async function textOf(path: string, world: World): Promise<string> {
+  const input = await world.openFile(path);
+  if ("workbook" in input) throw new FileError("is a workbook or an archive, not text");
+  let whole = "";
+  for await (const { text } of input.pieces) {
+    whole += text;
+    if (whole.length > FILE_CHARS_MAX) {
+      throw new FileError(`has more than ${FILE_CHARS_MAX} characters: import it in parts`);
+    }
+  }
+  return whole;
+}
+
+/** The message doesn't repeat the text: it may hold a password. */
+function urlOf(text: string, scheme: string): URL {
+  const url = URL.parse(text.trim());
+  if (url?.protocol.startsWith(scheme)) return url;
+  throw new Error(
+    `the store's URL cannot be read: write ${scheme}://USER:PASSWORD@HOST:PORT/DATABASE, with ` +
+      "signs of the password encoded, as %23 for #",
+  );
+}

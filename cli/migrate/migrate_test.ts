@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { setup } from "../../gateway/testing/setup.ts";
+import { execute } from "../execute.ts";
+import { fakeWorld } from "../testing/fake_world.ts";
+
+/** Imports into one gateway; each run loses it after so many requests. */
+function importing() {
+  const { gateway, ask } = setup();
+  const run = async (text: string, args: string, requests = Infinity) => {
+    const { world, printed, complaints } = fakeWorld({
+      files: { "-": text },
+      fetch: async (input, init) => {
+        if (requests-- <= 0) throw new TypeError("connection refused");
+        return await gateway.fetch(new Request(input, init));
+      },
+    });
+    const code = await execute(["import", ...args.split(" ")], world, { version: "1" });
+    return { code, said: [...printed, ...complaints].join("\n") };
+  };
+  return { run, ask };
+}
+
+const CRONTAB = "- --source crontab --timezone UTC --home /srv";
+const SIDEKIQ = "- --source sidekiq --timezone UTC";
+
+Deno.test("import names what it skips, and makes no schedule twice when lines have moved", async () => {
+  const { run } = importing();
+  const text = `@daily backup\n@reboot warm\n@daily ${"x".repeat(300_000)}\n@daily backup\n`;
+  assert.match(
+    (await run(text, `${CRONTAB} --dry-run`)).said,
+    /2 schedules would be imported, 2 sk/,
+  );
+  const { code, said } = await run(text, CRONTAB);
+  assert.equal(code, 1);
+  assert.match(said, /line 2: @reboot.*\n +line 3: 4.*payload[^]*2 schedules imported, 2 skipped$/);
+  assert.match((await run(`@daily new\n${text}`, CRONTAB)).said, /1 schedule imported, 2 there/);
+});
+
+Deno.test("import leaves a schedule as it was changed here (migrate.M4)", async () => {
+  const { run, ask } = importing();
+  await ask("PUT /schedule/sidekiq:a", { body: { every: 5_000, job: { name: "b" } } });
+  assert.equal((await run("a: {every: 1h}", SIDEKIQ)).code, 0);
+  assert.equal((await ask("GET /schedule/sidekiq:a")).json["every"], 5_000);
+});
+
+Deno.test("import lets no disabled schedule fire, wherever it is cut off (migrate.M5)", async () => {
+  for (const requests of [2, 3, 4]) {
+    const { run, ask } = importing();
+    const text = "a: {cron: '* * * * *', status: disabled}";
+    assert.equal((await run(text, SIDEKIQ, requests)).code, 3);
+    assert.match(String((await ask("GET /schedule/sidekiq:a")).json["nextAt"]), /^null|^2100/);
+    await run(text, SIDEKIQ);
+    const { state, startAt } = (await ask("GET /schedule/sidekiq:a")).json;
+    assert.deepEqual([state, startAt], ["paused", undefined]);
+  }
+});
+
+Deno.test("import keeps the start and the end of a Sidekiq schedule, also of a disabled one", async () => {
+  const { run, ask } = importing();
+  const bounds = 'first_at: "2027-02-09T19:00:00Z", last_at: "2027/02/10 00:00:00 +0100"';
+  const text = `a: {every: [1h, {${bounds}}]}
+b: {every: [1h, {${bounds}, times: 3}], enabled: false}
+c: {every: [1h, {last_in: 2d}]}`;
+  assert.match((await run(text, SIDEKIQ)).said, /c: `last_in`[^]*2 schedules imported, 1 skipped/);
+  const { nextAt, endAt } = (await ask("GET /schedule/sidekiq:a")).json;
+  assert.deepEqual([nextAt, endAt], ["2027-02-09T19:00:00.000Z", "2027-02-09T23:00:00.000Z"]);
+  const disabled = (await ask("GET /schedule/sidekiq:b")).json;
+  assert.deepEqual([disabled["state"], disabled["endAt"], disabled["count"]], ["paused", endAt, 3]);
+});
+
+Deno.test("import refuses what it cannot read, and repeats no password", async () => {
+  for (
+    const [text, args, expected] of [
+      ["", "mysql://a:hunter2@127.0.0.1", /reads files, and URLs/],
+      ["", "redis://a:hunter2#@127.0.0.1", /%23 for #/],
+      ["", "redis://a:hunter2@127.0.0.1 --source jobs", /no URL of --source jobs/],
+      ["", "a:hunter2@127.0.0.1:1", /write a store as a URL/],
+      ["", "password=hunter2 --source pg-boss", /write a store as a URL/],
+      ["hunter2", "- --source pg-boss", /URL cannot be read/],
+      ["", `${SIDEKIQ} --force`, /takes no --force with/],
+      ["#".repeat(2 ** 21), CRONTAB, /more than 1048576 characters/],
+    ] as const
+  ) {
+    const { code, said } = await importing().run(text, args);
+    assert.deepEqual([code, expected.test(said), said.includes("hunter2")], [2, true, false], said);
+  }
+});

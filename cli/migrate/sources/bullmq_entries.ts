@@ -1,0 +1,199 @@
+/**
+ * BullMqEntries: what BullMQ's jobs, job schedulers, repeatable jobs and queues become.
+ *
+ * Intuition: whatever repeats has one job waiting for its next time. That job knows the data and options, which
+ * repeatable jobs keep nowhere else.
+ * @module
+ */
+import { parseAsWritten } from "../../../runtime/json/numbers.ts";
+import type { Document } from "../../../sdk/typescript/client.ts";
+import { given, givenAny } from "../../command.ts";
+import { type Entry, entryOf, type JobFields, type StoreOptions, Unsupported } from "../entry.ts";
+import {
+  attemptsOf,
+  hashOf,
+  idOf,
+  instantOf,
+  libraryCron,
+  nameOf,
+  priorityOf,
+  WEEK_MS,
+  zoneOf,
+} from "../fields.ts";
+
+/** A hash of Redis; empty where there is none. */
+export type Hash = Readonly<Record<string, string | undefined>>;
+
+/** A job in one of a queue's lists, and when it is due. An active one is `stalled` unless it has a lock. */
+export interface Listed {
+  readonly id: string;
+  readonly state: "waiting" | "delayed" | "stalled" | "waiting-children";
+  readonly atMs: number;
+}
+
+/** A job scheduler or a repeatable job. */
+export interface Repeat {
+  readonly id: string;
+  readonly nextMs: number;
+  readonly hash: Hash;
+  readonly next?: { readonly id: string; readonly hash: Hash };
+}
+
+interface QueueContext extends StoreOptions {
+  readonly queue: string;
+  readonly levels: ReadonlyMap<number, number>;
+  readonly repeats: ReadonlyMap<string, Repeat>;
+}
+
+/** What matters of a job's `opts`. */
+interface JobOptions {
+  readonly attempts?: number;
+  readonly backoff?: number | {
+    readonly type: string;
+    readonly delay?: number;
+    readonly jitter?: number;
+  };
+  readonly repeat?:
+    & Partial<Record<"pattern" | "cron" | "tz", string>>
+    & Partial<Record<"every" | "limit" | "count" | "offset", number>>
+    & Partial<Record<"startDate" | "endDate", number | string>>
+    & { readonly utc?: boolean };
+}
+
+/** Higher goes first: jobs without a priority, then 1, 2 and so on. */
+export function urgencyOf(priority: string | null | undefined): number {
+  return -Number(priority) || 0;
+}
+
+/** The settings of a queue, if it has any. */
+export function queueEntries(queue: string, { paused, concurrency, max, duration }: Hash): Entry[] {
+  // A rate's span is at least a second.
+  const spans = Math.ceil(1_000 / Number(duration));
+  const settings = givenAny({
+    paused: paused && true,
+    concurrency: concurrency && Number(concurrency),
+    rate: max && duration && { limit: Number(max) * spans, per: Number(duration) * spans },
+  });
+  const id = nameOf(queue);
+  const notes = paused ? [`is paused here too, until: orrery queue ${id} --resume`] : [];
+  return settings === undefined ? [] : [{ kind: "queue", from: queue, id, settings, notes }];
+}
+
+/** What a job becomes. Its id has its time of creation, because BullMQ gives the id of a removed job again. */
+export function jobEntry(
+  { id, state, atMs, hash, isRunning }: Listed & {
+    readonly hash: Hash;
+    readonly isRunning: boolean;
+  },
+  context: QueueContext,
+): Entry {
+  const { queue, idPrefix, repeats } = context;
+  const from = `${queue}/${id}`;
+  return entryOf(from, () => {
+    if (hash["timestamp"] === undefined) throw new Unsupported("is listed, but was removed");
+    if (isRunning) throw new Unsupported("is running: import again when its worker has stopped");
+    if (state === "waiting-children" || hash["parentKey"] !== undefined) {
+      throw new Unsupported("is part of a flow: let BullMQ finish it, or submit it as a flow");
+    }
+    const notes = hash["deid"] === undefined ? [] : ["its deduplication id is not imported"];
+    const repeat = repeats.get(hash["rjk"] ?? "");
+    const isFire = repeat?.next?.id === id && laterFires(hash) > 0;
+    return {
+      ...{ kind: "job", from, notes, group: `${queue}, ${state}` },
+      id: idPrefix + idOf(`${nameOf(queue)}:${id}:${hash["timestamp"]}`),
+      job: { ...fieldsOf(hash, { context, notes }), runAt: instantOf(atMs) },
+      ...(isFire && { fire: { scheduleId: scheduleId(repeat, context), atMs: dueMs(repeat) } }),
+    };
+  });
+}
+
+/** The schedule of a repeat; none where its next job is its last. */
+export function repeatEntry(repeat: Repeat, context: QueueContext): Entry {
+  const from = `${context.queue}/${labelOf(repeat)}`;
+  return entryOf(from, () => {
+    if (repeat.next === undefined) {
+      throw new Unsupported("has no next job: it has ended, or BullMQ no longer repeats it");
+    }
+    const { hash } = repeat.next;
+    if (laterFires(hash) <= 0) return { kind: "note", from, text: "only its last job is left" };
+    const notes: string[] = [];
+    const job = fieldsOf({ ...hash, data: repeat.hash["data"] ?? hash["data"] }, {
+      context,
+      notes,
+    });
+    const timing = timingOf(repeat, context);
+    return { kind: "schedule", from, id: scheduleId(repeat, context), timing, job, notes };
+  });
+}
+
+/** The key of a repeatable job is a hash, which tells people nothing. */
+function labelOf({ id, hash }: Repeat): string {
+  return /^[\da-f]{32}$/.test(id) ? `${nameOf(hash["name"] ?? id)}-${hashOf(id)}` : id;
+}
+
+function scheduleId(repeat: Repeat, { idPrefix, queue }: QueueContext): string {
+  return idPrefix + idOf(`${nameOf(queue)}:${labelOf(repeat)}`);
+}
+
+function optionsOf(hash: Hash | undefined): JobOptions {
+  return JSON.parse(hash?.["opts"] ?? "{}") ?? {};
+}
+
+/** How many follow this job of a repeat. */
+function laterFires(hash: Hash | undefined): number {
+  const { limit, count = 1 } = optionsOf(hash).repeat ?? {};
+  return (limit ?? Infinity) - count;
+}
+
+/** The time of a job scheduler, which counts its iterations in `ic`, includes its offset; a repeatable job's doesn't. */
+function dueMs({ nextMs, hash, next }: Repeat): number {
+  return nextMs + (hash["ic"] === undefined ? optionsOf(next?.hash).repeat?.offset ?? 0 : 0);
+}
+
+function timingOf(repeat: Repeat, context: QueueContext): Document {
+  const { cron, pattern = cron, every, tz, utc, endDate } = optionsOf(repeat.next?.hash).repeat ??
+    {};
+  const count = laterFires(repeat.next?.hash) + (dueMs(repeat) > context.nowMs ? 1 : 0);
+  return given({
+    ...(pattern
+      ? { cron: libraryCron(pattern), timezone: zoneOf(utc ? "UTC" : tz, context) }
+      : { every: Number(every) }),
+    startAt: instantOf(dueMs(repeat)),
+    endAt: endDate ? instantOf(endDate) : undefined,
+    count: Number.isFinite(count) ? count : undefined,
+    overlap: "allow",
+  });
+}
+
+function fieldsOf(
+  hash: Hash,
+  { context, notes }: { readonly context: QueueContext; readonly notes: string[] },
+): JobFields {
+  const own = nameOf(hash["name"] || context.queue);
+  return {
+    name: context.name ?? own,
+    queue: nameOf(context.queue),
+    payload: parseAsWritten(hash["data"] ?? "{}"),
+    priority: priorityOf(urgencyOf(hash["priority"]), context.levels),
+    retry: retryOf(hash, notes),
+    tags: ["import:bullmq", ...(context.name === undefined ? [] : [own])],
+  };
+}
+
+function retryOf(hash: Hash, notes: string[]): Document {
+  const { attempts: all = 1, backoff } = optionsOf(hash);
+  const made = Number(hash["atm"] ?? hash["attemptsMade"] ?? 0);
+  const attempts = attemptsOf(all - made, notes);
+  if (attempts === 1) return { attempts };
+  const { type = "fixed", delay = 0, jitter = 0 } = typeof backoff === "number"
+    ? { type: "fixed", delay: backoff, jitter: 0 }
+    : backoff ?? {};
+  if (type !== "fixed" && type !== "exponential") {
+    notes.push(`the backoff "${type}" is the worker's code: the handler's applies instead`);
+    return { attempts };
+  }
+  // BullMQ's jitter only shortens a delay; ours spreads it around the middle.
+  const middleMs = delay * (type === "fixed" ? 1 : 2 ** made) * (1 - jitter / 2);
+  const base = `${Math.min(Math.round(middleMs), WEEK_MS)}ms`;
+  return { attempts, backoff: type, base, max: WEEK_MS, jitter: jitter / (2 - jitter) };
+}

@@ -1,0 +1,93 @@
+/**
+ * InitCommand: `init [DIR]`: a first handler, its test, and the lines of `package.json` that run both.
+ *
+ * Invariant: cli.IN1. What is there stays as it is: it may be repeated in any project.
+ * @module
+ */
+import { readTextFileIfAny } from "../../runtime/files/text_file_driver.ts";
+import { EXIT, type ProgramCommand } from "../command.ts";
+
+const HANDLER = `import { defineJob } from "orrery";
+
+export default defineJob({
+  name: "hello",
+  retry: { attempts: 3, base: "10s" },
+  async run(ctx, { to }) {
+    // A step runs once, however often the job is tried.
+    const greeting = await ctx.step("greet", () => \`Hello, \${to}!\`);
+    ctx.log(greeting);
+    return { greeting };
+  },
+});
+`;
+
+const TEST = `import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createTestNode } from "orrery/testing";
+import hello from "../handlers/hello.mjs";
+
+test("hello greets", async () => {
+  const node = createTestNode({ handlers: [hello] });
+  const job = await node.client.submit("hello", { to: "world" });
+  assert.deepEqual(await job.result(), { greeting: "Hello, world!" });
+});
+`;
+
+const FILES = { "handlers/hello.mjs": HANDLER, "test/hello.test.mjs": TEST } as const;
+const SCRIPTS = { dev: "orrery dev", test: "node --test" } as const;
+/** What `npm init` writes for want of anything better. */
+const NO_TEST = /no test specified/;
+
+/** The command. */
+export const INIT_COMMAND: ProgramCommand = {
+  takes: "[DIR]",
+  summary: "write a first handler, its test, and what runs them (asks no node)",
+  examples: ["init"],
+  run: ({ operands: [dir = "."] }, world) => {
+    for (const [name, text] of Object.entries(FILES)) {
+      const written = writeNew(`${dir}/${name}`, text);
+      world.print(written ? `${name} is written` : `${name} is there already: it stays as it is`);
+    }
+    world.print(extendManifest(`${dir}/package.json`));
+    world.print("`npx orrery dev` starts a node, `node --test` runs the test.");
+    return Promise.resolve(EXIT.done);
+  },
+};
+
+/** False: there is such a file (cli.IN1). */
+function writeNew(path: string, text: string): boolean {
+  Deno.mkdirSync(path.slice(0, path.lastIndexOf("/")), { recursive: true });
+  try {
+    Deno.writeTextFileSync(path, text, { createNew: true });
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.AlreadyExists) return false;
+    throw error;
+  }
+}
+
+/** Adds the scripts that are missing; says what was done. */
+function extendManifest(path: string): string {
+  const before = readTextFileIfAny(path);
+  const manifest = before === undefined
+    ? { private: true, type: "module" }
+    : parseManifest(path, before);
+  const scripts: Record<string, string> = { ...manifest.scripts };
+  const added = Object.entries(SCRIPTS).filter(([name]) =>
+    scripts[name] === undefined || NO_TEST.test(scripts[name])
+  );
+  if (added.length === 0) return "package.json has scripts of these names: they stay as they are";
+  Object.assign(scripts, Object.fromEntries(added));
+  const indent = /^[ \t]+/m.exec(before ?? "")?.[0] ?? "  ";
+  Deno.writeTextFileSync(path, `${JSON.stringify({ ...manifest, scripts }, null, indent)}\n`);
+  return `package.json has the scripts ${added.map(([name]) => name).join(" and ")}`;
+}
+
+function parseManifest(path: string, text: string) {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new Error(`${path} is not JSON: ${why}`);
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * FailureCommands: the failures inbox and searches on the command line.
+ * @module
+ */
+import { writeJson } from "../../sdk/typescript/client/json_text.ts";
+import type { Query } from "../../sdk/typescript/client/address.ts";
+import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
+import {
+  type Answer,
+  type Commands,
+  EXIT,
+  given,
+  jsonBody,
+  type ProgramCommand,
+  type ProgramPlan,
+  queryText,
+  readCount,
+  type RunProgram,
+} from "../command.ts";
+import { connect } from "../connection.ts";
+import { errorBlock, errorLine } from "../error_text.ts";
+import { card, table } from "../table.ts";
+import type { World } from "../world.ts";
+
+const GROUP = "billing~0k3f9a2c1x";
+/** Jobs of a search unless more are asked for, and of one of its requests. */
+const FOUND_DEFAULT = 50;
+
+/** Prints jobs as they are found. */
+const search: RunProgram = async (plan, world) => {
+  const client = connect(plan, world);
+  const limit = readCount("limit", plan.values.limit, { fallback: FOUND_DEFAULT, max: 1_000_000 });
+  let query: Query = { ...filterOf(plan, world), search: plan.operands[0] ?? "" };
+  for (let left = limit; left > 0;) {
+    const { jobs, cursor } = await client.jobs({
+      ...query,
+      limit: String(Math.min(left, FOUND_DEFAULT)),
+    });
+    const rows = jobs.map((
+      { id, state, name, error, payload },
+    ) => [id, state, name, errorLine(error) || writeJson(payload).slice(0, 200)]);
+    if (rows.length > 0) {
+      world.print(plan.json ? jobs.map((job) => writeJson(job)).join("\n") : table(rows));
+    }
+    left -= jobs.length;
+    if (cursor === null) {
+      if (left === limit) world.complain("no job has this text");
+      return EXIT.done;
+    }
+    query = { ...query, cursor };
+  }
+  world.complain(`stopped after ${limit}: --limit asks for more`);
+  return EXIT.done;
+};
+
+/** The commands by their names. */
+export const FAILURE_COMMANDS: Commands = {
+  "failures": {
+    summary: "list failed jobs grouped by error",
+    options: ["queue", "dismissed", "limit"],
+    meanings: { queue: FILTER_MEANINGS.queue },
+    examples: ["failures --queue billing"],
+    request: (_, { queue, dismissed, limit }) => ({
+      path: `/failures${queryText({ queue, limit, dismissed: dismissed?.toString() })}`,
+      show: groupTable,
+    }),
+  },
+  "failure get": {
+    takes: "GROUP",
+    summary: "show a group, with the stack of its latest error",
+    examples: [`failure get ${GROUP}`],
+    request: ([id = ""]) => ({
+      path: `/failures/${encodeURIComponent(id)}`,
+      show: ({ error, ...fields }) => `${card(fields)}\n\n${errorBlock(error)}`,
+    }),
+  },
+  "failure retry": onGroup("retry", "run all jobs of a group again"),
+  "failure dismiss": onGroup("dismiss", "take all jobs of a group out of the inbox"),
+  "failure restore": onGroup("restore", "put a dismissed group back into the inbox"),
+  "failure silence": {
+    takes: "GROUP",
+    summary: "raise no alerts for this error for a while; --for 0s ends that",
+    options: ["for", "note"],
+    examples: [`failure silence ${GROUP} --for 2h`],
+    request: ([id = ""], { for: span = "1h", note }) => ({
+      method: "POST",
+      path: `/failures/${encodeURIComponent(id)}/silence`,
+      ...jsonBody({ for: span, note }),
+      show: ({ silence }) =>
+        silence === null ? "not silent" : `silent until ${(silence as Answer)["until"]}`,
+    }),
+  },
+  "dismiss": {
+    operands: [1, 500],
+    takes: "ID…",
+    summary: "take failed jobs out of the inbox",
+    options: ["undo"],
+    examples: ["dismiss order-7 order-8"],
+    request: (ids, { undo }) => ({
+      method: "POST",
+      path: undo ? "/jobs/restore" : "/jobs/dismiss",
+      ...jsonBody({ ids }),
+      show: countsText,
+      failed: ({ done }) => done !== new Set(ids).size,
+    }),
+  },
+  "search": {
+    takes: "TEXT",
+    summary: "find jobs by a part of their payload or error; Ctrl-C stops it",
+    options: ["state", ...FILTER.filter((name) => name !== "search"), "limit"],
+    meanings: FILTER_MEANINGS,
+    examples: ["search c-17 --state failed"],
+    run: search,
+  },
+  "matches": {
+    summary: "count the jobs of a filter",
+    options: ["state", ...FILTER],
+    meanings: FILTER_MEANINGS,
+    examples: ["matches --state failed --search c-17"],
+    run: async (plan, world) => {
+      const total = await connect(plan, world).matching(filterOf(plan, world)).count();
+      world.print(JSON.stringify(plan.json ? { total } : total));
+      return EXIT.done;
+    },
+  },
+};
+
+function filterOf({ values, json }: ProgramPlan, world: World): Query {
+  if (new Set(values.tag).size > 1) throw new Error("only one --tag can be asked for at a time");
+  const { filter, notes } = jobFilter(values);
+  for (const note of json ? [] : notes) world.complain(note);
+  return given(filter) as Query;
+}
+
+function onGroup(command: "retry" | "dismiss" | "restore", summary: string): ProgramCommand {
+  return {
+    ...{ takes: "GROUP", summary, options: ["dry-run"] },
+    examples: [`failure ${command} ${GROUP}${command === "restore" ? "~dismissed" : ""}`],
+    run: async (plan, world) => {
+      const client = connect(plan, world);
+      const { id, count } = await client.failures.get(plan.operands[0] ?? "");
+      world.status?.(`${count} to ${command}`);
+      const counts = plan.values["dry-run"]
+        ? { matched: count, done: 0, refused: 0 }
+        : await client.matching({ failure: id }).apply(command);
+      world.status?.("");
+      world.print(plan.json ? JSON.stringify(counts) : countsText({ ...counts }));
+      return counts.refused === 0 ? EXIT.done : EXIT.refused;
+    },
+  };
+}
+
+function countsText({ matched, done, refused }: Answer): string {
+  return `${matched} matched  ${done} done  ${refused} refused`;
+}
+
+function groupTable({ failures, unlisted }: Answer): string {
+  const rows = (failures as Answer[]).map(({ id, count, name, location, lastAt, error, silence }) =>
+    [id, count, location ?? name, lastAt, `${silence ? "(silenced) " : ""}${errorLine(error)}`].map(
+      String,
+    )
+  );
+  const more = unlisted !== 0 && `${unlisted} more in other groups, or still being grouped`;
+  return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more].filter(Boolean).join(
+    "\n",
+  );
+}

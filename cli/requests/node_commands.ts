@@ -1,0 +1,119 @@
+/**
+ * NodeCommands: what the command line can do about nodes, and what it shows of the handlers of one.
+ * @module
+ */
+import { problemOf, RefusedError } from "../../sdk/typescript/client/failures.ts";
+import { type Answer, type Commands, EXIT } from "../command.ts";
+import { exchange, readAnswer } from "../connection.ts";
+import { table } from "../table.ts";
+
+/** The commands by their names. */
+export const NODE_COMMANDS: Commands = {
+  "nodes": {
+    summary: "list the nodes of the cluster",
+    examples: ["nodes"],
+    request: () => ({ path: "/cluster", show: nodeTable }),
+  },
+  "health": {
+    summary: "tell whether the asked node is ready, and if not, why",
+    examples: ["health"],
+    run: async (plan, world) => {
+      const { response, text } = await exchange({ ...plan, path: "/readyz" }, world);
+      const { ready, reasons } = readAnswer(text, plan.url);
+      if (!Array.isArray(reasons)) throw new RefusedError(problemOf(response, text));
+      world.print(plan.json ? text : ready ? "ready" : `not ready: ${reasons.join("; ")}`);
+      return ready ? EXIT.done : EXIT.unreachable;
+    },
+  },
+  "metrics": {
+    summary: "print the asked node's metrics, as Prometheus reads them",
+    examples: ["metrics"],
+    run: async (plan, world) => {
+      const { response, text } = await exchange({ ...plan, path: "/metrics" }, world);
+      if (!response.ok) throw new RefusedError(problemOf(response, text));
+      world.print(plan.json ? JSON.stringify({ text }) : text.trimEnd());
+      return EXIT.done;
+    },
+  },
+  "drain": {
+    takes: "NODE",
+    summary: "let a node finish its work and leave",
+    examples: ["drain a"],
+    request: ([id = ""]) => ({
+      method: "POST",
+      path: `/cluster/node/${encodeURIComponent(id)}/drain`,
+      show: ({ id, state }) => `${id}  ${state}`,
+    }),
+  },
+  "handlers": {
+    summary: "list the handlers that the asked node has loaded, and what is wrong with its files",
+    examples: ["handlers"],
+    request: () => ({ path: "/handlers", show: handlerTable }),
+  },
+  "handlers reload": {
+    summary: "have the asked node read its handlers folder again",
+    examples: ["handlers reload"],
+    request: () => ({
+      method: "POST",
+      path: "/handlers/reload",
+      show: handlerTable,
+      failed: ({ problems }) => (problems as unknown[]).length > 0,
+    }),
+  },
+};
+
+/** The handlers, what one may mean otherwise, then what is wrong with which file of the node. */
+function handlerTable({ node, handlers, problems, loading }: Answer): string {
+  const rows = (handlers as Answer[]).map(({ name, kind, file }) => [name, kind, file ?? "-"]);
+  const doubtful = (handlers as Answer[]).flatMap(({ file, warnings }) =>
+    (warnings as string[] | undefined ?? []).map((warning) => `${file} on ${node}: ${warning}`)
+  );
+  // Nodes of earlier versions tell the handlers alone.
+  const wrong = (problems as HandlerProblemRow[] | undefined ?? []).map(
+    ({ file, problem, handler }) => {
+      const still = handler === null ? "" : `\n  ${handler} goes on with the code that worked`;
+      return `${file} on ${node} cannot be used: ${problem}${still}`;
+    },
+  );
+  const coming = (loading as string[] | undefined ?? []).map((file) =>
+    `${file} on ${node} is still being loaded`
+  );
+  const list = table(rows.map((row) => row.map(String)), ["NAME", "KIND", "FILE"]);
+  return [list, ...doubtful, ...wrong, ...coming].join("\n");
+}
+
+/** What is shown of a file that cannot be used. */
+interface HandlerProblemRow {
+  readonly file: string;
+  readonly problem: string;
+  readonly handler: string | null;
+}
+
+function nodeTable({ nodes }: Answer): string {
+  const rows = (nodes as NodeRow[]).map((
+    { id, state, roles, shards, load, http, peer, version },
+  ) => [
+    id,
+    state,
+    roles.join(","),
+    String(shards),
+    `${load.running}/${load.slots}`,
+    http ?? "-",
+    peer ?? "-",
+    version ?? "-",
+  ]);
+  return table(rows, ["NODE", "STATE", "ROLES", "SHARDS", "RUNNING", "HTTP", "PEER", "VERSION"]);
+}
+
+/** What is shown of a node. */
+interface NodeRow {
+  readonly id: string;
+  readonly state: string;
+  readonly roles: readonly string[];
+  readonly shards: number;
+  readonly load: { readonly running: number; readonly slots: number };
+  readonly http: string | null;
+  readonly peer: string | null;
+  /** Absent if a node of 0.1.0 answers. */
+  readonly version?: string;
+}

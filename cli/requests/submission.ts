@@ -1,0 +1,61 @@
+/**
+ * Submission: the job that operands and options ask for, for `submit` and for schedules.
+ * @module
+ */
+import { given, readJson, readNumber, type ReadText, type Values } from "../command.ts";
+import { JOB_FIELD_OPTIONS } from "../../services/import/job_fields.ts";
+import type { OptionName } from "../options.ts";
+
+/** The options that say when a single job runs; a schedule says so itself. */
+export const TIME_OPTIONS = ["delay", "run-at"] as const satisfies readonly OptionName[];
+
+/** The options that say how a job is to be run. */
+export const JOB_OPTIONS: readonly OptionName[] = (Object.keys(JOB_FIELD_OPTIONS) as OptionName[])
+  .filter((name) => !TIME_OPTIONS.some((one) => one === name));
+
+/** What they mean for a job, where that is not what they mean elsewhere. */
+export const JOB_MEANINGS = {
+  expires: "cancel it unless it has begun by then, from when it is due",
+} as const;
+
+/** What a submission is made of. */
+export interface Submitted {
+  readonly name: string;
+  readonly payload: string | undefined;
+  readonly values: Values;
+  readonly readText: ReadText;
+}
+
+/** The body of a submission; the API validates it. Throws when a number or the payload cannot be read. */
+export function submission(
+  { name, payload, values, readText }: Submitted,
+): Record<string, unknown> {
+  const job = fieldsOf(values);
+  if (payload !== undefined) job["payload"] = readJson("PAYLOAD", payload, readText);
+  return { name, ...job, ...sharedKey(values) };
+}
+
+/** The fields that options name, within others where they lie there. */
+export function fieldsOf(values: Values): Record<string, unknown> {
+  const job: Record<string, unknown> = {};
+  for (const [option, { field, form }] of Object.entries(JOB_FIELD_OPTIONS)) {
+    const value = values[option as keyof typeof JOB_FIELD_OPTIONS];
+    if (value === undefined) continue;
+    const read = form === "number" ? readNumber(option, String(value)) : value;
+    const [outer = "", inner] = field.split(".");
+    job[outer] = inner === undefined ? read : { ...job[outer] as object, [inner]: read };
+  }
+  return job;
+}
+
+/** The key that the job shares, and its rule. */
+function sharedKey(values: Values): Record<string, unknown> {
+  const { unique, window, debounce, wait, throttle, every } = values;
+  const onConflict = values["on-conflict"];
+  const maxWait = values["max-wait"];
+  return {
+    ...(unique !== undefined && { unique: given({ key: unique, window, onConflict }) }),
+    ...(debounce !== undefined && { debounce: given({ key: debounce, wait, maxWait }) }),
+    ...(throttle !== undefined && { throttle: given({ key: throttle, every }) }),
+  };
+}

@@ -1,0 +1,152 @@
+/**
+ * Submissions: the jobs that running attempts submit, held until the attempts end.
+ *
+ * Intuition: this class sits between the executor and the receiver of its reports. A submission is parsed and gets its
+ * id at the call; the jobs are sent with a successful outcome, and dropped with any other. Submissions that
+ * were stored with a step come here again at the start of every later attempt (attempt/steps.ts).
+ *
+ * Invariants: executor.SU2. An attempt with a refused submission does not succeed. executor.SU3. The submissions of one
+ * attempt fit into one commit. executor.SU4. Within an attempt no two submissions have one id. executor.SU5. No
+ * built-in handler does something for a sandboxed handler that the latter may not do itself.
+ * @module
+ */
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { draftCountOf } from "../../actors/deadline/job_drafts.ts";
+import {
+  type CallOrigin,
+  type ReadSubmission,
+  SubmissionRefused,
+  type SubmitCall,
+} from "../../actors/continuation/submit_call.ts";
+import {
+  type Submission,
+  type SubmissionScope,
+  SUBMITTED_ACTORS_MAX,
+  SUBMITTED_CHARS_MAX,
+} from "../../actors/continuation/submission.ts";
+import { whyMayNotSubmit } from "./submit_permissions.ts";
+import type { PermissionSet } from "../catalog/permissions.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/executor/port.ts";
+import { withEnds } from "../reports.ts";
+import { cut } from "../attempt/error_report.ts";
+
+/** Attempts' reports, including submissions. */
+export interface ReportsWithSubmit extends AttemptReports {
+  /** Resolves with the new job's id. The order of submissions is that of the calls. */
+  submit(key: AttemptKey, call: SubmitCall): Promise<string>;
+}
+
+interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
+  readonly submitter: SubmissionScope | undefined;
+  readonly permissions: PermissionSet | null;
+  /** Calls outside of steps. */
+  calls: number;
+  actors: number;
+  chars: number;
+  readonly submissions: Map<string, Submission>;
+  /** Ids of the submissions that steps of earlier attempts made; null: none. */
+  restored: Set<string> | null;
+  refusal: SubmissionRefused | undefined;
+}
+
+/** The submissions of one executor's attempts. */
+export class Submissions {
+  /** By token; each is removed with its attempt. */
+  readonly #attempts = new ChurnMap<string, AttemptSubmissions>();
+
+  /** Without `read`, no attempt can submit anything. */
+  constructor(private readonly read: ReadSubmission | undefined) {}
+
+  /** The attempt is about to begin; `permissions`: those of its sandbox, null when it has none. */
+  begin({ key, submitter, trace }: AttemptOrder, permissions: PermissionSet | null): void {
+    this.#attempts.set(key.token, {
+      jobId: key.jobId,
+      submitter,
+      permissions,
+      calls: 0,
+      actors: 0,
+      chars: 0,
+      restored: null,
+      refusal: undefined,
+      submissions: new Map(),
+      ...(trace !== undefined && { traceparent: trace.parent }),
+    });
+  }
+
+  /** Wraps `reports`, and adds the submissions to the attempts' ends. */
+  wrap(reports: AttemptReports): ReportsWithSubmit {
+    const heard = withEnds(reports, (key, outcome) => {
+      const attempt = this.#attempts.get(key.token);
+      this.#attempts.delete(key.token);
+      reports.ended(key, attempt === undefined ? outcome : endOf(attempt, outcome));
+    });
+    return { ...heard, submit: async (key, call) => await this.#submit(key, call) };
+  }
+
+  #submit({ token }: AttemptKey, call: SubmitCall): string {
+    const attempt = this.#attempts.get(token);
+    if (attempt === undefined) throw new Error("the attempt is over");
+    try {
+      const submission = this.#take(attempt, call);
+      attempt.submissions.set(submission.id, submission);
+      return submission.id;
+    } catch (error) {
+      attempt.refusal ??= error as SubmissionRefused; // (executor.SU2)
+      throw error;
+    }
+  }
+
+  #take(attempt: AttemptSubmissions, call: SubmitCall): Submission {
+    const { submitter, submissions } = attempt;
+    if (call.kind === "unfit") throw new SubmissionRefused(call.problem);
+    if (this.read === undefined || submitter === undefined) {
+      throw new SubmissionRefused(
+        "the node that owns this job is of a version that knows no submissions: update every node, " +
+          "then retry the job",
+      );
+    }
+    if (call.step === undefined) attempt.calls++;
+    const submission = this.read(call, { ...attempt, submitter, count: attempt.calls });
+    const { permissions } = attempt;
+    const why = permissions === null ? null : whyMayNotSubmit(submission.job, permissions); // (executor.SU5)
+    if (why !== null) throw new SubmissionRefused(`name: ${why}`);
+    const earlier = submissions.get(submission.id);
+    if (earlier !== undefined) {
+      // New code may submit the same key elsewhere than the step that stored it: that is still one job.
+      if (call.restored || attempt.restored?.delete(earlier.id)) return earlier;
+      throw new SubmissionRefused(`this attempt has submitted ${submission.id} already`); // (executor.SU4)
+    }
+    if (call.restored) (attempt.restored ??= new Set()).add(submission.id);
+    attempt.actors += draftCountOf(submission.job);
+    attempt.chars += call.payload.length + call.request.length;
+    if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.chars > SUBMITTED_CHARS_MAX) { // (executor.SU3)
+      throw new SubmissionRefused(
+        `an attempt submits at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or expires ` +
+          `counts twice) of ${SUBMITTED_CHARS_MAX} characters together: submit one that submits the ` +
+          "others",
+      );
+    }
+    return submission;
+  }
+}
+
+function endOf(
+  { submissions, refusal }: AttemptSubmissions,
+  outcome: AttemptOutcome,
+): AttemptOutcome {
+  if (outcome.kind === "error" && refusal?.retryable && outcome.error.name === refusal.name) {
+    return { ...outcome, retryable: true };
+  }
+  if (outcome.kind !== "ok") return outcome;
+  if (refusal !== undefined) {
+    const { name, message, retryable } = refusal;
+    return { kind: "error", error: { name, message: cut(message) }, retryable };
+  }
+  if (submissions.size === 0) return outcome;
+  return { ...outcome, submissions: [...submissions.values()] };
+}

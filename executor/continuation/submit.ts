@@ -1,0 +1,55 @@
+/**
+ * Submit: `ctx.submit`, on the handler's side: its arguments become two texts, which the node parses.
+ *
+ * Invariant: executor.SU1. A refusal, here or by the node, fails the attempt, whether or not the handler waited for it:
+ * no submission is lost silently.
+ * Not here: the rules (gateway/jobs/submit/handler_submission.ts), the further handling of the jobs (submissions.ts).
+ * @module
+ */
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import {
+  SUBMIT_REQUEST_CHARS_MAX,
+  type SubmitCall,
+} from "../../actors/continuation/submit_call.ts";
+import type { HandlerContext } from "../../actors/executor/define.ts";
+import { reportOf } from "../attempt/error_report.ts";
+import { encodeJson } from "../attempt/json.ts";
+
+/**
+ * `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `log` gets a line about values
+ * that JSON does not keep.
+ */
+export function createSubmit(
+  submit: (call: SubmitCall) => Promise<string>,
+  log: (line: string) => void,
+): HandlerContext["submit"] {
+  return (name, payload, options) => {
+    const submitted = submit(callOf({ name, payload, options, log }));
+    submitted.catch(() => {}); // (executor.SU1)
+    return submitted;
+  };
+}
+
+function callOf(
+  { name, payload, options, log }: {
+    readonly name: string;
+    readonly payload: unknown;
+    readonly options: unknown;
+    readonly log: (line: string) => void;
+  },
+): SubmitCall {
+  try {
+    return {
+      kind: "submit",
+      payload: encodeJson(payload, {
+        ...{ charsMax: PAYLOAD_BYTES_MAX, what: "the payload", digits: true, lost: log },
+      }),
+      request: encodeJson({ ...options as object, name }, {
+        ...{ charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "what the job is submitted with" },
+        digits: true,
+      }),
+    };
+  } catch (error) {
+    return { kind: "unfit", problem: reportOf(error).message };
+  }
+}

@@ -1,0 +1,240 @@
+/**
+ * Executor: the node's implementation of the port: waits for due times and passes each attempt to the code that runs
+ * it.
+ *
+ * Intuition: three ways to run: inline (built-ins and trusted files), in a worker (every other file), and not
+ * at all (no handler of that name). Until its time an attempt is only a timer, so an abort before it
+ * costs nothing and nothing was called (executor.E2).
+ *
+ * Invariants: executor.E1–executor.E4 of port.ts; here: executor.X1. A token is in exactly one of `waiting`, the inline
+ * runner and the pool.
+ * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
+ * @module
+ */
+import { ChurnMap } from "../runtime/memory/churn_map.ts";
+import type { Timer } from "../runtime/clock.ts";
+import { Submissions } from "./continuation/submissions.ts";
+import { builtins } from "./builtin/builtins.ts";
+import { ProcessReaper } from "./builtin/process_reaper.ts";
+import { neverBegan, stoppedBefore } from "./host/attempt_outcomes.ts";
+import { type InlineRun, InlineRunner } from "./inline.ts";
+import { Loader } from "./loader.ts";
+import type { ExecutorEnv, ExecutorOptions } from "./options.ts";
+import type { HandlerRetry } from "../actors/executor/define.ts";
+import type { Pool } from "./pool/pool.ts";
+import { Pools } from "./pool/pools.ts";
+import { withEnds } from "./reports.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+  Executor,
+  HandlerInfo,
+  HandlersStatus,
+  SandboxWorkers,
+} from "../actors/executor/port.ts";
+
+/** Attempts that an executor holds; the owner's slots are fewer. Beyond it an order ends as `interrupted`. */
+const ATTEMPTS_MAX = 8_192;
+
+/** Creates an executor with the built-in handlers; `reload` adds those of the folder. */
+export function createExecutor(
+  options: ExecutorOptions,
+  reports: AttemptReports,
+  env: ExecutorEnv,
+): Executor {
+  return new NodeExecutor(options, { reports, env });
+}
+
+/** An attempt before its time. */
+interface WaitingOrder {
+  readonly order: AttemptOrder;
+  /** Null: it is due and about to be dispatched. */
+  readonly timer: Timer | null;
+}
+
+class NodeExecutor implements Executor {
+  readonly #options: ExecutorOptions;
+  readonly #reports: AttemptReports;
+  readonly #env: ExecutorEnv;
+  readonly #builtins: ReadonlyMap<string, InlineRun>;
+  readonly #programHandlers: ReadonlyMap<string, InlineRun>;
+  readonly #builtinInfos: readonly HandlerInfo[];
+  readonly #inline: InlineRunner;
+  readonly #pool: Pools;
+  readonly #reaper: ProcessReaper;
+  readonly #submissions: Submissions;
+  readonly #waiting = new ChurnMap<string, WaitingOrder>();
+  readonly #loader: Loader;
+  /** Retry rules of the handlers of running attempts, if they have any. */
+  readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
+  #closed = false;
+
+  constructor(
+    options: ExecutorOptions,
+    { reports, env }: { reports: AttemptReports; env: ExecutorEnv },
+  ) {
+    this.#options = options;
+    this.#submissions = new Submissions(env.readSubmission);
+    const heard = this.#submissions.wrap(this.#withRules(reports));
+    this.#reports = heard;
+    this.#env = env;
+    this.#programHandlers = options.own ?? new Map();
+    this.#reaper = new ProcessReaper({ clock: env.clock });
+    this.#builtins = builtins(options, { clock: env.clock, reaper: this.#reaper });
+    this.#builtinInfos = Array.from(this.#builtins.keys(), (name) => ({
+      name,
+      kind: "builtin",
+      isolation: "inline",
+      timeoutMs: null,
+      file: null,
+    }));
+    this.#inline = new InlineRunner({ reports: heard, clock: env.clock, spans: env.spans });
+    const { workers, dedicatedWorkers, heapMiB } = options;
+    const pool = new Pools({
+      reports: heard,
+      clock: env.clock,
+      log: env.log,
+      vacancy: () => env.vacancy?.(),
+      secrets: Object.values(options.secrets ?? {}).map(({ source }) => source),
+      workers,
+      dedicatedWorkers,
+      heapMiB,
+    });
+    this.#pool = pool;
+    this.#loader = new Loader({ options, env, pool, builtin: [...this.#builtins.keys()] });
+  }
+
+  readonly workers: SandboxWorkers = {
+    claim: (job) => {
+      const handler = this.#loader.placement.get(job.name);
+      return handler === undefined || this.#pool.of(handler).claim(job, handler);
+    },
+    recall: (job) => this.#poolOf(job.name)?.recall(job),
+    release: (jobId) => this.#pool.release(jobId),
+    shortageOf: (name) => this.#poolOf(name)?.shortageOf(name) ?? null,
+  };
+
+  run(order: AttemptOrder): void {
+    const held = this.#waiting.size + this.#inline.load + this.#pool.load;
+    if (this.#closed) return this.#endSoon(order, neverBegan("the node stops"));
+    if (this.#options.workers === 0 && !this.#programHandlers.has(order.name)) {
+      return this.#endSoon(order, neverBegan("the node runs no jobs"));
+    }
+    if (held >= ATTEMPTS_MAX) return this.#endSoon(order, neverBegan("the executor is full"));
+    if (!this.knows(order.name)) return this.#endSoon(order, { kind: "unknown-handler" });
+    this.#await(order);
+  }
+
+  abort(token: string, reason: "cancelled" | "drain"): void {
+    const waiting = this.#waiting.get(token);
+    if (waiting) {
+      waiting.timer?.cancel();
+      this.#waiting.delete(token);
+      return this.#endSoon(waiting.order, stoppedBefore(reason, null));
+    }
+    queueMicrotask(() => { // (executor.X2)
+      if (!this.#inline.abort(token, reason)) this.#pool.abort(token, reason);
+    });
+  }
+
+  handlers(): readonly HandlerInfo[] {
+    return [
+      ...this.#builtinInfos,
+      ...Array.from(this.#loader.modules.values(), (module) => module.info),
+    ];
+  }
+
+  knows(name: string): boolean {
+    return this.#builtins.has(name) || this.#programHandlers.has(name) ||
+      this.#loader.modules.has(name);
+  }
+
+  status(): HandlersStatus {
+    const { problems, loading } = this.#loader;
+    return { handlers: this.handlers(), problems, loading };
+  }
+
+  async reload(): Promise<HandlersStatus> {
+    await this.#loader.reload();
+    return this.status();
+  }
+
+  async close(): Promise<void> {
+    // First those that have not begun, so that none begins while the others end.
+    this.#closed = true;
+    for (const { order, timer } of this.#waiting.values()) {
+      timer?.cancel();
+      this.#reports.ended(order.key, neverBegan("the node stops"));
+    }
+    this.#waiting.clear();
+    this.#inline.close();
+    this.#loader.close();
+    await this.#pool.close();
+    // Last: interrupted programs may have left others behind.
+    await this.#reaper.close();
+  }
+
+  /**
+   * Waits for the due time of `order`; the wall clock is read again when the timer fires, because it may be early
+   * (executor.E2).
+   */
+  #await(order: AttemptOrder): void {
+    const { clock } = this.#env;
+    const { token } = order.key;
+    const delayMs = order.notBeforeMs - clock.wallMs();
+    const waiting: WaitingOrder = {
+      order,
+      timer: delayMs > 0 ? clock.after(delayMs, () => this.#await(order)) : null,
+    };
+    this.#waiting.set(token, waiting);
+    if (waiting.timer !== null) return;
+    queueMicrotask(() => { // (executor.X2)
+      if (this.#waiting.get(token) !== waiting) return;
+      this.#waiting.delete(token);
+      this.#dispatch(order);
+    });
+  }
+
+  /** The pool of the handler `name`; undefined when it does not run in workers. */
+  #poolOf(name: string): Pool | undefined {
+    const handler = this.#loader.placement.get(name);
+    return handler && this.#pool.of(handler);
+  }
+
+  /** Starts a due attempt with the code that is loaded now. */
+  #dispatch(order: AttemptOrder): void {
+    const { name } = order;
+    const { modules, placement, inline: trusted } = this.#loader;
+    const own = this.#builtins.get(name) ?? this.#programHandlers.get(name);
+    // The program's own handlers parse the payload's text where its digits matter.
+    const inline = own ? { run: own, bigint: false } : trusted.get(name);
+    const handler = placement.get(name);
+    const { timeoutMs = null, graceMs, retry } = modules.get(name)?.info ?? {};
+    if (inline || handler) {
+      this.#submissions.begin(order, inline ? null : handler?.permissions ?? null);
+      this.#env.began?.(order);
+    }
+    if (retry !== undefined) this.#retries.set(order.key, retry);
+    if (inline) {
+      const { run, bigint } = inline;
+      this.#inline.start(order, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
+    } else if (handler) this.#pool.of(handler).run(order, handler);
+    else this.#reports.ended(order.key, { kind: "unknown-handler" });
+  }
+
+  /** Wraps `reports`, and adds the handler's retry rules to failures: the job's owner may not have the handler. */
+  #withRules(reports: AttemptReports): AttemptReports {
+    return withEnds(reports, (key, outcome) => {
+      const retry = this.#retries.get(key);
+      const failed = outcome.kind === "error" || outcome.kind === "timeout";
+      reports.ended(key, failed && retry !== undefined ? { ...outcome, retry } : outcome);
+    });
+  }
+
+  /** Ends an attempt that never ran. */
+  #endSoon(order: AttemptOrder, outcome: AttemptOutcome): void {
+    queueMicrotask(() => this.#reports.ended(order.key, outcome)); // (executor.X2)
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * AttemptOutcomes: the outcomes of attempts that do not end by themselves.
+ * @module
+ */
+import { isPostponed } from "../../actors/continuation/postponement.ts";
+import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { StopReason } from "../pool/protocol.ts";
+
+/** The outcome of an attempt that was stopped for `reason`. */
+export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
+  switch (reason) {
+    case "timeout":
+      return timedOut(timeoutMs);
+    case "cancelled":
+      return { kind: "cancelled" };
+    case "drain":
+      return interrupted("the node drains");
+  }
+}
+
+/**
+ * The outcome of an attempt that reported `said`; `reason`: why it had been asked to stop, if it was. A postponement
+ * also counts during a drain.
+ */
+export function endOf(
+  said: AttemptOutcome,
+  { reason, timeoutMs }: {
+    readonly reason: StopReason | null | undefined;
+    readonly timeoutMs: number | null;
+  },
+): AttemptOutcome {
+  if (!reason || reason === "drain" && isPostponed(said)) return said;
+  return stopped(reason, timeoutMs);
+}
+
+/** It exceeded its time-out. */
+function timedOut(timeoutMs: number | null): AttemptOutcome {
+  const message = `the attempt ran longer than its time-out of ${timeoutMs ?? 0} ms`;
+  return { kind: "timeout", error: { name: "TimeoutError", message } };
+}
+
+/** It ended for a reason outside of it. */
+export function interrupted(why: string): AttemptOutcome & { readonly kind: "interrupted" } {
+  return {
+    kind: "interrupted",
+    error: { name: "Interrupted", message: `the attempt was interrupted: ${why}` },
+  };
+}
+
+/** It was sent back before its handler was called. */
+export function neverBegan(why: string): AttemptOutcome {
+  return { ...interrupted(why), begun: false };
+}
+
+/** No worker began it in time: its job waits for one. */
+export const NO_WORKER: AttemptOutcome = {
+  ...interrupted("no worker was ready for it"),
+  begun: false,
+  noWorker: true,
+};
+
+/** The outcome of an attempt that was stopped for `reason` before its handler was called. */
+export function stoppedBefore(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
+  return reason === "drain" ? neverBegan("the node drains") : stopped(reason, timeoutMs);
+}
+
+/** Its worker or host ended, for an unknown reason. */
+export function lost(why: string): AttemptOutcome & { readonly kind: "lost" } {
+  return { kind: "lost", error: { name: "AttemptLost", message: `the attempt was lost: ${why}` } };
+}
+
+/** It did something that ended its sandbox, while no other attempt could have done it. */
+export function broke(name: string, message: string): AttemptOutcome {
+  return { kind: "error", error: { name, message }, retryable: true };
+}
+
+/**
+ * Its host ended. `neighbour`: other attempts in it are suspected, so that this one is not blamed (executor.E3).
+ * `alone`: only this attempt can be the cause; otherwise the loss does not count against its job.
+ */
+export function hostDied(
+  exit: { readonly memory: boolean; readonly description: string },
+  { alone, neighbour, heapMiB }: {
+    readonly alone: boolean;
+    readonly neighbour: boolean;
+    readonly heapMiB: number;
+  },
+): AttemptOutcome {
+  if (neighbour) return interrupted(`another attempt is to blame: ${exit.description}`);
+  if (!alone) return { ...lost(exit.description), shared: true };
+  if (!exit.memory) return lost(exit.description);
+  return broke(
+    "MemoryLimitExceeded",
+    `the handler ended its process by taking more memory than its limit of ${heapMiB} MiB`,
+  );
+}

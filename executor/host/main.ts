@@ -1,0 +1,164 @@
+/**
+ * Executor-host: the process in which handlers' workers live, so that a handler that kills its process only kills this
+ * one.
+ *
+ * Started by the node (pool/host_process.ts) with this file's name and its settings as JSON. It ends when its
+ * connection does, so that it never outlives its node. It runs in the project of the handlers, and imports none of its
+ * packages.
+ *
+ * Not here: every decision (scheduler.ts, watchdog.ts). This file turns effects into workers and messages.
+ * @module
+ */
+import { returnMemoryWhenIdle } from "../idle_memory.ts";
+import { invariant, unreachable } from "../../runtime/fault.ts";
+import { Channel } from "../pool/channel.ts";
+import {
+  EXIT_MEMORY,
+  type HostCommand,
+  type HostEvent,
+  type WorkerEvent,
+} from "../pool/protocol.ts";
+import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
+import { describeAll } from "./describer.ts";
+import type { HostSettings, SchedulerEffect, SchedulerEvent } from "./events.ts";
+import { HostScheduler } from "./scheduler.ts";
+import { WorkerCensus } from "./worker_census.ts";
+import { WorkerLink } from "./worker_link.ts";
+
+/** Low priority, but not starved. */
+const LOW_NICENESS = 10;
+const MIB = 1024 * 1024;
+
+/** The driver of one host. */
+class Host {
+  readonly #settings: HostSettings;
+  readonly #scheduler: HostScheduler;
+  readonly #channel: Channel<HostEvent, HostCommand>;
+  readonly #links = new Map<number, WorkerLink>();
+  readonly #dirty = new Set<WorkerLink>();
+  readonly #census = new WorkerCensus();
+  #timer: ReturnType<typeof setInterval> | undefined;
+  #timerMs = 0;
+  #ordered = 0;
+
+  constructor(settings: HostSettings, channel: Channel<HostEvent, HostCommand>) {
+    this.#settings = settings;
+    this.#scheduler = new HostScheduler(settings.limits);
+    this.#channel = channel;
+    this.#watch(CHECK_IDLE_MS);
+    returnMemoryWhenIdle({ worked: () => this.#ordered });
+  }
+
+  /** Serves the node until the connection ends. */
+  serve(): Promise<void> {
+    return this.#channel.listen((batch) => {
+      for (const command of batch) this.#execute(command);
+      this.#flush();
+    });
+  }
+
+  /** Describing and pings need no scheduling; everything else does. */
+  #execute(command: HostCommand): void {
+    switch (command.kind) {
+      case "ping":
+        return this.#channel.send({ kind: "pong" });
+      case "describe":
+        return void describeAll(command, (event) => this.#channel.send(event));
+      case "run": {
+        this.#ordered++;
+        const { beginByMs } = command.order;
+        if (beginByMs === undefined) return this.#step(command);
+        return this.#step({ ...command, beginWithinMs: beginByMs - Date.now() });
+      }
+      default:
+        this.#step(command);
+    }
+  }
+
+  /** Passes one event to the scheduler; messages to workers are sent together at the end of the turn by `#flush`. */
+  #step(event: SchedulerEvent): void {
+    for (const effect of this.#scheduler.step(event, performance.now())) this.#perform(effect);
+    if (event.kind !== "tick") this.#watch(CHECK_MS);
+  }
+
+  #perform(effect: SchedulerEffect): void {
+    switch (effect.kind) {
+      case "spawn":
+        return this.#spawn(effect.worker);
+      case "terminate":
+        this.#links.get(effect.worker)?.terminate();
+        this.#links.delete(effect.worker);
+        return;
+      case "post": {
+        const link = this.#links.get(effect.worker);
+        if (!link) return;
+        link.post(effect.command);
+        this.#dirty.add(link);
+        return;
+      }
+      case "tell":
+        return this.#channel.send(effect.event);
+      case "die":
+        // Time for the last messages to be sent.
+        setTimeout(() => Deno.exit(EXIT_MEMORY), CHECK_MS);
+        return;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  /** Starts a worker, whose reports become events. */
+  #spawn(worker: Extract<SchedulerEffect, { kind: "spawn" }>["worker"]): void {
+    const on = (event: SchedulerEvent) => {
+      this.#step(event);
+      this.#flush();
+    };
+    const listener = {
+      up: () => on({ kind: "seat-up", worker: worker.id }),
+      down: (problem: string) => on({ kind: "seat-down", worker: worker.id, problem }),
+      stuck: () => this.#channel.send({ kind: "stuck" }),
+      reported: (events: readonly WorkerEvent[]) =>
+        on({ kind: "worker-said", worker: worker.id, events }),
+    };
+    const { telemetry } = this.#settings;
+    const link = new WorkerLink(worker, { telemetry, listener });
+    this.#links.set(worker.id, link);
+  }
+
+  /** Sends the queued messages: one call per worker and turn. */
+  #flush(): void {
+    for (const link of this.#dirty) link.flush();
+    this.#dirty.clear();
+    for (const count of this.#census.changes(this.#scheduler.groups.values())) {
+      this.#channel.send(count);
+    }
+  }
+
+  /** Lets the watchdog check every `everyMs` from now on. */
+  #watch(everyMs: number): void {
+    if (everyMs === this.#timerMs) return;
+    clearInterval(this.#timer);
+    this.#timerMs = everyMs;
+    this.#timer = setInterval(() => {
+      this.#step({ kind: "tick", rssMiB: Deno.memoryUsage().rss / MIB });
+      this.#flush();
+      this.#watch(checkInterval(this.#scheduler, performance.now()));
+    }, everyMs);
+  }
+}
+
+/** Runs a host until its node closes the connection. */
+export async function main(): Promise<never> {
+  const [, text] = Deno.args;
+  invariant(text, "an executor-host is started by a node");
+  const settings = JSON.parse(text) as HostSettings;
+  Deno.chdir(settings.workingDir);
+  // Terminals and service managers signal whole groups; but only the node decides when its hosts end.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    Deno.addSignalListener(signal, () => {});
+  }
+  if (settings.limits.lowPriority) (await import("node:os")).setPriority(LOW_NICENESS);
+  const connection = await Deno.connect({ transport: "unix", path: settings.socketPath });
+  await new Host(settings, new Channel(connection)).serve();
+  Deno.exit(0);
+}

@@ -1,0 +1,440 @@
+/**
+ * HostScheduler: places attempts in workers, and makes sure that each ends exactly once.
+ *
+ * Intuition: attempts wait in the queue of their profile until a worker can take them, are offered to it, and end when
+ * it reports so, or when the watchdog decides that it never will. An attempt that ignores its signal is abandoned: it
+ * has ended, and its code runs on until it stops, or until its worker has no other attempt. When a worker has to be
+ * terminated, attempts that it had not begun go back to the head of the queue, and those that it had begun end as
+ * `interrupted` unless they are the cause.
+ *
+ *     waiting → offered → started → ended        offered → (revoked) → waiting
+ *                                 → abandoned → gone
+ *
+ * Invariants: executor.G1. A ticket ends once (executor.E1). executor.G2. An attempt is revoked before it is offered
+ * elsewhere (executor.E2). executor.G3. Beyond `workersMax`, a worker starts only if the node asks for it, or if
+ * shared attempts would have none. executor.G5. An attempt that has not begun in time is sent back. executor.G4.
+ * Stopping an attempt does not affect others as long as their worker's event loop turns.
+ * Not here: detecting what hangs (watchdog.ts), workers and messages (worker_link.ts).
+ * @module
+ */
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { unreachable } from "../../runtime/fault.ts";
+import type {
+  AttemptReport,
+  Profile,
+  StopReason,
+  WireOrder,
+  WorkerCommand,
+  WorkerEvent,
+} from "../pool/protocol.ts";
+import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import { WorkerGroup } from "./worker_group.ts";
+import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
+import { type HostedAttempt, WorkerRecord } from "./worker_record.ts";
+import {
+  broke,
+  endOf,
+  interrupted,
+  lost,
+  neverBegan,
+  NO_WORKER,
+  stopped,
+  stoppedBefore,
+} from "./attempt_outcomes.ts";
+import { Watchdog } from "./watchdog.ts";
+
+/**
+ * How long an attempt may wait here, ms. The node sends it only when a worker is up, but that may have been blocked or
+ * ended since, and the next one may take a minute to load.
+ */
+export const BEGIN_MS_MAX = 2_000;
+/** Share of V8's bound that a starting worker is taken to add to the host's memory. */
+const STARTING_HEAP_SHARE = 1 / 8;
+
+/** The scheduling core of one host. */
+export class HostScheduler {
+  readonly limits: HostLimits;
+  readonly groups = new Map<string, WorkerGroup>();
+  readonly workers = new Map<number, WorkerRecord>();
+  readonly #attempts = new ChurnMap<number, HostedAttempt>();
+  readonly #watchdog: Watchdog;
+  #effects: SchedulerEffect[] = [];
+  #nowMs = 0;
+  #nextWorker = 1;
+  #warmReported = true;
+
+  constructor(limits: HostLimits) {
+    this.limits = limits;
+    this.#watchdog = new Watchdog(this);
+  }
+
+  /** Number of attempts in this host. */
+  get load(): number {
+    return this.#attempts.size;
+  }
+
+  /** Handles one event at `nowMs` (monotonic) and returns the effects. */
+  step(event: SchedulerEvent, nowMs: number): readonly SchedulerEffect[] {
+    this.#nowMs = nowMs;
+    this.#effects = [];
+    switch (event.kind) {
+      case "load":
+        this.#load(event.profiles);
+        break;
+      case "unload":
+        for (const id of event.profiles) this.#unload(id);
+        break;
+      case "run":
+        this.#run(event.order, event.beginWithinMs ?? Infinity);
+        break;
+      case "want": {
+        const group = this.groups.get(event.profile);
+        if (!group) break;
+        group.wanted = event.count;
+        this.fill(group);
+        break;
+      }
+      case "abort": {
+        const attempt = this.#attempts.get(event.ticket);
+        if (attempt) this.stop(attempt, event.reason);
+        break;
+      }
+      case "answer": {
+        const { ticket, ...answer } = event;
+        const place = this.#attempts.get(ticket)?.place;
+        if (!place) break;
+        const { worker, ...at } = place;
+        this.#post(worker, { ...answer, ...at });
+        break;
+      }
+      case "seat-up":
+        this.#workerUp(event.worker);
+        break;
+      case "seat-down":
+        this.workerFailed(this.workers.get(event.worker), event.problem);
+        break;
+      case "worker-said":
+        for (const said of event.events) this.#workerReported(event.worker, said);
+        break;
+      case "tick":
+        this.#watchdog.tick(nowMs, event.rssMiB);
+        break;
+      default:
+        unreachable(event);
+    }
+    return this.#effects;
+  }
+
+  /** Every attempt in this host. */
+  attempts(): readonly HostedAttempt[] {
+    return this.#attempts.values();
+  }
+
+  /** Adds an effect. */
+  emit(effect: SchedulerEffect): void {
+    this.#effects.push(effect);
+  }
+
+  /** Ends `attempt` (executor.G1) and lets its worker go on. */
+  end(attempt: HostedAttempt, outcome: AttemptOutcome): void {
+    if (!this.#attempts.delete(attempt.order.ticket)) return;
+    const worker = attempt.place?.worker;
+    worker?.release(attempt, this.#nowMs);
+    this.#report(attempt, { kind: "ended", outcome });
+    const group = this.groups.get(attempt.order.profile);
+    if (worker?.retiring && worker.attempts.size === 0) this.terminate(worker);
+    if (group && group.waiting > 0) this.fill(group);
+    else if (group) this.#endReplaced(group);
+  }
+
+  /** Asks `attempt` to stop; one that has not begun ends at once. */
+  stop(attempt: HostedAttempt, reason: StopReason): void {
+    const place = attempt.place;
+    if (place === null || place.worker.table.revoke(place.slot, place.sequence)) {
+      this.#dequeue(attempt);
+      this.end(attempt, stoppedBefore(reason, attempt.order.timeoutMs));
+      return;
+    }
+    if (attempt.stopping) return;
+    attempt.stopping = { reason, sinceMs: this.#nowMs };
+    const { slot, sequence } = place;
+    this.#post(place.worker, { kind: "abort", slot, sequence, reason });
+  }
+
+  /** Ends `attempt` so that its job waits in its queue, unless it has just begun (executor.G5). */
+  sendBack(attempt: HostedAttempt): void {
+    const { place } = attempt;
+    if (place !== null && !place.worker.table.revoke(place.slot, place.sequence)) return;
+    this.#dequeue(attempt);
+    this.end(attempt, NO_WORKER);
+  }
+
+  /** Ends `attempt`, which ignored its signal: together with its worker if there is no other attempt, else alone (executor.G4). */
+  abandon(attempt: HostedAttempt): void {
+    const { order, place, stopping } = attempt;
+    if (place === null || stopping === null) return;
+    const { worker, slot, sequence } = place;
+    if (worker.attempts.size === 1) return this.kill(worker, { to: attempt });
+    if (!this.#attempts.delete(order.ticket)) return;
+    worker.abandon(attempt);
+    this.#post(worker, { kind: "abandon", slot, sequence });
+    const outcome = stopped(stopping.reason, order.timeoutMs);
+    this.emit({ kind: "tell", event: { kind: "abandoned", ticket: order.ticket, outcome } });
+  }
+
+  /** Takes back the attempts that `worker` has not begun and places them elsewhere (executor.G2). Returns how many there were. */
+  takeBack(worker: WorkerRecord): number {
+    const group = this.groups.get(worker.profile.id);
+    const revoked = worker.unclaimed().filter((attempt) =>
+      attempt.place && worker.table.revoke(attempt.place.slot, attempt.place.sequence)
+    );
+    for (const attempt of revoked) worker.release(attempt, this.#nowMs);
+    if (!group || revoked.length === 0) return 0;
+    group.exclusiveQueue.unshift(...revoked.filter((attempt) => attempt.order.exclusive));
+    group.sharedQueue.unshift(...revoked.filter((attempt) => !attempt.order.exclusive));
+    return revoked.length;
+  }
+
+  /** Terminates `worker`. `to` ends as its stop requires; the others as `interrupted` (executor.E3), because of `why`. */
+  kill(
+    worker: WorkerRecord,
+    { to, why = "another attempt in its worker had to be terminated" }: {
+      to: HostedAttempt | null;
+      why?: string;
+    },
+  ): void {
+    this.takeBack(worker);
+    const attempts = worker.attempts.values();
+    this.terminate(worker);
+    for (const attempt of attempts) {
+      // An attempt that was cancelled or drained meanwhile ends so, whatever the reason for the worker's end.
+      const { stopping, order: { timeoutMs } } = attempt;
+      const own = stopping !== null && (attempt === to || stopping.reason !== "timeout");
+      this.end(attempt, own ? stopped(stopping.reason, timeoutMs) : interrupted(why));
+    }
+    this.refill(worker);
+  }
+
+  /** Terminates `worker` after passing on its pending lines; the caller ends its attempts. */
+  terminate(worker: WorkerRecord): void {
+    if (!this.workers.delete(worker.id)) return;
+    for (const [attempt, lines] of worker.unsentLines()) {
+      this.#report(attempt, { kind: "log", lines });
+    }
+    const group = this.groups.get(worker.profile.id);
+    group?.workers.splice(group.workers.indexOf(worker), 1);
+    this.emit({ kind: "terminate", worker: worker.id });
+    this.#reportGone([...worker.abandoned.values()]);
+  }
+
+  /** Lets `worker` take no new attempts, and replaces it. */
+  retire(worker: WorkerRecord): void {
+    worker.retiring = true;
+    if (worker.attempts.size === 0) this.terminate(worker);
+    this.refill(worker);
+  }
+
+  /** Places attempts that wait for the profile of `worker`, which can take fewer than before. */
+  refill(worker: WorkerRecord): void {
+    const group = this.groups.get(worker.profile.id);
+    if (group) this.fill(group);
+  }
+
+  /** Places waiting attempts, and starts the workers that are missing. */
+  fill(group: WorkerGroup): void {
+    while (group.exclusiveQueue.length > 0) {
+      const worker = group.emptyWorker();
+      if (!worker) break;
+      this.#offer(worker, group.exclusiveQueue.shift());
+    }
+    while (group.sharedQueue.length > 0) {
+      const worker = group.workerForShared();
+      if (!worker) break;
+      this.#offer(worker, group.sharedQueue.shift());
+    }
+    if (group.wanted > 0 && (group.ready >= group.wanted || group.cannotStart)) group.wanted = 0;
+    if (group.cannotStart && group.waiting === 0) return;
+    for (let missing = group.missing(); missing > 0 && this.#haveRoom(group); missing--) {
+      this.#spawn(group);
+    }
+  }
+
+  /** Starts workers for `profiles`, in addition to those of others. */
+  #load(profiles: readonly Profile[]): void {
+    this.#warmReported = false;
+    for (const profile of profiles) {
+      const known = this.groups.get(profile.id);
+      if (known) known.replaced = false;
+      if (known) continue;
+      const warmNow = [...this.groups.values()].filter(({ warm }) => warm).length;
+      const warm = profile.partOf === undefined && warmNow < this.limits.warmProfilesMax;
+      const group = new WorkerGroup(profile, { size: this.limits.size, warm });
+      this.groups.set(profile.id, group);
+      this.fill(group);
+    }
+    this.#reportWarm();
+  }
+
+  #unload(id: string): void {
+    const group = this.groups.get(id);
+    if (!group) return;
+    group.replaced = true;
+    group.warm = false;
+    this.#endReplaced(group);
+  }
+
+  /** Ends the idle workers of a group whose code was replaced, and the group with its last worker. */
+  #endReplaced(group: WorkerGroup): void {
+    if (!group.replaced || group.waiting > 0) return;
+    for (const worker of [...group.workers]) if (worker.attempts.size === 0) this.terminate(worker);
+    if (group.workers.length === 0) this.groups.delete(group.profile.id);
+  }
+
+  /** Accepts an attempt: from here on it must end (executor.G1). */
+  #run(order: WireOrder, beginWithinMs: number): void {
+    const group = this.groups.get(order.profile);
+    // Where workers fail to start, it stays for the next try: that gives its job the reason.
+    const waitMs = Math.min(beginWithinMs, group?.cannotStart ? Infinity : BEGIN_MS_MAX);
+    const attempt: HostedAttempt = {
+      order,
+      place: null,
+      offeredAtMs: this.#nowMs,
+      beginByMs: this.#nowMs + waitMs,
+      startedAtMs: null,
+      stopping: null,
+      suspected: null,
+    };
+    this.#attempts.set(order.ticket, attempt);
+    if (!group) return this.end(attempt, neverBegan("its handler was reloaded"));
+    if (waitMs <= 0) return this.end(attempt, NO_WORKER);
+    group.take(attempt);
+    this.fill(group);
+  }
+
+  /** Offers an attempt to a worker; it has begun only when the worker has claimed it. */
+  #offer(worker: WorkerRecord, attempt: HostedAttempt | undefined): void {
+    if (!attempt) return;
+    const { slot, sequence } = worker.offer(attempt, this.#nowMs);
+    this.#post(worker, { kind: "start", slot, sequence, order: attempt.order });
+  }
+
+  /** Starts a worker; it takes attempts once it is up. */
+  #spawn(group: WorkerGroup): void {
+    const { profile } = group;
+    const worker = new WorkerRecord(this.#nextWorker++, { profile, nowMs: this.#nowMs });
+    // Many start at once, and their memory must not be put down to an attempt that computes meanwhile.
+    const startingMiB = profile.exclusive ? STARTING_HEAP_SHARE * this.limits.heapMiB : 0;
+    for (const other of this.workers.values()) other.freeRssMiB += startingMiB;
+    this.workers.set(worker.id, worker);
+    group.workers.push(worker);
+    this.emit({ kind: "spawn", worker });
+  }
+
+  /** Makes room for one more worker (executor.G3), if need be by ending an idle one of another profile. */
+  #haveRoom(wanting: WorkerGroup): boolean {
+    const serving = [...this.workers.values()].filter((worker) => !worker.retiring);
+    if (serving.length < this.limits.workersMax) return true;
+    const isNeeded = wanting.needed() > 0;
+    if (!isNeeded && wanting.workers.some((worker) => worker.healthy)) return false;
+    let idlest: WorkerRecord | null = null;
+    for (const worker of serving) {
+      const group = this.groups.get(worker.profile.id);
+      // An attempt or the node may be waiting for one that is starting.
+      const isAwaited = group !== undefined && group.waiting + group.wanted > 0;
+      const idle = worker.attempts.size === 0 && group !== wanting && !isAwaited;
+      if (idle && (idlest === null || worker.idleSinceMs < idlest.idleSinceMs)) idlest = worker;
+    }
+    if (!idlest) return isNeeded;
+    this.terminate(idlest);
+    return true;
+  }
+
+  /** A worker has loaded its handlers. */
+  #workerUp(id: number): void {
+    const worker = this.workers.get(id);
+    const group = worker && this.groups.get(worker.profile.id);
+    if (!group) return;
+    worker.up = true;
+    worker.idleSinceMs = this.#nowMs;
+    group.failedStarts = 0;
+    this.fill(group);
+    this.#reportWarm();
+  }
+
+  /** `worker` has ended, or never started. */
+  workerFailed(worker: WorkerRecord | undefined, problem: string): void {
+    const group = worker && this.groups.get(worker.profile.id);
+    if (!group) return;
+    this.takeBack(worker);
+    const attempts = worker.attempts.values();
+    const alone = attempts.length + worker.abandoned.size === 1;
+    if (!alone && attempts.length > 0) {
+      const tickets = attempts.map(({ order }) => order.ticket);
+      this.emit({ kind: "tell", event: { kind: "suspects", tickets, why: "crash" } });
+    }
+    this.terminate(worker);
+    for (const attempt of attempts) {
+      this.end(attempt, alone ? broke("WorkerDied", problem) : { ...lost(problem), shared: true });
+    }
+    if (!worker.up && group.startFailed()) {
+      const why = `no worker could be started for it: ${problem}`;
+      for (const attempt of [...group.exclusiveQueue.splice(0), ...group.sharedQueue.splice(0)]) {
+        this.end(attempt, broke("WorkerStartError", why));
+      }
+    }
+    this.fill(group);
+    this.#reportWarm();
+  }
+
+  /** Passes on an attempt's report; reports that belong to no present offer are late or forged, and dropped. */
+  #workerReported(id: number, [slot, sequence, report]: WorkerEvent): void {
+    const worker = this.workers.get(id);
+    const abandoned = worker?.abandoned.get(slot);
+    if (abandoned?.place?.sequence === sequence && report.kind === "ended") {
+      worker?.release(abandoned, this.#nowMs);
+      return this.#reportGone([abandoned]);
+    }
+    const attempt = worker?.attempts.get(slot);
+    if (!attempt || attempt.place?.sequence !== sequence) return;
+    if (report.kind !== "ended") return this.#report(attempt, report);
+    const { stopping, order: { timeoutMs } } = attempt;
+    this.end(attempt, endOf(report.outcome, { reason: stopping?.reason, timeoutMs }));
+  }
+
+  /** Removes an attempt from the queues. Cost: O(waiting). */
+  #dequeue(attempt: HostedAttempt): void {
+    const group = this.groups.get(attempt.order.profile);
+    for (const queue of group ? [group.sharedQueue, group.exclusiveQueue] : []) {
+      const at = queue.indexOf(attempt);
+      if (at >= 0) queue.splice(at, 1);
+    }
+  }
+
+  /** Once per load: every warm group has a worker, or cannot have one. */
+  #reportWarm(): void {
+    if (this.#warmReported) return;
+    for (const group of this.groups.values()) {
+      // A group without any worker had no room for one.
+      if (!group.warm || group.cannotStart) continue;
+      if (group.workers.some((worker) => !worker.up)) return;
+    }
+    this.#warmReported = true;
+    this.emit({ kind: "tell", event: { kind: "warm" } });
+  }
+
+  /** The code of abandoned attempts has stopped. */
+  #reportGone(abandoned: readonly HostedAttempt[]): void {
+    if (abandoned.length === 0) return;
+    const tickets = abandoned.map((attempt) => attempt.order.ticket);
+    this.emit({ kind: "tell", event: { kind: "gone", tickets } });
+  }
+
+  #post(worker: WorkerRecord, command: WorkerCommand): void {
+    this.emit({ kind: "post", worker: worker.id, command });
+  }
+
+  #report(attempt: HostedAttempt, report: AttemptReport): void {
+    const { ticket } = attempt.order;
+    this.emit({ kind: "tell", event: { kind: "said", ticket, report } });
+  }
+}

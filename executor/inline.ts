@@ -1,0 +1,213 @@
+/**
+ * Inline: runs trusted code (built-in handlers, and files with `isolation: "inline"`) in the node's own process.
+ *
+ * Intuition: code in this process cannot be terminated. A time-out or abort fires the signal; code that ignores it is
+ * abandoned after its grace period: its attempt ends, and further reports are ignored.
+ *
+ * Invariants: as in port.ts, executor.E1: an attempt ends once, when its code settles or at the end of its grace
+ * period.
+ * Not here: untrusted code (pool/).
+ * @module
+ */
+import { ChurnMap } from "../runtime/memory/churn_map.ts";
+import type { Clock, Timer } from "../runtime/clock.ts";
+import { JsonPart } from "../runtime/json/part.ts";
+import { createContext } from "./attempt/context.ts";
+import { failureOf } from "./attempt/failure.ts";
+import { encodeJson } from "./attempt/json.ts";
+import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
+import type { CodeSpans } from "./attempt/spans.ts";
+import type { ReportsWithSubmit } from "./continuation/submissions.ts";
+import type { HandlerContext } from "../actors/executor/define.ts";
+import { endOf, interrupted, stopped } from "./host/attempt_outcomes.ts";
+import { GRACE_MS, type StopReason } from "./pool/protocol.ts";
+import {
+  type AttemptOrder,
+  type AttemptOutcome,
+  RESULT_CHARS_MAX,
+} from "../actors/executor/port.ts";
+
+/**
+ * Code that runs inline. `text` is the payload as written, `queue` the job's, undefined when its owner did not send it;
+ * a `JsonPart` as result is stored unchanged.
+ */
+export type InlineRun = (
+  ctx: HandlerContext,
+  payload: unknown,
+  text: string,
+  queue?: string,
+) => unknown;
+
+/** A trusted handler and its limits. */
+export interface InlineCode {
+  readonly run: InlineRun;
+  readonly timeoutMs: number | null;
+  /** Between its signal and its end; absent: {@link GRACE_MS}. */
+  readonly graceMs?: number | undefined;
+  readonly bigint?: BigIntChoice;
+}
+
+/** An attempt under way. */
+interface InlineAttempt {
+  readonly order: AttemptOrder;
+  readonly timeoutMs: number | null;
+  readonly graceMs: number;
+  /** Created when the handler reads its signal, or is to stop. */
+  controller: AbortController | null;
+  reason: StopReason | null;
+  timer: Timer | null;
+  /** Lines of this turn of the event loop, reported together. */
+  lines: string[];
+  /** The outcome since its handler called `ctx.postpone`; null: it has not. */
+  postponed: AttemptOutcome | null;
+}
+
+/** Runs inline attempts. */
+export class InlineRunner {
+  readonly #reports: ReportsWithSubmit;
+  readonly #clock: Clock;
+  readonly #spans: CodeSpans | undefined;
+  readonly #attempts = new ChurnMap<string, InlineAttempt>();
+
+  constructor(
+    { reports, clock, spans }: {
+      readonly reports: ReportsWithSubmit;
+      readonly clock: Clock;
+      /** Absent: tracing is off. */
+      readonly spans?: CodeSpans | undefined;
+    },
+  ) {
+    this.#reports = reports;
+    this.#clock = clock;
+    this.#spans = spans;
+  }
+
+  /** Attempts under way. */
+  get load(): number {
+    return this.#attempts.size;
+  }
+
+  /** Calls `run` now. */
+  start(order: AttemptOrder, code: InlineCode): void {
+    const { timeoutMs, graceMs = GRACE_MS } = code;
+    const attempt: InlineAttempt = {
+      order,
+      timeoutMs,
+      graceMs,
+      controller: null,
+      reason: null,
+      timer: null,
+      lines: [],
+      postponed: null,
+    };
+    this.#attempts.set(order.key.token, attempt);
+    if (timeoutMs !== null) {
+      attempt.timer = this.#clock.after(timeoutMs, () => this.#stop(attempt, "timeout"));
+    }
+    const call = () => void this.#call(attempt, code);
+    if (this.#spans === undefined) call();
+    // Also for one that is not traced, because the present turn of the event loop may belong to another trace.
+    else this.#spans.within(order.trace?.parent, call);
+  }
+
+  /** Tells whether the token was an inline attempt's; if so, asks it to stop. */
+  abort(token: string, reason: "cancelled" | "drain"): boolean {
+    const attempt = this.#attempts.get(token);
+    if (attempt) this.#stop(attempt, reason);
+    return attempt !== undefined;
+  }
+
+  /** Ends every attempt as `interrupted`; their code is asked to stop. */
+  close(): void {
+    for (const attempt of this.#attempts.values()) {
+      const { controller } = attempt;
+      this.#end(attempt, interrupted("the node stops"));
+      controller?.abort(new DOMException("the node stops", "AbortError"));
+    }
+  }
+
+  /** Never rejects. */
+  async #call(attempt: InlineAttempt, { run, bigint }: InlineCode): Promise<void> {
+    let outcome: AttemptOutcome;
+    let log: HandlerContext["log"] | undefined;
+    try {
+      const text = attempt.order.payload;
+      const ctx = this.#contextOf(attempt, bigint);
+      log = ctx.log;
+      const payload = parseForeignJson({ text, what: "the payload", bigint, log });
+      const value = await run(ctx, payload, text, attempt.order.submitter?.queue);
+      const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
+      const result = value instanceof JsonPart ? value.text : encodeJson(value, options);
+      outcome = { kind: "ok", result };
+    } catch (error) {
+      outcome = failureOf(error, { log, nowMs: this.#clock.wallMs() });
+    }
+    this.#end(attempt, endOf(attempt.postponed ?? outcome, attempt));
+  }
+
+  /** The handler's `ctx`; after the attempt's end its calls have no effect. */
+  #contextOf(attempt: InlineAttempt, bigint: BigIntChoice): HandlerContext {
+    const { key, fence, scheduledForMs, checkpoint, steps, parents, run, trace } = attempt.order;
+    const { jobId, attempt: number } = key;
+    const reports = this.#reports;
+    const live = () => this.#attempts.get(key.token) === attempt;
+    const durable = <Kept>(keep: () => Promise<Kept>): Promise<Kept> =>
+      live() ? keep() : Promise.reject(new Error("the attempt is over"));
+    const facts = {
+      jobId,
+      attempt: number,
+      fence,
+      scheduledForMs,
+      checkpoint,
+      steps,
+      parents,
+      run,
+    };
+    return createContext(facts, {
+      signal: () => (attempt.controller ??= new AbortController()).signal,
+      spans: trace && this.#spans,
+      bigint,
+      now: () => this.#clock.wallMs(),
+      sink: {
+        progress: (percent) => live() && reports.progress(key, percent),
+        log: (line) => live() && this.#log(attempt, line),
+        step: (...step) => durable(() => reports.step(key, ...step)),
+        checkpoint: (value) => durable(() => reports.checkpoint(key, value)),
+        submit: (call) => durable(() => reports.submit(key, call)),
+        postpone: (outcome) => attempt.postponed = outcome,
+      },
+    });
+  }
+
+  /** Lines of one turn are one report: a program may log thousands at once. */
+  #log(attempt: InlineAttempt, line: string): void {
+    if (attempt.lines.push(line) === 1) queueMicrotask(() => this.#reportLines(attempt));
+  }
+
+  #reportLines(attempt: InlineAttempt): void {
+    if (attempt.lines.length > 0) this.#reports.log(attempt.order.key, attempt.lines.splice(0));
+  }
+
+  /** Fires the signal and starts the grace period. */
+  #stop(attempt: InlineAttempt, reason: StopReason): void {
+    if (attempt.reason !== null) return;
+    attempt.reason = reason;
+    attempt.timer?.cancel();
+    attempt.timer = this.#clock.after(
+      attempt.graceMs,
+      () => this.#end(attempt, stopped(reason, attempt.timeoutMs)),
+    );
+    attempt.controller ??= new AbortController();
+    attempt.controller.abort(new DOMException(`the attempt is to stop: ${reason}`, "AbortError"));
+  }
+
+  /** Reports the one outcome (executor.E1). */
+  #end(attempt: InlineAttempt, outcome: AttemptOutcome): void {
+    const { key } = attempt.order;
+    if (this.#attempts.get(key.token) !== attempt) return;
+    this.#attempts.delete(key.token);
+    attempt.timer?.cancel();
+    this.#reportLines(attempt);
+    this.#reports.ended(key, outcome);
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Options: the settings and dependencies of an executor.
+ * @module
+ */
+import type { Clock } from "../runtime/clock.ts";
+import type { ReadSubmission } from "../actors/continuation/submit_call.ts";
+import type { CodeSpans } from "./attempt/spans.ts";
+import type { HandlerPermissions } from "../actors/executor/define.ts";
+import type { NamedSecret } from "../actors/secret/source.ts";
+import type { EgressSettings } from "../runtime/http/proxy.ts";
+import type { InlineRun } from "./inline.ts";
+import type { AttemptOrder } from "../actors/executor/port.ts";
+
+/** The operator's settings. */
+export interface ExecutorOptions {
+  /** The folder of handler files; a missing one counts as empty, and is reported. */
+  readonly handlersDir: string;
+  /** The maximum permissions of any handler; null: no maximum. See catalog/permissions.ts for the rule. */
+  readonly permissionsCap: HandlerPermissions | null;
+  /** Handlers that may run in the node's process although there is a cap. */
+  readonly inlineAllowed: readonly string[];
+  /** Workers that share the load of handlers with equal permissions, over all hosts. 0: handlers are described, none is run. */
+  readonly workers: number;
+  /** Attempts that may each have a worker to themselves at once. */
+  readonly dedicatedWorkers: number;
+  /** V8's bound on the heap of each worker, MiB. */
+  readonly heapMiB: number;
+  /** Programs that `command` jobs may run: exact names or absolute paths. */
+  readonly commandAllow: readonly string[];
+  /** Allows `http` jobs to reach private, loopback and link-local addresses. */
+  readonly httpAllowPrivate: boolean;
+  /** Whether `http` jobs go through a proxy; absent: the defaults. */
+  readonly egress?: EgressSettings;
+  /** Secrets that payloads of `http` and `command` jobs may name; absent: none. */
+  readonly secrets?: Readonly<Record<string, NamedSecret>>;
+  /**
+   * Handlers of the program's own, `orrery.…`: they run inline whatever the number of workers, and are not listed.
+   * Absent: none.
+   */
+  readonly own?: ReadonlyMap<string, InlineRun>;
+  /** The node's name and instance id, for logs and for requests. */
+  readonly node: string;
+  readonly boot: string;
+}
+
+/** Levels of the log. */
+export type LogLevel = "debug" | "info" | "warn" | "error";
+/** Writes one line to the node's log. */
+export type LogLine = (level: LogLevel, message: string, fields: Record<string, unknown>) => void;
+
+/** The dependencies of an executor. */
+export interface ExecutorEnv {
+  readonly clock: Clock;
+  readonly log: LogLine;
+  /** A due attempt is passed to its handler, or to a worker. Must not throw. */
+  readonly began?: ((order: AttemptOrder) => void) | undefined;
+  /** Other handlers are in use, or the same with other code. */
+  readonly loaded?: (() => void) | undefined;
+  /** Jobs that wait for a worker may get one now. */
+  readonly vacancy?: (() => void) | undefined;
+  /** Absent: tracing is off. */
+  readonly spans?: CodeSpans | undefined;
+  /** Parses submissions of handlers; absent: they can submit nothing. */
+  readonly readSubmission?: ReadSubmission | undefined;
+}

@@ -1,0 +1,109 @@
+/**
+ * Events: the input and the effects of the pool scheduler, and the format of orders for hosts.
+ * @module
+ */
+import type { PlacedHandler } from "../catalog/profiles.ts";
+import type { AttemptKey, AttemptOrder, StartingJob } from "../../actors/executor/port.ts";
+import type { HostExit } from "./host_process.ts";
+import {
+  type AttemptReport,
+  GRACE_MS,
+  type HostCommand,
+  type HostEvent,
+  type Profile,
+  type WireOrder,
+} from "./protocol.ts";
+
+/** Input of the pool scheduler. */
+export type PoolEvent =
+  | { readonly kind: "order"; readonly order: AttemptOrder; readonly handler: PlacedHandler }
+  /** A job is about to start, and needs a worker; answered at once by the effect `claimed`. */
+  | { readonly kind: "claim"; readonly job: StartingJob; readonly handler: PlacedHandler }
+  /** This job, which was sent back for lack of a worker, is woken: it gets the one that is held for such jobs. */
+  | { readonly kind: "recall"; readonly jobId: string; readonly name: string }
+  /** The job does not need the worker that it claimed. */
+  | { readonly kind: "release"; readonly jobId: string }
+  /** The time of a `timer` effect is over. */
+  | { readonly kind: "late"; readonly ticket: number }
+  | {
+    readonly kind: "abort";
+    readonly token: string;
+    readonly reason: "cancelled" | "drain";
+  }
+  | {
+    readonly kind: "answer";
+    readonly ticket: number;
+    readonly request: number;
+    readonly problem: string | null;
+    readonly id?: string;
+  }
+  | { readonly kind: "host-up"; readonly host: number }
+  | { readonly kind: "host-said"; readonly host: number; readonly batch: readonly HostEvent[] }
+  | { readonly kind: "host-down"; readonly host: number; readonly exit: HostExit }
+  /** These profiles are about to replace all others; `fresh`: in new hosts, `count` of them. */
+  | {
+    readonly kind: "prepare";
+    readonly profiles: readonly Profile[];
+    readonly fresh: boolean;
+    readonly count: number;
+  }
+  /** They have: new attempts use no others. */
+  | { readonly kind: "retain"; readonly profiles: readonly Profile[] }
+  /** End everything. */
+  | { readonly kind: "close" };
+
+/** Effects, in order. */
+export type PoolEffect =
+  | {
+    readonly kind: "start";
+    readonly host: number;
+    readonly solo: boolean;
+    /** Its one job has probably ended a process before: it gets only processor time that others don't need. */
+    readonly lowPriority: boolean;
+    readonly delayMs: number;
+  }
+  | { readonly kind: "send"; readonly host: number; readonly command: HostCommand }
+  | { readonly kind: "stop"; readonly host: number }
+  | {
+    readonly kind: "report";
+    readonly ticket: number;
+    readonly key: AttemptKey;
+    readonly report: AttemptReport;
+  }
+  /** The answer to a claim: a worker is held, one may come soon (`decided` follows), or the job is sent back. */
+  | { readonly kind: "claimed"; readonly answer: "granted" | "waits" | "refused" }
+  /** The job's claim waits no longer. */
+  | { readonly kind: "decided"; readonly jobId: string }
+  /** Jobs that were sent back may get a worker now. */
+  | { readonly kind: "vacancy" }
+  /** Answer with `late` after the time for which a job may wait for a worker with its slot. */
+  | { readonly kind: "timer"; readonly ticket: number }
+  /** The requested profiles are ready. */
+  | { readonly kind: "warm" };
+
+/** `order` in the form for hosts, with defaults from its handler. */
+export function wireOrderOf(
+  order: AttemptOrder,
+  { ticket, handler, profile }: { ticket: number; handler: PlacedHandler; profile: Profile },
+): WireOrder {
+  return {
+    ticket,
+    jobId: order.key.jobId,
+    attempt: order.key.attempt,
+    name: handler.info.name,
+    moduleUrl: handler.url,
+    profile: profile.id,
+    payload: order.payload,
+    timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
+    graceMs: handler.info.graceMs ?? GRACE_MS,
+    scheduledForMs: order.scheduledForMs,
+    fence: order.fence,
+    checkpoint: order.checkpoint,
+    steps: [...order.steps],
+    exclusive: profile.exclusive === true,
+    ...(order.beginByMs !== undefined && { beginByMs: order.beginByMs }),
+    ...(order.parents !== undefined && { parents: order.parents }),
+    ...(order.run !== undefined && { run: order.run }),
+    ...(order.trace !== undefined && { traceparent: order.trace.parent }),
+  };
+}

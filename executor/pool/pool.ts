@@ -1,0 +1,277 @@
+/**
+ * Pool: the driver of the pool scheduler: host processes, reports, and the answers to durable reports.
+ * @module
+ */
+import type { Clock, Timer } from "../../runtime/clock.ts";
+import { unreachable } from "../../runtime/fault.ts";
+import type { SecretSource } from "../../actors/secret/source.ts";
+import type { ReportsWithSubmit } from "../continuation/submissions.ts";
+import type { PlacedHandler } from "../catalog/profiles.ts";
+import type { HostLimits } from "../host/events.ts";
+import type { LogLine } from "../options.ts";
+import type { AttemptOrder, StartingJob } from "../../actors/executor/port.ts";
+import { PoolScheduler } from "./pool_scheduler.ts";
+import type { PoolEffect, PoolEvent } from "./events.ts";
+import { HostProcess } from "./host_process.ts";
+import type { Project } from "../project/project.ts";
+import type { Profile } from "./protocol.ts";
+
+export interface PoolParts {
+  readonly reports: ReportsWithSubmit;
+  readonly clock: Clock;
+  readonly log: LogLine;
+  /** Workers per profile that share the load, over all hosts. */
+  readonly workers: number;
+  /** Attempts that may each have a worker to themselves at once. */
+  readonly dedicatedWorkers: number;
+  readonly heapMiB: number;
+  /** Jobs that wait for a worker may get one now. */
+  readonly vacancy: () => void;
+  /** Removed from what hosts print. */
+  readonly secrets: readonly SecretSource[];
+  /** The project whose packages its handlers import. */
+  readonly project: Project;
+}
+
+/** Hosts of one generation: when one dies, the node still has another. */
+const HOSTS_MAX = 2;
+/** Workers that one host keeps, all profiles together, ~15 MB each; it starts more only for jobs that have none. */
+const WORKERS_MAX = 16;
+/** Workers of one host that only wait for their last attempts to end. */
+const RETIRING_MAX = 8;
+/** Profiles that have workers without demand: 4 × (active + spare) workers leave half of the bound to demand. */
+const WARM_PROFILES_MAX = 4;
+/** Attempts of one worker before it is replaced, which costs ~30 ms of processor time. */
+const RECYCLE_AFTER = 200_000;
+/**
+ * How long a job keeps its slot and its turn while it waits for a worker, ms: enough to start a host. After that it
+ * waits in its queue, so that other jobs can use the slot.
+ */
+const WORKER_WAIT_MS = 1_000;
+
+/** Runs attempts of module handlers in executor-hosts. */
+export class Pool {
+  readonly #parts: PoolParts;
+  readonly #scheduler: PoolScheduler;
+  readonly #processes = new Map<number, HostProcess>();
+  readonly #delayed = new Map<number, Timer>();
+  /** Ends the waiting of claims, by job. */
+  readonly #undecided = new Map<string, PromiseWithResolvers<void>>();
+  readonly #timers = new Set<Timer>();
+  #warmWaiters: (() => void)[] = [];
+  readonly #closeWaiters: (() => void)[] = [];
+
+  constructor(parts: PoolParts) {
+    this.#parts = parts;
+    this.#scheduler = new PoolScheduler(parts);
+  }
+
+  /** Attempts accepted and not ended. */
+  get load(): number {
+    return this.#scheduler.load;
+  }
+
+  /** See {@link SandboxWorkers.claim}. */
+  claim(job: StartingJob, handler: PlacedHandler): boolean | Promise<void> {
+    const effects = this.#step({ kind: "claim", job, handler });
+    const { answer } = effects.find((effect) => effect.kind === "claimed") ?? {};
+    if (answer !== "waits") return answer === "granted";
+    const decision = this.#undecided.get(job.jobId) ?? Promise.withResolvers<void>();
+    this.#undecided.set(job.jobId, decision);
+    return decision.promise;
+  }
+
+  /** See {@link SandboxWorkers.recall}. */
+  recall({ jobId, name }: Omit<StartingJob, "exclusive">): void {
+    this.#step({ kind: "recall", jobId, name });
+  }
+
+  /** See {@link SandboxWorkers.release}. */
+  release(jobId: string): void {
+    if (this.#scheduler.hasClaim(jobId)) this.#step({ kind: "release", jobId });
+  }
+
+  /** See {@link SandboxWorkers.shortageOf}. */
+  shortageOf(name: string): string | null {
+    return this.#scheduler.shortageOf(name);
+  }
+
+  /** Runs a due attempt. */
+  run(order: AttemptOrder, handler: PlacedHandler): void {
+    this.#step({ kind: "order", order, handler });
+  }
+
+  /** Stops an attempt; unknown tokens are ignored. */
+  abort(token: string, reason: "cancelled" | "drain"): void {
+    this.#step({ kind: "abort", token, reason });
+  }
+
+  /**
+   * Starts `profiles` beside the running ones, with `fresh` all of them in new processes; resolves when their first
+   * workers are up.
+   */
+  prepare(profiles: readonly Profile[], { fresh }: { readonly fresh: boolean }): Promise<void> {
+    return new Promise((resolve) => {
+      this.#warmWaiters.push(resolve);
+      const count = Math.min(HOSTS_MAX, this.#parts.workers);
+      this.#step({ kind: "prepare", profiles, fresh, count });
+    });
+  }
+
+  /** From now on, attempts only use these profiles; the others end with their last attempt. */
+  retain(profiles: readonly Profile[]): void {
+    this.#step({ kind: "retain", profiles });
+  }
+
+  /** Ends all attempts and hosts. Idempotent. */
+  async close(): Promise<void> {
+    this.#step({ kind: "close" });
+    for (const timer of [...this.#delayed.values(), ...this.#timers]) timer.cancel();
+    this.#warmed();
+    if (this.#processes.size > 0) {
+      await new Promise<void>((ended) => this.#closeWaiters.push(ended));
+    }
+  }
+
+  #step(event: PoolEvent): readonly PoolEffect[] {
+    const effects = this.#scheduler.step(event);
+    for (const effect of effects) this.#perform(effect);
+    return effects;
+  }
+
+  #perform(effect: PoolEffect): void {
+    switch (effect.kind) {
+      case "send":
+        return this.#processes.get(effect.host)?.send(effect.command);
+      case "report":
+        return this.#report(effect);
+      case "start":
+        return this.#start(effect);
+      case "stop":
+        this.#delayed.get(effect.host)?.cancel();
+        this.#delayed.delete(effect.host);
+        return this.#processes.get(effect.host)?.kill();
+      case "claimed":
+        return;
+      case "decided":
+        this.#undecided.get(effect.jobId)?.resolve();
+        return void this.#undecided.delete(effect.jobId);
+      case "vacancy":
+        return this.#parts.vacancy();
+      case "timer": {
+        const timer = this.#parts.clock.after(WORKER_WAIT_MS, () => {
+          this.#timers.delete(timer);
+          this.#step({ kind: "late", ticket: effect.ticket });
+        });
+        return void this.#timers.add(timer);
+      }
+      case "warm":
+        return this.#warmed();
+      default:
+        unreachable(effect);
+    }
+  }
+
+  /** Passes a report to the node; durable ones are answered when they are stored. */
+  #report({ ticket, key, report }: PoolEffect & { kind: "report" }): void {
+    const { reports } = this.#parts;
+    switch (report.kind) {
+      case "ended":
+        return reports.ended(key, report.outcome);
+      case "progress":
+        return reports.progress(key, report.percent);
+      case "log":
+        return reports.log(key, report.lines);
+      case "step":
+        return this.#answer(
+          reports.step(key, report.name, report.result, report.turn, report.effects),
+          {
+            ticket,
+            request: report.request,
+          },
+        );
+      case "checkpoint":
+        return this.#answer(reports.checkpoint(key, report.value), {
+          ticket,
+          request: report.request,
+        });
+      case "submit":
+        return this.#answer(reports.submit(key, report.call), {
+          ticket,
+          request: report.request,
+        });
+      default:
+        unreachable(report);
+    }
+  }
+
+  /** Sends the attempt the result of its durable report. */
+  #answer(
+    kept: Promise<string | void>,
+    { ticket, request }: { ticket: number; request: number },
+  ): void {
+    kept.then(
+      (id) => this.#step({ kind: "answer", ticket, request, problem: null, ...(id && { id }) }),
+      (error) => {
+        const problem = error instanceof Error ? error.message : String(error);
+        this.#step({ kind: "answer", ticket, request, problem });
+      },
+    );
+  }
+
+  /** Starts a host's process now or later; until then it can be stopped like any other, or started at once. */
+  #start(start: PoolEffect & { kind: "start" }): void {
+    const { host, delayMs } = start;
+    this.#delayed.get(host)?.cancel();
+    this.#delayed.delete(host);
+    if (delayMs === 0) return this.#launch(start);
+    this.#delayed.set(
+      host,
+      this.#parts.clock.after(delayMs, () => {
+        this.#delayed.delete(host);
+        this.#launch(start);
+      }),
+    );
+  }
+
+  #launch({ host, solo, lowPriority }: PoolEffect & { kind: "start" }): void {
+    const { clock, log, project, secrets } = this.#parts;
+    const process = new HostProcess({ ...this.#limits(solo), lowPriority }, {
+      clock,
+      project,
+      output: { clock, log, secrets },
+      listener: {
+        up: () => this.#step({ kind: "host-up", host }),
+        reported: (batch) => this.#step({ kind: "host-said", host, batch }),
+        down: (exit) => {
+          this.#processes.delete(host);
+          log("debug", "executor-host ended", { event: "executor.host-ended", host, ...exit });
+          this.#step({ kind: "host-down", host, exit });
+          if (this.#processes.size > 0) return;
+          for (const ended of this.#closeWaiters.splice(0)) ended();
+        },
+      },
+    });
+    this.#processes.set(host, process);
+  }
+
+  /** The attempts of a solo host share one worker, unless they are exclusive or block it. */
+  #limits(solo: boolean): HostLimits {
+    const { workers, heapMiB } = this.#parts;
+    const active = Math.ceil(workers / Math.min(HOSTS_MAX, workers));
+    return {
+      size: solo ? { active: 1, spare: 0 } : { active, spare: 1 },
+      workersMax: WORKERS_MAX,
+      retiringMax: RETIRING_MAX,
+      warmProfilesMax: WARM_PROFILES_MAX,
+      recycleAfter: RECYCLE_AFTER,
+      heapMiB,
+      solo,
+    };
+  }
+
+  /** Resolves the promises that wait for a generation to be warm. */
+  #warmed(): void {
+    for (const resolve of this.#warmWaiters.splice(0)) resolve();
+  }
+}

@@ -1,0 +1,288 @@
+/**
+ * Protocol: the messages between the node and its executor-hosts, and between a host and its workers.
+ *
+ * Intuition: node and host exchange JSON in batched frames; host and worker exchange structured clones, many commands
+ * per message. A `ticket` names an attempt between node and host; a slot and its sequence number name it between host
+ * and worker. Data from a worker is untrusted: {@link isAttemptReport}.
+ *
+ * Not here: framing (frames.ts), delivery (channel.ts, host/worker_link.ts).
+ * @module
+ */
+import { INSTANT_MS_END } from "../../runtime/instant.ts";
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { HandlerCode } from "../catalog/handler_code.ts";
+import type { RawDescription } from "../catalog/description.ts";
+import type { PermissionSet } from "../catalog/permissions.ts";
+import { isErrorReport } from "../attempt/error_report.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { POSTPONED_NAME } from "../../actors/continuation/postponement.ts";
+import { SUBMITTED_ACTORS_MAX } from "../../actors/continuation/submission.ts";
+import {
+  SUBMIT_REQUEST_CHARS_MAX,
+  type SubmitCall,
+} from "../../actors/continuation/submit_call.ts";
+import {
+  type AttemptOutcome,
+  CHECKPOINT_CHARS_MAX,
+  type ErrorReport,
+  type KeptStep,
+  RESULT_CHARS_MAX,
+  type StepEffects,
+} from "../../actors/executor/port.ts";
+
+/** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
+export const GRACE_MS = 5_000;
+/** A host's exit code when memory outside of V8's bound ran out; V8's own abort is a signal. */
+export const EXIT_MEMORY = 86;
+
+/** An attempt in the form for hosts. */
+export interface WireOrder {
+  readonly ticket: number;
+  readonly jobId: string;
+  readonly attempt: number;
+  /** The handler's name. */
+  readonly name: string;
+  /** The handler's file: errors that belong to no attempt are assigned to it by their stack. */
+  readonly moduleUrl: string;
+  /** The profile whose workers may run it. */
+  readonly profile: string;
+  readonly payload: string;
+  readonly timeoutMs: number | null;
+  /** From its signal until its end, whatever it does. */
+  readonly graceMs: number;
+  readonly scheduledForMs: number;
+  readonly fence: number;
+  readonly checkpoint: string;
+  readonly steps: readonly KeptStep[];
+  /** It needs a worker of its own. */
+  readonly exclusive: boolean;
+  /** It must not begin from then on (ms, wall clock). */
+  readonly beginByMs?: number;
+  readonly parents?: string;
+  /** The number of the job's run from scratch; absent: the first. */
+  readonly run?: number;
+  /** W3C traceparent of the attempt's span; absent: it is not traced. */
+  readonly traceparent?: string;
+}
+
+/** Handlers that may share workers, and the permissions of those workers. */
+export interface Profile {
+  readonly id: string;
+  readonly permissions: PermissionSet;
+  readonly modules: readonly { readonly name: string; readonly url: string }[];
+  /** The code of all of them. */
+  readonly code: HandlerCode;
+  /** Set if it has just one handler of that profile: it has workers only on demand, and is replaced together with it. */
+  readonly partOf?: string;
+  /** Each of its attempts has a worker to itself; absent: no. */
+  readonly exclusive?: boolean;
+}
+
+/** Why an attempt is to stop. */
+export type StopReason = "timeout" | "cancelled" | "drain";
+
+/**
+ * What an attempt is suspected of: blocking its worker, using up the host's memory, memory growth that led to its
+ * eviction, or ending its worker.
+ */
+export type Suspicion = "stall" | "memory" | "eviction" | "crash";
+
+/** Node → host. */
+export type HostCommand =
+  | { readonly kind: "load"; readonly profiles: readonly Profile[] }
+  /** No more attempts come for these profiles: each ends with its last one. */
+  | { readonly kind: "unload"; readonly profiles: readonly string[] }
+  /** Jobs wait until so many workers of the profile are up; 0: none does any more. */
+  | { readonly kind: "want"; readonly profile: string; readonly count: number }
+  | { readonly kind: "run"; readonly order: WireOrder }
+  | { readonly kind: "abort"; readonly ticket: number; readonly reason: "cancelled" | "drain" }
+  /** The result of a durable report; `problem`: it was not stored. `id`: of the submitted job. */
+  | {
+    readonly kind: "answer";
+    readonly ticket: number;
+    readonly request: number;
+    readonly problem: string | null;
+    readonly id?: string;
+  }
+  /**
+   * Describe these files; each is reported before it is imported. `alone`: with the long time-outs. `cap`: the maximum
+   * permissions of any file.
+   */
+  | {
+    readonly kind: "describe";
+    readonly urls: readonly string[];
+    readonly alone: boolean;
+    readonly cap: PermissionSet | null;
+  }
+  | { readonly kind: "ping" };
+
+/** Host → node. */
+export type HostEvent =
+  | { readonly kind: "said"; readonly ticket: number; readonly report: AttemptReport }
+  /** The attempt has ended, and its code runs on beside others until it is `gone`. */
+  | { readonly kind: "abandoned"; readonly ticket: number; readonly outcome: AttemptOutcome }
+  | { readonly kind: "gone"; readonly tickets: readonly number[] }
+  /** A blocked worker was terminated: its thread may run for as long as the process does. */
+  | { readonly kind: "stuck" }
+  /** The first workers of every profile that was loaded are up. */
+  | { readonly kind: "warm" }
+  /** So many workers of the profile are up; `failing`: several starts in a row have failed. */
+  | {
+    readonly kind: "workers";
+    readonly profile: string;
+    readonly ready: number;
+    readonly failing: boolean;
+  }
+  /** These attempts in the host are the likely cause of its coming end; `eviction`: of one that has happened. */
+  | {
+    readonly kind: "suspects";
+    readonly tickets: readonly number[];
+    readonly why: Suspicion;
+  }
+  /** The file is about to be read; ms, wall clock. */
+  | { readonly kind: "describing"; readonly url: string; readonly atMs: number }
+  | { readonly kind: "described"; readonly url: string; readonly result: DescribeResult }
+  | { readonly kind: "describe-ended" }
+  | { readonly kind: "pong" };
+
+/** The result of importing a file in the sandbox. */
+export type DescribeResult =
+  | { readonly kind: "described"; readonly raw: RawDescription; readonly code: HandlerCode }
+  /** `code`: the part that had been read by then. */
+  | { readonly kind: "failed"; readonly error: ErrorReport; readonly code: HandlerCode }
+  /** It took too long to load its imports or to run its top level. */
+  | { readonly kind: "late"; readonly what: "fetch" | "top-level"; readonly afterMs: number };
+
+/** An attempt's report. */
+export type AttemptReport =
+  | { readonly kind: "ended"; readonly outcome: AttemptOutcome }
+  | { readonly kind: "progress"; readonly percent: number }
+  | { readonly kind: "log"; readonly lines: readonly string[] }
+  | {
+    readonly kind: "step";
+    readonly request: number;
+    readonly name: string;
+    readonly result: string;
+    readonly turn?: number;
+    readonly effects?: StepEffects;
+  }
+  | { readonly kind: "checkpoint"; readonly request: number; readonly value: string }
+  | { readonly kind: "submit"; readonly request: number; readonly call: SubmitCall };
+
+/** Host → worker. */
+export type WorkerCommand =
+  | {
+    readonly kind: "start";
+    readonly slot: number;
+    readonly sequence: number;
+    readonly order: WireOrder;
+  }
+  | {
+    readonly kind: "abort";
+    readonly slot: number;
+    readonly sequence: number;
+    readonly reason: StopReason;
+  }
+  /** The attempt has ended: its further reports are refused, except the end of its code. */
+  | { readonly kind: "abandon"; readonly slot: number; readonly sequence: number }
+  | {
+    readonly kind: "answer";
+    readonly slot: number;
+    readonly sequence: number;
+    readonly request: number;
+    readonly problem: string | null;
+    readonly id?: string;
+  };
+
+/** Worker → host: slot, sequence number, report. */
+export type WorkerEvent = readonly [slot: number, sequence: number, report: AttemptReport];
+
+/** A host's message to a worker. */
+export interface ToWorker {
+  readonly commands: readonly WorkerCommand[];
+  /** The worker may send so many more batches of events. */
+  readonly credit: number;
+}
+
+/** Longest text in a report that is not a result: names, messages. */
+const TEXT_CHARS_MAX = 16_384;
+/** Lines in one report; more go in several. */
+export const LOG_LINES_PER_REPORT_MAX = 1_000;
+
+/** Tells whether what a worker sent is a bounded {@link AttemptReport}. */
+export function isAttemptReport(value: unknown): value is AttemptReport {
+  if (!isRecord(value)) return false;
+  switch (value.kind) {
+    case "ended":
+      return isOutcome(value.outcome);
+    case "progress":
+      return typeof value.percent === "number" && value.percent >= 0 && value.percent <= 100;
+    case "log":
+      return Array.isArray(value.lines) && value.lines.length <= LOG_LINES_PER_REPORT_MAX &&
+        value.lines.every((line) => isText(line, TEXT_CHARS_MAX));
+    case "step":
+      return Number.isInteger(value.request) && isText(value.name, TEXT_CHARS_MAX) &&
+        isText(value.result, RESULT_CHARS_MAX) &&
+        (value.turn === undefined || Number.isInteger(value.turn)) &&
+        (value.effects === undefined || isStepEffects(value.effects));
+    case "checkpoint":
+      return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX);
+    case "submit":
+      return Number.isInteger(value.request) && isSubmitCall(value.call);
+    default:
+      return false;
+  }
+}
+
+function isSubmitCall(value: unknown): value is SubmitCall {
+  if (!isRecord(value)) return false;
+  if (value.kind === "unfit") return isText(value.problem, TEXT_CHARS_MAX);
+  return value.kind === "submit" && isText(value.request, SUBMIT_REQUEST_CHARS_MAX) &&
+    isText(value.payload, PAYLOAD_BYTES_MAX) &&
+    (value.step === undefined || isStepUse(value.step, 3));
+}
+
+function isStepEffects(value: unknown): value is StepEffects {
+  if (!isRecord(value)) return false;
+  const { submitted, inner } = value;
+  return Array.isArray(submitted) && submitted.length <= SUBMITTED_ACTORS_MAX &&
+    submitted.every((call) => isSubmitCall(call) && call.kind === "submit") &&
+    Array.isArray(inner) && inner.length <= JOURNAL_LINES_MAX &&
+    inner.every((use) => isStepUse(use, 2));
+}
+
+/** Tells whether `value` is a step's name followed by numbers, `length` items in all. */
+function isStepUse(value: unknown, length: number): boolean {
+  return Array.isArray(value) && value.length === length && isText(value[0], TEXT_CHARS_MAX) &&
+    value.slice(1).every(Number.isInteger);
+}
+
+/** Workers only report success, error and postponement; the host decides all other outcomes. */
+function isOutcome(value: unknown): value is AttemptOutcome {
+  if (!isRecord(value)) return false;
+  if (value.kind === "ok") {
+    return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined;
+  }
+  if (value.kind === "interrupted") {
+    return value.begun === undefined && value.noWorker === undefined &&
+      isMoment(value.postponedToMs) && isRecord(value.error) &&
+      value.error.name === POSTPONED_NAME &&
+      isText(value.error.message, TEXT_CHARS_MAX) && value.error.stack === undefined;
+  }
+  return value.kind === "error" && isErrorReport(value.error) &&
+    typeof value.retryable === "boolean" &&
+    (value.retryAfterMs === undefined || typeof value.retryAfterMs === "number") &&
+    (value.retryNoSooner === undefined || value.retryNoSooner === true);
+}
+
+function isMoment(value: unknown): boolean {
+  return Number.isInteger(value) && Number(value) >= 0 && Number(value) < INSTANT_MS_END;
+}
+
+function isText(value: unknown, charsMax: number): boolean {
+  return typeof value === "string" && value.length <= charsMax;
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
+}

@@ -1,0 +1,19 @@
+/**
+ * Reports: intercepts the ends of attempts before the receiver of the reports.
+ * @module
+ */
+import type { AttemptReports } from "../actors/executor/port.ts";
+
+/** Wraps `reports`, with ends passed to `ended` instead. */
+export function withEnds(
+  reports: AttemptReports,
+  ended: AttemptReports["ended"],
+): AttemptReports {
+  return {
+    progress: (key, percent) => reports.progress(key, percent),
+    log: (key, lines) => reports.log(key, lines),
+    step: (...step) => reports.step(...step),
+    checkpoint: (key, value) => reports.checkpoint(key, value),
+    ended,
+  };
+}

@@ -1,0 +1,339 @@
+/**
+ * Client: the API as typed calls, for Deno, Node and browsers.
+ *
+ * Intuition: whoever submits a job knows its handler. Give the handlers' types once, and payloads are checked and
+ * results typed; no code of theirs is loaded.
+ *
+ *     type Handlers = { "send-invoice": typeof import("./handlers/send_invoice.ts") };
+ *     const client = createClient<Handlers>({ url: "http://127.0.0.1:8080" });
+ *     const job = await client.submit("send-invoice", { customer: "c-17", cents: 4200 });
+ *     const { charge } = await job.result();
+ *
+ * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and imports nothing outside of `client/`.
+ * client.C2. A submission that is repeated because its answer was lost makes no second job.
+ *
+ * Not here: what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
+ * @module
+ */
+import { type Query, segment, withQuery } from "./client/address.ts";
+import { type Backup, openBackup } from "./client/backup.ts";
+import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
+import { RefusedError } from "./client/failures.ts";
+import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox.ts";
+import { follow } from "./client/event_source.ts";
+import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_handle.ts";
+import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
+import { newJobId, newKey } from "./client/random_key.ts";
+import { Requester, type RequesterOptions } from "./client/requester.ts";
+import { type Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
+import type {
+  HandlerSource,
+  HistoryQuery,
+  Job,
+  JobCounts,
+  JobEvent,
+  JobHistory,
+  Page,
+  PayloadOf,
+  ResultOf,
+  Sendable,
+  SubmitOptions,
+} from "./client/shapes.ts";
+
+export {
+  JobNotCompletedError,
+  RefusedError,
+  UnreachableError,
+  UnsendableError,
+} from "./client/failures.ts";
+export type { Query } from "./client/address.ts";
+export type { Backup } from "./client/backup.ts";
+export type { ItemProblem } from "./client/bulk.ts";
+export type { ProblemDocument } from "./client/failures.ts";
+export type {
+  ActionCounts,
+  Alerts,
+  AlertSettings,
+  FailureInbox,
+  MatchingJobs,
+} from "./client/inbox.ts";
+export { JobHandle } from "./client/job_handle.ts";
+export type { CallOptions, Deduplicated } from "./client/job_handle.ts";
+export type { RequesterOptions } from "./client/requester.ts";
+export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
+export type {
+  AsJson,
+  HistoryQuery,
+  Job,
+  JobCounts,
+  JobEvent,
+  JobHistory,
+  JobStateName,
+  JobUpdate,
+  LogPage,
+  Page,
+  Sendable,
+  SubmitOptions,
+} from "./client/shapes.ts";
+
+/** Handlers that nothing is known of: any name, any payload, any result. */
+export type AnyHandlers = Readonly<
+  Record<string, { run(ctx: never, payload: unknown): unknown }>
+>;
+
+/** One of many submissions: as the arguments of `submit`, in one object. */
+export type BulkJob<Handlers> = {
+  [Name in keyof Handlers & string]:
+    & {
+      readonly name: Name;
+      readonly payload: PayloadOf<Handlers[Name]> | Sendable<PayloadOf<Handlers[Name]>>;
+    }
+    & Omit<SubmitOptions, "idempotencyKey" | "signal">;
+}[keyof Handlers & string];
+
+/**
+ * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
+ * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key.
+ */
+export type BulkOutcome =
+  | { readonly kind: "accepted"; readonly job: JobHandle }
+  | { readonly kind: "exists" | "refused"; readonly problem: ItemProblem }
+  | { readonly kind: "unknown"; readonly id: string | null; readonly problem: ItemProblem };
+
+/** One event of all jobs: a change, or that events are missing and what matters is to be read again. */
+export type NodeEvent =
+  | { readonly kind: "job"; readonly id: string; readonly job: JobEvent }
+  | { readonly kind: "reset"; readonly detail: string };
+
+/** Makes a client; it opens no connection before its first call. */
+export function createClient<
+  Handlers extends Readonly<Record<keyof Handlers, HandlerSource>> = AnyHandlers,
+>(options: RequesterOptions): Client<Handlers> {
+  return new Client<Handlers>(options);
+}
+
+/**
+ * The calls. Each rejects with a `RefusedError` (the API says no), an `UnreachableError` (it says nothing), an
+ * `UnsendableError` (it was not asked), or the reason of its signal.
+ */
+export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSource>>> {
+  /** Schedules, by id. */
+  readonly schedules: Schedules;
+  /** Flows, by id. */
+  readonly flows: Flows;
+  /** Queues, by name. */
+  readonly queues: Queues;
+  /** Failed jobs, grouped by error. */
+  readonly failures: FailureInbox;
+  /** Rules and channels of alerts. */
+  readonly alerts: Alerts;
+  /** API keys, by name. */
+  readonly keys: Keys;
+  /** The handlers of the node that is asked. */
+  readonly handlers: NodeHandlers;
+  readonly #requester: Requester;
+
+  constructor(options: RequesterOptions) {
+    this.#requester = new Requester(options);
+    this.schedules = new Schedules(this.#requester);
+    this.flows = new Flows(this.#requester);
+    this.queues = new Queues(this.#requester);
+    this.failures = new FailureInbox(this.#requester);
+    this.alerts = new Alerts(this.#requester);
+    this.keys = new Keys(this.#requester);
+    this.handlers = new NodeHandlers(this.#requester);
+  }
+
+  /**
+   * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one. An
+   * own id or a shared key takes the place of the Idempotency-Key.
+   */
+  async submit<Name extends keyof Handlers & string>(
+    name: Name,
+    payload: PayloadOf<Handlers[Name]> | Sendable<PayloadOf<Handlers[Name]>>,
+    options: SubmitOptions = {},
+  ): Promise<JobHandle<PayloadOf<Handlers[Name]>, ResultOf<Handlers[Name]>>> {
+    const { idempotencyKey, signal, ...how } = options;
+    const excludesKey = how.id !== undefined || sharesKey(how);
+    const key = idempotencyKey ?? (excludesKey ? undefined : newKey());
+    const bigint = holdsBigInt(payload, "payload");
+    const request = {
+      ...{ method: "POST", path: "/job", json: { name, payload, ...how } } as const,
+      headers: { prefer: "return=minimal", ...(key !== undefined && { "idempotency-key": key }) },
+      repeatable: isSafeToRepeat(how),
+      signal,
+    };
+    try {
+      const { body, headers } = await this.#requester.send<Pick<Job, "id" | "warnings">>(request);
+      const deduplicated = headers.get("deduplicated") as Deduplicated | null;
+      const { id, warnings } = body;
+      return new JobHandle(this.#requester, id, { bigint, deduplicated, warnings });
+    } catch (error) {
+      const earlier = await this.#accepted(error, { name, payload, id: how.id, signal });
+      if (earlier === undefined) throw error;
+      return new JobHandle(this.#requester, earlier, { bigint, deduplicated: null });
+    }
+  }
+
+  /**
+   * Submits many jobs in their order, with few requests, and tells each one's fate; a job that is refused spoils no
+   * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
+   * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
+   */
+  async submitMany(
+    jobs: readonly BulkJob<Handlers>[],
+    { signal }: CallOptions = {},
+  ): Promise<BulkOutcome[]> {
+    // All before the first is sent: what cannot be written spoils the call, not half of it.
+    const bigints = jobs.map((job, at) => holdsBigInt(job, `jobs[${at}]`));
+    const outcomes: BulkOutcome[] = [];
+    for (let from = 0; from < jobs.length; from = outcomes.length) {
+      if (sharesKey(jobs[from]!)) {
+        outcomes.push(await this.#submitAlone(jobs[from]!, signal));
+        continue;
+      }
+      // Only up to the next job with a shared key, so that later jobs don't overtake it.
+      const items = [];
+      for (let at = from; at < jobs.length && !sharesKey(jobs[at]!); at++) {
+        items.push({ ...jobs[at]!, id: jobs[at]!.id ?? newJobId() });
+      }
+      for (const [at, fate] of (await submitItems(this.#requester, items, signal)).entries()) {
+        const [own, bigint] = [jobs[from + at]!.id != null, bigints[from + at]!];
+        outcomes.push(await this.#outcome(items[at]!, { fate, own, bigint, signal }));
+      }
+    }
+    return outcomes;
+  }
+
+  /** A handle of a job that there is; nothing is asked. `Name` says whose payload and result it has. */
+  job<Name extends keyof Handlers & string>(
+    id: string,
+  ): JobHandle<PayloadOf<Handlers[Name]>, ResultOf<Handlers[Name]>> {
+    return new JobHandle(this.#requester, id);
+  }
+
+  /** A page of jobs; the filter's fields are those of `GET /jobs`. */
+  async jobs(filter: Query = {}): Promise<Page<"jobs", Job>> {
+    const path = withQuery("/jobs", filter);
+    return await this.#requester.call("GET", path);
+  }
+
+  /** All jobs of a filter, to count them or to act on them; nothing is asked yet. */
+  matching(filter: Document): MatchingJobs {
+    return new MatchingJobs(this.#requester, filter);
+  }
+
+  /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
+  async counts({ queue }: { readonly queue?: string | undefined } = {}): Promise<JobCounts> {
+    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue }));
+  }
+
+  /** Throughput, failures, start lag and run times of the last hour, day or week. */
+  async history(query: HistoryQuery = {}): Promise<JobHistory> {
+    const path = withQuery("/history", { ...query });
+    return await this.#requester.call("GET", path);
+  }
+
+  /**
+   * Changes of all jobs from now on, or from behind `after`, the `id` of an event; of those of `filter`, by `queue`,
+   * `name` and `state`. Ends when the signal aborts.
+   */
+  async *events(
+    { after, signal, filter = {} }:
+      & CallOptions
+      & { readonly after?: string | undefined; readonly filter?: Query } = {},
+  ): AsyncGenerator<NodeEvent, void> {
+    const path = withQuery("/events", filter);
+    const options = { path, lastEventId: after, signal };
+    for await (const { event, id, data } of follow(this.#requester, options)) {
+      if (event === "job") yield { kind: "job", id: id ?? "", job: data as unknown as JobEvent };
+      if (event === "reset") yield { kind: "reset", detail: String(data.detail) };
+    }
+  }
+
+  /** Begins to download the node's embedded store. */
+  backup({ signal }: CallOptions = {}): Promise<Backup> {
+    return openBackup(this.#requester, signal);
+  }
+
+  /** A conflict on an id that only we know, or after an answer that was lost, may be the job that we made. */
+  async #outcome(
+    { id, name, payload }: {
+      readonly id: string;
+      readonly name: string;
+      readonly payload: unknown;
+    },
+    { fate, own, bigint, signal }: {
+      readonly fate: BulkItemOutcome;
+      readonly own: boolean;
+      readonly bigint: boolean;
+      readonly signal: AbortSignal | undefined;
+    },
+  ): Promise<BulkOutcome> {
+    if (fate.kind === "refused") return fate;
+    if (fate.kind === "unknown") return { ...fate, id };
+    if (fate.kind === "exists") {
+      const ours = !own || fate.doubtful && await this.#isSame(id, { name, payload, signal });
+      if (!ours) return { kind: "exists", problem: fate.problem };
+    }
+    const warnings = fate.kind === "accepted" ? fate.warnings : undefined;
+    const submission = { bigint, deduplicated: null, warnings };
+    return { kind: "accepted", job: new JobHandle(this.#requester, id, submission) };
+  }
+
+  async #submitAlone(
+    { name, payload, ...how }: BulkJob<Handlers>,
+    signal: AbortSignal | undefined,
+  ): Promise<BulkOutcome> {
+    try {
+      const options = { ...(how as SubmitOptions), ...(signal !== undefined && { signal }) };
+      return { kind: "accepted", job: await this.submit(name, payload, options) };
+    } catch (error) {
+      if (!(error instanceof RefusedError)) throw error;
+      const { problem } = error;
+      return isInDoubt(error)
+        ? { kind: "unknown", id: null, problem }
+        : { kind: "refused", problem };
+    }
+  }
+
+  /**
+   * The id of the job that an attempt without an answer has made, when a repetition finds its id or key taken;
+   * undefined when it is another's.
+   */
+  async #accepted(
+    error: unknown,
+    { id, ...asked }: Submitted & { readonly id: string | undefined },
+  ): Promise<string | undefined> {
+    if (!(error instanceof RefusedError && error.doubtful && error.status === 409)) return;
+    if (error.problem.takenBy !== undefined) return;
+    const taken = id ?? error.problem.id;
+    return typeof taken === "string" && await this.#isSame(taken, asked) ? taken : undefined;
+  }
+
+  /** Tells whether the job is the one that was submitted, by its name and payload. */
+  async #isSame(id: string, { name, payload, signal }: Submitted): Promise<boolean> {
+    const path = `/job/${segment(id)}`;
+    const { body } = await this.#requester.send<Job>({ path, signal, bigint: true });
+    const asked = readJson(writeJson(payload), true);
+    return body.name === name && writeJson(body.payload) === writeJson(asked);
+  }
+}
+
+/** What is known of a submission whose answer is in doubt. */
+interface Submitted {
+  readonly name: string;
+  readonly payload: unknown;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Tells whether the job shares a key with others, which excludes any other name of it. */
+function sharesKey({ unique, debounce, throttle }: SubmitOptions): boolean {
+  return (unique ?? debounce ?? throttle) !== undefined;
+}
+
+/** A repetition counts as a new submission for `debounce`, `throttle`, `replace` and `queue-one`, and may run too. */
+function isSafeToRepeat({ unique, debounce, throttle }: SubmitOptions): boolean {
+  const onConflict = unique?.onConflict ?? "reject";
+  return (debounce ?? throttle) === undefined && (onConflict === "reject" || onConflict === "keep");
+}

@@ -1,0 +1,131 @@
+/**
+ * The failures inbox, commands on many jobs, and the rules and channels of alerts, as calls.
+ * @module
+ */
+import type {
+  AlertChannel,
+  AlertChannelRequest,
+  AlertRule,
+  AlertRuleRequest,
+  FailureGroup,
+  FailureGroups,
+} from "./inbox_types.ts";
+import { type Query, segment, withQuery } from "./address.ts";
+import type { Requester } from "./requester.ts";
+import type { Document } from "./resources.ts";
+
+/** What became of a command on many jobs. */
+export interface ActionCounts {
+  readonly matched: number;
+  readonly done: number;
+  readonly refused: number;
+}
+
+/** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
+export class MatchingJobs {
+  constructor(private readonly requester: Requester, private readonly filter: Document) {}
+
+  /** How many there are. */
+  async count(): Promise<number> {
+    const { all: _, ...filter } = this.filter as Query;
+    for (let sum = 0, query = filter;;) {
+      const { body } = await this.requester.send<{ total: number; cursor: string | null }>({
+        path: withQuery("/jobs/matches", query),
+      });
+      sum += body.total;
+      if (body.cursor === null) return sum;
+      query = { ...filter, cursor: body.cursor };
+    }
+  }
+
+  /** Applies a command to each of them. */
+  async apply(
+    command: "retry" | "cancel" | "purge" | "dismiss" | "restore",
+  ): Promise<ActionCounts> {
+    const sums = { matched: 0, done: 0, refused: 0 };
+    for (let json = this.filter;;) {
+      const { body } = await this.requester.send<ActionCounts & { cursor: string | null }>({
+        method: "POST",
+        path: `/jobs/${segment(command)}`,
+        json,
+      });
+      for (const name of ["matched", "done", "refused"] as const) sums[name] += body[name];
+      if (body.cursor === null) return sums;
+      json = { ...json, cursor: body.cursor };
+    }
+  }
+}
+
+/** Failed jobs, grouped by error. Each call rejects as `Requester.send` does. */
+export class FailureInbox {
+  constructor(private readonly requester: Requester) {}
+
+  /** The groups; the query's fields are those of `GET /failures`. */
+  async list(query: Query = {}): Promise<FailureGroups> {
+    return await this.requester.call("GET", withQuery("/failures", query));
+  }
+
+  /** One group. */
+  async get(id: string): Promise<FailureGroup> {
+    return await this.requester.call("GET", `/failures/${segment(id)}`);
+  }
+
+  /** Raises no alerts for this error for a while; 0 ends the silence. */
+  async silence(
+    id: string,
+    json: { readonly for: string | number; readonly note?: string },
+  ): Promise<FailureGroup> {
+    const path = `/failures/${segment(id)}/silence`;
+    return (await this.requester.send<FailureGroup>({
+      method: "POST",
+      path,
+      json,
+      repeatable: true,
+    })).body;
+  }
+}
+
+/** The rules, or the channels, of alerts. Each call rejects as `Requester.send` does. */
+export class AlertSettings<Asked, Shown> {
+  constructor(private readonly requester: Requester, private readonly what: "rules" | "channels") {}
+
+  /** All of them, those of the configuration file too. */
+  async list(): Promise<readonly Shown[]> {
+    const { body } = await this.requester.send<Record<"rules" | "channels", Shown[]>>({
+      path: `/alerts/${this.what}`,
+    });
+    return body[this.what];
+  }
+
+  /** Creates or replaces one. */
+  async put(name: string, json: Asked): Promise<Shown> {
+    return await this.requester.call("PUT", this.#path(name), json);
+  }
+
+  /** Deletes one. */
+  async delete(name: string): Promise<void> {
+    await this.requester.send({ method: "DELETE", path: this.#path(name) });
+  }
+
+  #path(name: string): string {
+    return `/alerts/${this.what}/${segment(name)}`;
+  }
+}
+
+/** Alerts. Each call rejects as `Requester.send` does. */
+export class Alerts {
+  /** Which events go where. */
+  readonly rules: AlertSettings<AlertRuleRequest, AlertRule>;
+  /** Where they can go. */
+  readonly channels: AlertSettings<AlertChannelRequest, AlertChannel>;
+
+  constructor(private readonly requester: Requester) {
+    this.rules = new AlertSettings(requester, "rules");
+    this.channels = new AlertSettings(requester, "channels");
+  }
+
+  /** Sends a test to a channel: `{delivered, error}`. */
+  async test(channel: string): Promise<Document> {
+    return await this.requester.call("POST", "/alerts/test", { channel });
+  }
+}

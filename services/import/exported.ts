@@ -1,0 +1,93 @@
+/**
+ * Exported: what the API tells of jobs and schedules, as the requests that make them again.
+ *
+ * Intuition: people keep what `list --json` and `schedule get --json` print, and give it to another installation. What the
+ * API adds is left out. A job that has begun is no request: it would do its work twice.
+ * @module
+ */
+import type { Document } from "../../sdk/typescript/client.ts";
+
+/** What the API adds to a schedule that was asked for. */
+const SCHEDULE_STATE_FIELDS: readonly string[] = [
+  ...["state", "pauseNote", "createdAt", "fired", "last", "waiting", "nextAt", "version"],
+  ...["failures", "warnings"],
+];
+
+const ASKED_OF_JOB = [
+  ...["id", "name", "payload", "queue", "priority", "runAt", "retry", "delivery", "tags"],
+];
+const WAITS = ["scheduled", "pending", "retrying"];
+
+/** The items of a page of the API, or `value` alone. */
+export function itemsOfPage(value: unknown, items: "jobs" | "schedules"): readonly unknown[] {
+  const listed = (value as Document | null)?.[items];
+  return Array.isArray(listed) ? listed : [value];
+}
+
+/** Many jobs are made at once, and schedules one by one. */
+const SCHEDULE = "has a schedule: `apply` makes those of a file, `schedule create` makes one";
+
+/** The request that makes an exported job again, or why there is none; any other job is one itself. */
+export function jobRequestOf(job: Document): Document | string {
+  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla } = job;
+  if (createdAt === undefined || maxAttempts === undefined) {
+    return job["schedule"] === undefined ? job : SCHEDULE;
+  }
+  if (!WAITS.includes(String(state))) return `is ${state}: only jobs that wait are submitted again`;
+  return {
+    ...Object.fromEntries(ASKED_OF_JOB.map((name) => [name, job[name]])),
+    ...withUnits(job),
+    ...(expiresAt !== null && { expires: expiresAt }),
+    ...(concurrencyKey !== null && { concurrencyKey }),
+    sla: spansOf(sla as Document, Date.parse(String(runAt))),
+  };
+}
+
+/** The fields of a schedule that were asked for. */
+export function requestFields(schedule: Document): [string, unknown][] {
+  return Object.entries(schedule).filter(([name]) => !SCHEDULE_STATE_FIELDS.includes(name));
+}
+
+/** The request that makes an exported schedule again; any other is one itself. */
+export function scheduleRequestOf(schedule: Document): Document {
+  if (schedule["createdAt"] === undefined) return schedule;
+  const { job, flow } = schedule as { readonly job?: Document; readonly flow?: FlowDocument };
+  return {
+    ...Object.fromEntries(requestFields(schedule)),
+    ...(job !== undefined && { job: jobWithUnits(job) }),
+    ...(flow !== undefined && {
+      flow: {
+        ...flow,
+        jobs: flow.jobs.map((node) => ({ ...node, job: jobWithUnits(node.job) })),
+        ...(flow.callback !== undefined && { callback: jobWithUnits(flow.callback) }),
+      },
+    }),
+  };
+}
+
+interface FlowDocument extends Document {
+  readonly jobs: readonly { readonly job: Document }[];
+  readonly callback?: Document;
+}
+
+function jobWithUnits({ timeout, ...job }: Document): Document {
+  return { ...job, ...withUnits({ ...job, timeout }) };
+}
+
+/** The API tells spans in milliseconds, and warns of short ones that have no unit. */
+function withUnits({ timeout, retention }: Document): Document {
+  const kept = Object.entries(retention as Document).map(([name, ms]) => [name, `${ms}ms`]);
+  return {
+    retention: Object.fromEntries(kept),
+    ...(timeout != null && { timeout: `${timeout}ms` }),
+  };
+}
+
+/** Moments, as spans from the job's time on. */
+function spansOf({ startBy, finishBy, succeedBy }: Document, fromMs: number): Document {
+  const moments = { startWithin: startBy, finishWithin: finishBy, succeedWithin: succeedBy };
+  return Object.fromEntries(
+    Object.entries(moments).filter(([, moment]) => typeof moment === "string")
+      .map(([name, moment]) => [name, `${Math.max(0, Date.parse(String(moment)) - fromMs)}ms`]),
+  );
+}
