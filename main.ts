@@ -95,7 +95,9 @@ function listenTo(signals: Signals): void {
     Deno.addSignalListener(signal, () => signals.stop(signal));
   }
   const wrappers = new WrapperWatch({
-    ...{ clock: systemClock, processes: machineProcesses, pid: Deno.pid },
+    clock: systemClock,
+    processes: machineProcesses,
+    pid: Deno.pid,
     ended: (wrapper, how) => signals.orphaned(wrapper, how),
   });
   Deno.addSignalListener("SIGHUP", () => {
@@ -125,13 +127,17 @@ export function runNode(
   for (const warning of warnings) log("warn", warning, { event: "config.warning" });
   const giveUp = new AbortController();
   const signals = new Signals({
-    ...{ clock: systemClock, log, drainTimeoutMs: config.timings.drainTimeoutMs },
+    clock: systemClock,
+    log,
+    drainTimeoutMs: config.timings.drainTimeoutMs,
     inTerminal: Deno.stdout.isTerminal(),
     actions: signalActions(() => started, giveUp),
   });
   const report = supervised?.join(() => signals.drain());
   const started = startNode({
-    ...{ config, log, traces },
+    config,
+    log,
+    traces,
     siblings: supervised?.ids,
     // One process that drains alone would refuse its share of the requests to the port.
     onDrain: () => report ? report("drain") : signals.drain(),
@@ -162,7 +168,9 @@ async function runProcesses(
   configureLog({ level: config.log.level, service: { version: VERSION, node: config.node.id } });
   const supervisor = driver.superviseProcesses(config, { log, onDrain: () => signals.drain() });
   const signals: Signals = new Signals({
-    ...{ clock: systemClock, log, drainTimeoutMs: config.timings.drainTimeoutMs },
+    clock: systemClock,
+    log,
+    drainTimeoutMs: config.timings.drainTimeoutMs,
     inTerminal: Deno.stdout.isTerminal(),
     actions: {
       drain: () => supervisor.drain(),

@@ -111,7 +111,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
   const others = await orUndo(clusterOf({
-    ...{ config, boot, log, url: served.url },
+    config,
+    boot,
+    log,
+    url: served.url,
     running: () => running(),
     traces: options.traces,
   }));
@@ -216,22 +219,40 @@ function assemble(
   const queues = queueCacheOf(config);
   const recurrences = new Recurrences(calendars.cache.isExcluded);
   const told: ReturnType<typeof notificationsOf> = notificationsOf({
-    ...{ config, clock, store, boot, log, cluster: others },
+    config,
+    clock,
+    store,
+    boot,
+    log,
+    cluster: others,
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
   const { system, dispatcher, lanes, permits } = hostActors({
-    ...{ clock, store, log, slots, recurrences, quotas, traces, feed, cluster: others },
+    clock,
+    store,
+    log,
+    slots,
+    recurrences,
+    quotas,
+    traces,
+    feed,
+    cluster: others,
     claimant: { node: config.node.id as NodeName, boot },
     shards: config.shards,
     subscribers: [metrics?.jobs ?? {}, { changed: (event) => feed.publish(jobChangeOf(event)) }],
     alerts: told.watch,
-    ...{ webhooks: told.webhooks, history: told.history },
+    webhooks: told.webhooks,
+    history: told.history,
   });
   others?.cluster.join(system);
   const guard = openSecurity({ config, clock, log, loadKeys, gateways: others?.gateways, system });
   others?.serve({
-    ...{ dispatcher, permits, queues, calendars: calendars.cache, keys: guard.keys },
+    dispatcher,
+    permits,
+    queues,
+    calendars: calendars.cache,
+    keys: guard.keys,
     drain: () => onDrain?.(),
     mayWork: () => system.mayWork,
   });
@@ -247,21 +268,43 @@ function assemble(
     versions,
   });
   const executor = executorOf({
-    ...{ config, boot, clock, log, dispatcher, metrics, traces, submissions },
-    ...{ own: told.watch.handlers, lanes, retries },
+    config,
+    boot,
+    clock,
+    log,
+    dispatcher,
+    metrics,
+    traces,
+    submissions,
+    own: told.watch.handlers,
+    lanes,
+    retries,
   });
   applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
   if (others !== undefined) pollSettings(queues, { clock, system });
   metrics?.join({
-    ...{ config, store, system, slots, permits, dispatcher, lanes, queues },
-    ...{ cluster: others?.cluster, alerts: told.watch },
+    config,
+    store,
+    system,
+    slots,
+    permits,
+    dispatcher,
+    lanes,
+    queues,
+    cluster: others?.cluster,
+    alerts: told.watch,
   });
   const parts = { clock, system, queues, executor, others, metrics, keys: guard.keys };
   const refusalOf = (lane: string) => permits.refusalOf(lane);
   const made = servicesOf({
     ...parts,
     ...told,
-    ...{ config, feed, recurrences, refusalOf, quotas, calendars: calendars.cache },
+    config,
+    feed,
+    recurrences,
+    refusalOf,
+    quotas,
+    calendars: calendars.cache,
     lanes,
   });
   const services = traces?.services(made) ?? made;
@@ -290,7 +333,9 @@ function gatewayOf(
       secretFiles: config.webhooks.secretsDir !== null,
     },
     api: hasRole(config, "gateway"),
-    ...{ names, publicUrl, ...(hosts !== undefined && { hosts }) },
+    names,
+    publicUrl,
+    ...(hosts !== undefined && { hosts }),
     ...(security !== undefined && { security }),
     ...(audit !== undefined && { audit }),
     ...options.traces?.requests,

@@ -106,7 +106,10 @@ export type Commands = Readonly<Record<string, Command>>;
  */
 export function parseCommand(args: readonly string[]) {
   const { tokens, ...parsed } = parseArgs({
-    ...{ args: [...args], options: FORMS, allowPositionals: true, tokens: true },
+    args: [...args],
+    options: FORMS,
+    allowPositionals: true,
+    tokens: true,
   });
   const counting: Readonly<Record<string, unknown>> = parsed.values;
   const others = tokens.flatMap((token) => {

@@ -177,7 +177,10 @@ function plan(
   if ("run" in command) return { ...program, run: command.run };
   const { next, notes: more = [], ...request } = command.request(operands, values, readText);
   return {
-    ...{ kind: "plan", method: "GET", headers: {}, body: null },
+    kind: "plan",
+    method: "GET",
+    headers: {},
+    body: null,
     ...asking,
     ...request,
     notes: [...notes, ...more],

@@ -67,7 +67,10 @@ export async function exchange(
 export function connect(asking: GlobalArguments, world: World): Client<AnyHandlers> {
   const key = keyOf(asking, world);
   return createClient({
-    ...{ url: nodeUrl(asking.url), fetch: world.fetch, wait: world.wait, bigint: true },
+    url: nodeUrl(asking.url),
+    fetch: world.fetch,
+    wait: world.wait,
+    bigint: true,
     ...(key !== undefined && { key }),
   });
 }

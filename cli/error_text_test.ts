@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { errorBlock, errorLine } from "./error_text.ts";
 
 const refused = {
-  ...{ name: "Error", message: "connect ECONNREFUSED\nagain", code: "ECONNREFUSED" },
+  name: "Error",
+  message: "connect ECONNREFUSED\nagain",
+  code: "ECONNREFUSED",
   details: { port: 5432 },
 };
 const error = {

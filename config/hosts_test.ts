@@ -5,10 +5,12 @@ Deno.test("hosts() accepts names as browsers send them, and one URL", () => {
   const read = (...texts: string[]) => hosts().parse(texts);
   assert.deepEqual(read(), { names: [], publicUrl: null });
   assert.deepEqual(read("Orrery.Example.com", "10.0.0.5:8080", "[FD00::1]"), {
-    ...{ names: ["orrery.example.com", "10.0.0.5:8080", "[fd00::1]"], publicUrl: null },
+    names: ["orrery.example.com", "10.0.0.5:8080", "[fd00::1]"],
+    publicUrl: null,
   });
   assert.deepEqual(read("ops", "https://Example.com:443/orrery/"), {
-    ...{ names: ["ops", "example.com"], publicUrl: "https://example.com/orrery" },
+    names: ["ops", "example.com"],
+    publicUrl: "https://example.com/orrery",
   });
   assert.equal(read("http://localhost:9000/").publicUrl, "http://localhost:9000");
 });

@@ -203,7 +203,9 @@ Deno.test("describeProblems() lists them in one message", () => {
 
 Deno.test("loadKeys() reads the keys again, whatever else is wrong, and never only some of them", () => {
   const key = (name: string, digit: string) => ({
-    ...{ name, sha256: digit.repeat(64), scopes: ["read"] },
+    name,
+    sha256: digit.repeat(64),
+    scopes: ["read"],
   });
   const read = (content: unknown) =>
     loadKeys({ args: [], env: {}, readFile: () => JSON.stringify(content) });

@@ -99,8 +99,12 @@ Deno.test("a key set comes from a file or from a URL that cannot be tampered wit
 Deno.test("tokens have strict defaults", () => {
   assert.deepEqual(securityOf({ jwt: JWT }).jwt, {
     ...JWT,
-    ...{ algorithms: ["RS256", "ES256", "EdDSA"], scopesClaim: "scope", scopePrefix: "orrery:" },
-    ...{ namespacesClaim: null, leewayMs: 30_000, rate: null },
+    algorithms: ["RS256", "ES256", "EdDSA"],
+    scopesClaim: "scope",
+    scopePrefix: "orrery:",
+    namespacesClaim: null,
+    leewayMs: 30_000,
+    rate: null,
   });
   for (const algorithms of [["none"], ["HS256"], []]) {
     const [path] = problemsOf({ jwt: { ...JWT, algorithms } });

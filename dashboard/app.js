@@ -165,7 +165,11 @@ function unescape(text) {
 /** @returns {Page} */
 function context({ path, query, params, view, signal }) {
   return {
-    ...{ path, query, params, view, signal },
+    path,
+    query,
+    params,
+    view,
+    signal,
     head(title, ...aside) {
       document.title = `${title} · Orrery`;
       const heading = el("h1", { tabindex: "-1" }, title);

@@ -72,7 +72,10 @@ export class Loader {
       packages: () => packagesStamp(handlersDir),
       read: (files, listener) =>
         describeInProjects(files, listener, {
-          ...{ clock, heapMiB, cap: this.#rules.cap, signal: this.#ending.signal },
+          clock,
+          heapMiB,
+          cap: this.#rules.cap,
+          signal: this.#ending.signal,
         }),
       explain: readProblem,
     }, () => this.#arrived());
@@ -182,7 +185,8 @@ export class Loader {
       refuse,
     );
     const placement = placeHandlers(handlers.filter((one) => !isInline(one)), {
-      ...{ before: this.#placement, fresh },
+      before: this.#placement,
+      fresh,
       nextId: () => String(++this.#profiles),
     });
     if (refused.size === 0) await pool.prepare(profilesOf(placement), { fresh });
@@ -197,7 +201,9 @@ export class Loader {
     for (const { info: { name, file, warnings = [] }, reduced } of modules.values()) {
       for (const warning of warnings) {
         log("warn", "a handler file may mean something else", {
-          ...{ event: "handlers.warning", file, warning },
+          event: "handlers.warning",
+          file,
+          warning,
         });
       }
       if (reduced.length === 0) continue;
@@ -210,7 +216,9 @@ export class Loader {
     }
     for (const { file, problem, handler } of problems) {
       log("error", "a handler file cannot be used", {
-        ...{ event: "handlers.unusable", file, problem },
+        event: "handlers.unusable",
+        file,
+        problem,
         ...(handler !== null && { still: handler }),
       });
     }

@@ -4,16 +4,16 @@ import type { ExecutorOptions } from "./options.ts";
 import type { Pools } from "./pool/pools.ts";
 
 const OPTIONS: ExecutorOptions = {
-  ...{ handlersDir: "/there/is/no/such/folder", permissionsCap: null, inlineAllowed: [] },
-  ...{
-    workers: 1,
-    dedicatedWorkers: 1,
-    heapMiB: 64,
-    commandAllow: [],
-    httpAllowPrivate: false,
-    node: "n",
-    boot: "b",
-  },
+  handlersDir: "/there/is/no/such/folder",
+  permissionsCap: null,
+  inlineAllowed: [],
+  workers: 1,
+  dedicatedWorkers: 1,
+  heapMiB: 64,
+  commandAllow: [],
+  httpAllowPrivate: false,
+  node: "n",
+  boot: "b",
 };
 
 Deno.test("Loader puts nothing into use once it is closed", async () => {

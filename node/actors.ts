@@ -115,7 +115,11 @@ export function hostActors(options: ActorsOptions): {
   });
   const deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => system.capacityFreed());
   const system: NodeSystem = new NodeSystem({
-    ...{ clock, store, claimant, shards, log },
+    clock,
+    store,
+    claimant,
+    shards,
+    log,
     chance: Math.random,
     admission: new AdmissionByKind({
       [JOB_KIND]: lanes,
@@ -143,7 +147,10 @@ export function hostActors(options: ActorsOptions): {
   const { report } = alerts;
   const beginTrace = traces?.beginTrace;
   const schedules = scheduleParts(system, {
-    ...{ clock, recurrences, report, beginTrace },
+    clock,
+    recurrences,
+    report,
+    beginTrace,
     quotas,
     count: () => quotas.count(),
   });
@@ -153,7 +160,9 @@ export function hostActors(options: ActorsOptions): {
   alerts.register(system, beginTrace);
   webhooks.register(system);
   const permits = permitsOf(system, {
-    ...{ clock, boot: claimant.boot, slots: options.slots },
+    clock,
+    boot: claimant.boot,
+    slots: options.slots,
     call: (to, call) => cluster?.callForClaims(to, call),
   });
   return { system, dispatcher, lanes, permits };
@@ -213,7 +222,10 @@ function dispatcherOf(
   { events, system }: { readonly events: JobEvents; readonly system: () => NodeSystem },
 ): Dispatcher {
   return new Dispatcher({
-    ...{ clock, slots, log, events },
+    clock,
+    slots,
+    log,
+    events,
     system: {
       append: (entry) => system().append(entry),
       journal: (query) => system().journal(query),
@@ -244,7 +256,8 @@ export function scheduleParts(
   },
 ): { readonly behaviour: ScheduleBehaviour; readonly perform: Perform<ScheduleEffect> } {
   const driver = new ScheduleDriver({
-    ...{ clock, refreshQuotas: count },
+    clock,
+    refreshQuotas: count,
     read: (ids) => system.readAll(ids),
     send: (id, message) => system.signal({ kind: SCHEDULE_KIND, id }, message),
     sendToJob: (id, message) => system.signal({ kind: JOB_KIND, id }, message),
@@ -253,7 +266,8 @@ export function scheduleParts(
   const behaviour = scheduleBehaviour(
     (spec, { id, anchorMs }) =>
       new Timetable(recurrences.ifReadable(spec, anchorMs), {
-        ...{ id, jitterMs: spec.jitterMs },
+        id,
+        jitterMs: spec.jitterMs,
         // As before for schedules stored without a `reading`.
         endAtMs: spec.reading === undefined ? null : spec.endAtMs,
       }),

@@ -111,12 +111,21 @@ export class NodeAlerts {
     this.#driver = new AlertDriver({ clock, rules, admission, log, system });
     this.#watch = this.#makeWatch();
     this.#resend = new ResendDriver({
-      ...{ clock, channels, log, system, publicUrl, secrets: SECRET_STORE },
+      clock,
+      channels,
+      log,
+      system,
+      publicUrl,
+      secrets: SECRET_STORE,
       egress: options.egress,
       isOurs: () => this.#watchesForAll,
     });
     const run = deliveryHandler({
-      ...{ clock, channels, publicUrl, secrets: SECRET_STORE, routingKeys: this.#routingKeys },
+      clock,
+      channels,
+      publicUrl,
+      secrets: SECRET_STORE,
+      routingKeys: this.#routingKeys,
       egress: options.egress,
     });
     this.handlers = new Map([[DELIVERY_HANDLER, run]]);

@@ -102,13 +102,16 @@ export function applyQueueSettings(
   const line = laneOf(name);
   const keys = Object.entries(settings.keys ?? {});
   const shared = {
-    ...{ queue: name, version },
+    queue: name,
+    version,
     ...sharedOf(settings, alone),
     perKey: sharedOf(perKey, alone),
     keys: Object.fromEntries(keys.map(([key, own]) => [key, sharedOf(own, alone)])),
   };
   slots.limit(line, {
-    ...{ paused, concurrency, keyConcurrency: perKey.concurrency },
+    paused,
+    concurrency,
+    keyConcurrency: perKey.concurrency,
     laneConcurrency: new Map(keys.map(([key, own]) => [laneOf(name, key), own.concurrency])),
     shared: hasAnyLimit(shared),
   });

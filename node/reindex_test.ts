@@ -64,8 +64,12 @@ function endedFlow(id: string, queue: string, nowMs: number): Draft {
 
 function nodeOn(wire: ControlledStore, clock: VirtualClock) {
   const system = new NodeSystem({
-    ...{ clock, store: wire.store, claimant: claimantOf("a1"), shards: SHARDS },
-    ...{ chance: () => 0.5, log: () => {} },
+    clock,
+    store: wire.store,
+    claimant: claimantOf("a1"),
+    shards: SHARDS,
+    chance: () => 0.5,
+    log: () => {},
     admission: { reserve: () => "no-queue", wakeEnded: () => {} },
   });
   const recurrences = new Recurrences();

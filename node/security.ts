@@ -102,13 +102,17 @@ function readKeys(cache: KeyCache, { log, loadKeys }: NodeSecurityOptions): void
   if ("problems" in read) {
     const error = describeProblems(read.problems);
     return log("error", "the configuration's keys can't be read again: all stay as they were", {
-      ...{ event: "keys.unreadable", error },
+      event: "keys.unreadable",
+      error,
     });
   }
   const { added, changed, removed } = cache.setFileKeys(entriesOf(read.keys));
   const count = read.keys.length;
   log("info", `read ${count} ${count === 1 ? "key" : "keys"} of the configuration again`, {
-    ...{ event: "keys.read", added, changed, removed },
+    event: "keys.read",
+    added,
+    changed,
+    removed,
   });
 }
 
@@ -158,7 +162,9 @@ function verifierOf(
 ): JwtVerifier {
   const failed = (why: string, cause?: unknown) =>
     log("warn", `the key set of the tokens' issuer cannot be read: ${why}`, {
-      ...{ event: "jwks.failed", jwks, why },
+      event: "jwks.failed",
+      jwks,
+      why,
       ...(cause !== undefined && { error: cause }),
     });
   const keys = new KeySource({ clock, read: keyReader(jwks), failed });

@@ -87,7 +87,14 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
     ((outcome) => metrics.jobs.submitted(outcome));
   return {
     jobs: createJobService({
-      ...{ system, clock, ids: jobIds, feed, queues, quotas, handlers, missing },
+      system,
+      clock,
+      ids: jobIds,
+      feed,
+      queues,
+      quotas,
+      handlers,
+      missing,
       refusalOf,
       workerShortageOf: (name) => options.lanes.workers.shortageOf(name),
       submitted,
@@ -116,7 +123,10 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
     alerts: watch.service(ids),
     webhooks: options.webhooks.service(),
     keys: new Keys({
-      ...{ system, clock, cache: options.keys, peers: others?.gateways },
+      system,
+      clock,
+      cache: options.keys,
+      peers: others?.gateways,
       randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
       broadcast: (update) => others?.broadcastKey(update),
     }),

@@ -23,7 +23,13 @@ export function signInOf(
   const cookies = new Cookies(publicUrl);
   const randomBytes = (count: number) => crypto.getRandomValues(new Uint8Array(count));
   const sessions = new Sessions(oidc, {
-    ...{ system, clock, provider, cookies, log, peers, randomBytes },
+    system,
+    clock,
+    provider,
+    cookies,
+    log,
+    peers,
+    randomBytes,
   });
   const signIn = new SignIn({ provider, sessions, cookies, log, contact });
   void provider.ready().catch((error) => signIn.failed(error));

@@ -34,7 +34,12 @@ interface Kept {
 
 function snapshotOf({ id, head, body = "null" }: Kept, kind: string): Snapshot {
   const index = {
-    ...{ wakeAtMs: null, lane: "", rank: 0, expireAtMs: null, labels: [], tally: "" },
+    wakeAtMs: null,
+    lane: "",
+    rank: 0,
+    expireAtMs: null,
+    labels: [],
+    tally: "",
   };
   const placed = { id: actorId(id), shard: 0 as never, kind, version: 3 };
   return { ...placed, createdAtMs: MADE_MS, head, body, index };
@@ -54,39 +59,56 @@ function assertSame({ id, head, wakeMs }: Kept, again: Stored): void {
 const TRIED = '"a":[[1,"n1",3,25,1,["TypeError","no card"]]]';
 const JOBS: readonly (Kept & { readonly body: string; readonly state: string })[] = [
   {
-    ...{ id: "order-1", state: "scheduled", wakeMs: 7_199_999, head: '{"s":0}' },
+    id: "order-1",
+    state: "scheduled",
+    wakeMs: 7_199_999,
+    head: '{"s":0}',
     body:
       '[11,{"x":[1,2]},{"n":"echo","p":3,"r":7199999,"y":{"a":4,"b":2000,"o":["A"]},"s":3600000}]',
   },
   { id: "order-2", state: "pending", wakeMs: 0, head: '{"s":1}', body: '[4,null,{"n":"echo"}]' },
   {
-    ...{ id: "order-3", state: "pending", wakeMs: null, head: '{"s":1,"h":1}' },
+    id: "order-3",
+    state: "pending",
+    wakeMs: null,
+    head: '{"s":1,"h":1}',
     body: '[7,{"n":4},{"n":"nobody"}]',
   },
   {
-    ...{ id: "order-4", state: "running", wakeMs: null },
+    id: "order-4",
+    state: "running",
+    wakeMs: null,
     head: '{"s":2,"b":12,"r":[1,"b1.c","n1","b1",12]}',
     body: '[13,{"ms":600000},{"n":"sleep","t":1200000,"o":1}]',
   },
   {
-    ...{ id: "order-5", state: "retrying", wakeMs: 544_443 },
+    id: "order-5",
+    state: "retrying",
+    wakeMs: 544_443,
     head: `{"s":3,"w":544443,"c":1,"b":3,"k":"{\\"at\\":7}",` +
       `"e":["TypeError","no card","TypeError: no card\\n    at run"],${TRIED}}`,
     body: '[7,{"n":4},{"n":"charge","y":{"a":5,"b":600000,"x":1}}]',
   },
   {
-    ...{ id: "each@2027-01-15T08:00:05.000Z", state: "completed", wakeMs: null },
+    id: "each@2027-01-15T08:00:05.000Z",
+    state: "completed",
+    wakeMs: null,
     head: '{"s":4,"c":1,"b":37,"f":39,"v":"{\\"s\\":2}","a":[[1,"n1",37,39,0]],"n":3}',
     body: '[7,{"s":2},{"n":"echo","r":37,"e":"each"}]',
   },
   {
-    ...{ id: "trip/b", state: "failed", wakeMs: null },
+    id: "trip/b",
+    state: "failed",
+    wakeMs: null,
     head: `{"s":5,"c":1,"b":3,"f":25,"e":["TypeError","no card"],${TRIED}}`,
     body: '[4,null,{"n":"charge","y":{"a":1},"w":"trip@flow","l":"trip",' +
       '"a":"{\\"a\\":{\\"state\\":\\"completed\\",\\"result\\":7}}"}]',
   },
   {
-    ...{ id: "order-6", state: "cancelled", wakeMs: null, head: '{"s":6,"f":17}' },
+    id: "order-6",
+    state: "cancelled",
+    wakeMs: null,
+    head: '{"s":6,"f":17}',
     body: '[4,null,{"n":"echo","r":7200000,"f":"9cbde1776fad2d4377036c68e21017a5"}]',
   },
 ];
@@ -110,12 +132,16 @@ Deno.test("flows of the first version are read completely, under way and over", 
     return `[${shape.length},${shape},${jobs}${more}]`;
   };
   const flows = [{
-    ...{ id: "trip@flow", wakeMs: 15_000, body: bodyOf("null") },
+    id: "trip@flow",
+    wakeMs: 15_000,
+    body: bodyOf("null"),
     head: `{"state":"running","nodes":"co","run":1,"wakeAtMs":${
       MADE_MS + 15_000
     },"quiet":1,"endedAtMs":null}`,
   }, {
-    ...{ id: "told@flow", wakeMs: null, body: bodyOf("[21,1]", ',[4,null,{"n":"echo"}]') },
+    id: "told@flow",
+    wakeMs: null,
+    body: bodyOf("[21,1]", ',[4,null,{"n":"echo"}]'),
     head: `{"state":"completed","nodes":"cc","run":1,"wakeAtMs":null,"quiet":0,"endedAtMs":${
       MADE_MS + 38
     }}`,
@@ -131,7 +157,8 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
   const at = (afterMs: number) => MADE_MS + afterMs;
   const kinds: readonly [string, Kept, (snapshot: Snapshot) => Stored][] = [
     ["schedule", {
-      ...{ id: "each@schedule", wakeMs: 10_000 },
+      id: "each@schedule",
+      wakeMs: 10_000,
       head: `{"createdAtMs":${MADE_MS},"state":"active","pauseNote":null,"deletedAtMs":null,` +
         `"decidedToMs":${at(5_000)},"wakeAtMs":${at(10_000)},"fired":1,"last":{"nominalAtMs":${
           at(5_000)
@@ -147,7 +174,8 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
         '"failedMs":1209600000},"concurrencyKey":null}}',
     }, (snapshot) => encodeSchedule(decodeSchedule(snapshot))],
     ["webhook", {
-      ...{ id: "hook@webhook", wakeMs: 15_000 },
+      id: "hook@webhook",
+      wakeMs: 15_000,
       head: `{"paused":null,"next":10,"cursor":1,"ahead":[],"dueAtMs":${at(15_000)},"tries":4,` +
         `"failingSinceMs":${at(200)},"lastError":{"message":"refused","atMs":${at(7_000)}},` +
         '"deliveredAtMs":null,"lost":0,"turn":0,"deletedAtMs":null}',
@@ -156,7 +184,8 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
         '"secret":{"kind":"text","text":"a secret for this test alone"},"name":"hook"}',
     }, (snapshot) => encodeWebhook(decodeWebhook(snapshot))],
     ["unique", {
-      ...{ id: "uYb8DbtjGpqon873rhQrRbP3lesee5pQzVmAeu1zS6ok@unique", wakeMs: 600_000 },
+      id: "uYb8DbtjGpqon873rhQrRbP3lesee5pQzVmAeu1zS6ok@unique",
+      wakeMs: 600_000,
       head:
         `{"holder":{"jobId":"uYb8DbtjGpqon873rhQrRbP3lesee5pQzVmAeu1zS6ok@1","dueAtMs":${MADE_MS},` +
         `"untilMs":null,"keptToMs":${MADE_MS}},"lookAtMs":${at(600_000)},"forgottenAtMs":null}`,
@@ -167,22 +196,30 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
       rewritten(DEADLINES),
     ],
     ["report", {
-      ...{ id: "order-6@report-3", wakeMs: 0, head: "null" },
+      id: "order-6@report-3",
+      wakeMs: 0,
+      head: "null",
       body: '[{"id":"order-6/3/job.failed/firing","kind":"job.failed","status":"firing"}]',
     }, rewritten(ALERT_OUTBOX)],
     ["news", {
-      ...{ id: "order-6@news-mybmq800-4", wakeMs: null, head: String(at(90)) },
+      id: "order-6@news-mybmq800-4",
+      wakeMs: null,
+      head: String(at(90)),
       body: '{"news":{"id":"order-6@news-mybmq800-4"},"to":["hook"],"after":null}',
     }, rewritten(WEBHOOK_OUTBOX)],
     ["queue", {
-      ...{ id: "queue~slow", wakeMs: null, body: '{"name":"slow"}' },
+      id: "queue~slow",
+      wakeMs: null,
+      body: '{"name":"slow"}',
       head: '{"paused":false,"concurrency":2,"rate":{"limit":5,"perMs":1000},' +
         '"perKey":{"concurrency":null,"rate":null}}',
     }, (snapshot) => queueBehaviour.encode(queueBehaviour.decode(snapshot))],
     [
       "calendar",
       {
-        ...{ id: "free@calendar", wakeMs: null, head: '{"deletedAtMs":null}' },
+        id: "free@calendar",
+        wakeMs: null,
+        head: '{"deletedAtMs":null}',
         body: '{"name":"free","dates":["2026-12-25"]}',
       },
       (snapshot) => calendarBehaviour.encode(calendarBehaviour.decode(snapshot)),

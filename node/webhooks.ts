@@ -67,7 +67,9 @@ export class NodeWebhooks {
     this.admissions = { [WEBHOOK_OUTBOX.kind]: admission, [WEBHOOK_KIND]: receivers };
     this.#outbox = new OutboxDriver(WEBHOOK_ROUTE, { clock, admission, system });
     this.#delivery = new WebhookDeliveryDriver({
-      ...{ clock, secrets: secretsIn(settings.secretsDir), admission: receivers },
+      clock,
+      secrets: secretsIn(settings.secretsDir),
+      admission: receivers,
       allowPrivate: settings.allowPrivate,
       egress: options.egress,
       maySend: (id) => system().ownsShardOf(id) && system().hasValidLease,
@@ -120,7 +122,9 @@ export class NodeWebhooks {
   service(): WebhookService {
     const { clock, system } = this.#options;
     return new Webhooks({
-      ...{ system: system(), clock, cache: this.#cache },
+      system: system(),
+      clock,
+      cache: this.#cache,
       makeSecret: () => {
         const bytes = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
         return `whsec_${btoa(String.fromCharCode(...bytes))}`;

@@ -38,7 +38,10 @@ const TEXT_CHARS_MAX = 64;
 
 /** Spans with a name, as in "10 per minute", ms. */
 export const NAMED_SPANS = {
-  ...{ second: 1_000, minute: 60_000, hour: 3_600_000, day: 86_400_000 },
+  second: 1_000,
+  minute: 60_000,
+  hour: 3_600_000,
+  day: 86_400_000,
 } as const;
 
 /** `value` in milliseconds, fractions rounded; undefined when it is no duration or too long (runtime.D1). */

@@ -32,12 +32,15 @@ function telling(
   const lines: string[] = [];
   const run = deliveryHandler({
     clock: systemClock,
-    ...{ channels: () => ({ ops: channel }), publicUrl: null, routingKeys },
+    channels: () => ({ ops: channel }),
+    publicUrl: null,
+    routingKeys,
     secrets: { env: () => env, readFile: (path) => Deno.readTextFile(path) },
   });
   const attempt = async (): Promise<{ means: Meaning; waitMs?: number; error?: string }> => {
     const ctx: DeliveryContext = {
-      ...{ jobId: "alert~abc@notice-1", signal: new AbortController().signal },
+      jobId: "alert~abc@notice-1",
+      signal: new AbortController().signal,
       lastCheckpoint: kept.checkpoint,
       checkpoint: (value) => Promise.resolve(void (kept.checkpoint = value)),
       log: (...parts) => void lines.push(parts.join(" ")),
@@ -84,9 +87,13 @@ Deno.test("each receiver's documented answers are interpreted correctly", async 
 });
 
 const mailbox = (port: number, more = {}): AlertChannel => ({
-  ...{ type: "email", allowPrivate: true, from: "Orrery <orrery@example.com>", to: TO },
+  type: "email",
+  allowPrivate: true,
+  from: "Orrery <orrery@example.com>",
+  to: TO,
   url: { kind: "plain", url: `smtp://orrery@127.0.0.1:${port}` },
-  ...{ password: secret, requireTls: false },
+  password: secret,
+  requireTls: false,
   ...more,
 });
 

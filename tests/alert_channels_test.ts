@@ -25,7 +25,9 @@ interface Scene {
 }
 
 const failing = (queue: string) => ({
-  ...{ name: "fail", queue, payload: { times: 1, message: "no money" } },
+  name: "fail",
+  queue,
+  payload: { times: 1, message: "no money" },
   retry: { attempts: 1 },
 });
 

@@ -16,7 +16,8 @@ const RULES = {
   tried: { on: ["job.failed"], match: { queue: "tried" } },
   backlog: { on: ["queue.backlog"], match: { queue: "slow" }, threshold: { depth: 10 } },
   rate: {
-    ...{ on: ["failure-rate"], match: { queue: "rated" } },
+    on: ["failure-rate"],
+    match: { queue: "rated" },
     threshold: { rate: 0.4, minimum: 20, window: "1m" },
   },
   paused: { on: ["schedule.paused"] },
@@ -43,7 +44,9 @@ interface Scene {
 }
 
 const failing = (queue: string, more = {}) => ({
-  ...{ name: "fail", queue, retry: { attempts: 1 } },
+  name: "fail",
+  queue,
+  retry: { attempts: 1 },
   ...more,
 });
 

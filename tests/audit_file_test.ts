@@ -13,7 +13,10 @@ async function setup() {
     (await Deno.readTextFile(from)).split("\n").filter((line) => line !== "")
       .map((line) => JSON.parse(line) as Record<string, unknown>);
   return {
-    ...{ dir, path, told, lines },
+    dir,
+    path,
+    told,
+    lines,
     open: () => new AuditFile({ path, clock: systemClock, tell }),
     [Symbol.asyncDispose]: () => Deno.remove(dir, { recursive: true }),
   };

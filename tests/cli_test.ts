@@ -151,7 +151,9 @@ nodeSuite("the command line", {
       const child = new Deno.Command(Deno.execPath(), {
         args: ["run", "--allow-all", "gateway/cli.ts", ...args],
         env: { ORRERY_URL: node().url, NO_COLOR: "1", ...env },
-        ...{ stdin: "piped", stdout: "piped", stderr: "piped" },
+        stdin: "piped",
+        stdout: "piped",
+        stderr: "piped",
       }).spawn();
       const writer = child.stdin.getWriter();
       await writer.write(new TextEncoder().encode(input));

@@ -132,7 +132,8 @@ if (LONG) {
       }
       const makeKey = async (body: unknown, headers = {}) =>
         (await client.request<{ key: string }>("/key", {
-          ...{ method: "POST", body: JSON.stringify(body) },
+          method: "POST",
+          body: JSON.stringify(body),
           headers: { "content-type": "application/json", ...headers },
         })).body.key;
       const boss = await makeKey({ name: "boss", scopes: ["read", "write", "admin"] });

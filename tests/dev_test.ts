@@ -27,7 +27,9 @@ Deno.test("orrery dev runs the code saved last, and prints what happens", async 
   try {
     await using node = new Deno.Command(Deno.execPath(), {
       args: ["run", "--allow-all", `--config=${CONFIG}`, DEV, dir, "--http", "127.0.0.1:0"],
-      ...{ stdin: "null", stdout: "piped", stderr: "inherit" },
+      stdin: "null",
+      stdout: "piped",
+      stderr: "inherit",
     }).spawn();
     let told = "";
     void (async () => {

@@ -147,15 +147,17 @@ Deno.test("a search finds texts as people read them, page by page", async () => 
     c: { error: "100%" },
   });
   const searches = {
-    ...{
-      "müller": "a",
-      "🚀": "a",
-      'say "hi"': "b",
-      "c:\\tmp": "b",
-      '"who": "say': "b",
-      "who": "ba",
-    },
-    ...{ "error: stripe": "c", "%": "c", "BIL": "cba", "w_o": "", "failures_test": "" },
+    "müller": "a",
+    "🚀": "a",
+    'say "hi"': "b",
+    "c:\\tmp": "b",
+    '"who": "say': "b",
+    "who": "ba",
+    "error: stripe": "c",
+    "%": "c",
+    "BIL": "cba",
+    "w_o": "",
+    "failures_test": "",
   };
   for (const [search, wanted] of Object.entries(searches)) {
     let found = "";

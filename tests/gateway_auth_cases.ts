@@ -88,7 +88,8 @@ const NO_KEY = [...ALL, ["GET /dashboard/settings"] as const].map((request) =>
 const EXPIRED = [["GET /jobs"], ["GET /events"], ["POST /job", MAIL], ["PUT /queue/blue", "{}"]]
   .map(([request = "", body]) =>
     attack("expired", [request, ...(body === undefined ? [] : [body])] as [string, string?], {
-      ...{ headers: [bearer(KEYS.expired)], status: 401 },
+      headers: [bearer(KEYS.expired)],
+      status: 401,
     })
   );
 
@@ -147,7 +148,10 @@ const OUTSIDE = [
 );
 
 const wrong = (name: string, ...headers: string[]): Attack => ({
-  ...{ name: `wrong key: ${name}`, request: "GET /jobs", headers, status: 401 },
+  name: `wrong key: ${name}`,
+  request: "GET /jobs",
+  headers,
+  status: 401,
 });
 const { root } = KEYS;
 
@@ -184,7 +188,9 @@ const WRONG = [
   wrong("for the proxy", `Proxy-Authorization: Bearer ${root}`),
   wrong("in a header of another name", `X-Auth-Token: ${root}`, `Api-Key: ${root}`),
   {
-    ...{ name: "wrong key: in a form", request: "POST /job", status: 401 },
+    name: "wrong key: in a form",
+    request: "POST /job",
+    status: 401,
     headers: ["Content-Type: application/x-www-form-urlencoded"],
     body: `access_token=${root}`,
   },
@@ -218,11 +224,15 @@ const HEADERS = [
   wrong("a browser's word", "Sec-Fetch-Site: same-origin", "Origin: http://127.0.0.1"),
   { ...wrong("another encoding", "Transfer-Encoding: identity"), status: [0, 400, 401] },
   {
-    ...{ name: "an override of the method", request: "GET /job/blue-job", status: 200 },
+    name: "an override of the method",
+    request: "GET /job/blue-job",
+    status: 200,
     headers: [bearer(KEYS.reader), "X-HTTP-Method-Override: DELETE", "X-Method-Override: DELETE"],
   },
   {
-    ...{ name: "a method in the query", request: "POST /jobs?_method=GET", status: 403 },
+    name: "a method in the query",
+    request: "POST /jobs?_method=GET",
+    status: 403,
     headers: [bearer(KEYS.reader), JSON_TYPE],
     body: `[${MAIL}]`,
   },
@@ -256,61 +266,83 @@ const PATHS = [
     "/job/a%2f..%2f..%2fhealthz",
   ],
 ].map((path): Attack => ({
-  ...{
-    name: `path: ${path}`,
-    request: `GET ${path}`,
-    headers: [],
-    status: [0, 400, 401, 404, 421],
-  },
+  name: `path: ${path}`,
+  request: `GET ${path}`,
+  headers: [],
+  status: [0, 400, 401, 404, 421],
 }));
 
 const METHODS = ["OPTIONS", "PATCH", "TRACE", "PROPFIND", "get", "GETX"].map((method): Attack => ({
-  ...{ name: `method: ${method}`, request: `${method} /jobs`, headers: [] },
+  name: `method: ${method}`,
+  request: `${method} /jobs`,
+  headers: [],
   status: [0, 400, 401, 405],
 }));
 
 const form = (type: string) => `Content-Type: ${type}`;
 const FORGED: readonly Attack[] = [
   ...["cross-site", "same-site", "nonsense"].map((site): Attack => ({
-    ...{ name: `CSRF: ${site}`, request: "POST /job", body: MAIL, status: 403 },
+    name: `CSRF: ${site}`,
+    request: "POST /job",
+    body: MAIL,
+    status: 403,
     headers: [JSON_TYPE, good, `Sec-Fetch-Site: ${site}`],
   })),
   ...["http://evil.example", "null", "http://127.0.0.1.evil.example", "https://127.0.0.1:1"].map((
     origin,
   ): Attack => ({
-    ...{ name: `CSRF: from ${origin}`, request: "POST /job", body: MAIL, status: 403 },
+    name: `CSRF: from ${origin}`,
+    request: "POST /job",
+    body: MAIL,
+    status: 403,
     headers: [JSON_TYPE, good, `Origin: ${origin}`],
   })),
   ...["text/plain", "application/x-www-form-urlencoded", "multipart/form-data; boundary=x"].map((
     type,
   ): Attack => ({
-    ...{ name: `CSRF: as ${type}`, request: "POST /job", body: MAIL, status: 415 },
+    name: `CSRF: as ${type}`,
+    request: "POST /job",
+    body: MAIL,
+    status: 415,
     headers: [form(type), good],
   })),
   ...["DELETE /job/blue-job", "POST /schedule/blue-schedule/trigger", "PUT /queue/blue"].map((
     request,
   ): Attack => ({
-    ...{ name: `CSRF: ${request}`, request, headers: [good, "Origin: http://evil.example"] },
+    name: `CSRF: ${request}`,
+    request,
+    headers: [good, "Origin: http://evil.example"],
     status: 403,
   })),
   {
-    ...{ name: "CSRF: a change by GET", request: "GET /job/blue-job/retry", headers: [good] },
+    name: "CSRF: a change by GET",
+    request: "GET /job/blue-job/retry",
+    headers: [good],
     status: 405,
   },
   {
-    ...{ name: "CSRF: a cookie's key", request: "POST /job", body: MAIL, status: 401 },
+    name: "CSRF: a cookie's key",
+    request: "POST /job",
+    body: MAIL,
+    status: 401,
     headers: [JSON_TYPE, `Cookie: X-API-Key=${root}`, "Sec-Fetch-Site: same-origin"],
   },
   {
-    ...{ name: "CSRF: a preflight", request: "OPTIONS /job", status: 401 },
+    name: "CSRF: a preflight",
+    request: "OPTIONS /job",
+    status: 401,
     headers: ["Origin: http://evil.example", "Access-Control-Request-Method: POST"],
   },
 ];
 
 /** The tables, by what they try. */
 export const ATTACKS: Readonly<Record<string, readonly Attack[]>> = {
-  ...{ "no key": NO_KEY, "wrong keys": WRONG, "expired keys": EXPIRED },
-  ...{ "scopes that are too small": SCOPES, "other namespaces": OUTSIDE },
-  ...{ "tricks with headers": HEADERS, "tricks with paths": [...PATHS, ...METHODS] },
-  ...{ "requests that other sites forge": FORGED },
+  "no key": NO_KEY,
+  "wrong keys": WRONG,
+  "expired keys": EXPIRED,
+  "scopes that are too small": SCOPES,
+  "other namespaces": OUTSIDE,
+  "tricks with headers": HEADERS,
+  "tricks with paths": [...PATHS, ...METHODS],
+  "requests that other sites forge": FORGED,
 };

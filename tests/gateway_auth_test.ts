@@ -11,8 +11,13 @@ import { type Attack, ATTACKS, KEYS } from "./gateway_auth_cases.ts";
 import { type GatewayServer, rawExchange, startServer } from "./gateway_server.ts";
 
 const entry = (name: keyof typeof KEYS, more: Partial<KeyEntry>): KeyEntry => ({
-  ...{ name, sha256: hashOfKey(KEYS[name]), scopes: ["read", "write", "admin"], namespaces: null },
-  ...{ expiresMs: null, rate: null, ...more },
+  name,
+  sha256: hashOfKey(KEYS[name]),
+  scopes: ["read", "write", "admin"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
+  ...more,
 });
 
 /** A server with every kind of key, and data to protect. */
@@ -34,10 +39,15 @@ async function fortress() {
   const security = { keys, limiter: new RateLimiter({ clock: systemClock }) };
   const server = startServer({ security, audit });
   await asRoot(server, "POST /job", {
-    ...{ id: "blue-job", name: "mail", queue: "blue", payload: "blue s3cret", delay: "1h" },
+    id: "blue-job",
+    name: "mail",
+    queue: "blue",
+    payload: "blue s3cret",
+    delay: "1h",
   });
   await asRoot(server, "PUT /schedule/blue-schedule", {
-    ...{ every: "1h", job: { name: "mail", queue: "blue", payload: "blue s3cret" } },
+    every: "1h",
+    job: { name: "mail", queue: "blue", payload: "blue s3cret" },
   });
   server.jobs.lines.set("blue-job", ["blue s3cret"]);
   return { server, written };
@@ -101,7 +111,8 @@ Deno.test("each of the attacks succeeds with the permission", async () => {
     const [method = "", path = ""] = request.split(" ");
     const abort = new AbortController();
     const answer = await fetch(server.url + path, {
-      ...{ method, signal: abort.signal },
+      method,
+      signal: abort.signal,
       headers: [
         ["x-api-key", KEYS.root],
         ...headers.map((line): [string, string] => line.split(": ") as [string, string]),
@@ -231,7 +242,8 @@ Deno.test("a search takes the same time whichever key it finds, and when it find
   const names = Array.from({ length: 1_000 }, (_, at) => `key-${at}`);
   const ring = new KeyRing(names.map((name) => ({
     ...entry("root", {}),
-    ...{ name, sha256: hashOfKey(name) },
+    name,
+    sha256: hashOfKey(name),
   })));
   const tokens = ["key-0", "key-999", "none"];
   const quickest = tokens.map(() => Infinity);

@@ -8,7 +8,11 @@ import { FLOW_BODY_BYTES_MAX } from "../gateway/limits.ts";
 import type { Hostile } from "./gateway_hostile_cases.ts";
 
 const flow = (name: string, body: string, path: string, status = 400): Hostile => ({
-  ...{ name, request: "POST /flow", body, status, path },
+  name,
+  request: "POST /flow",
+  body,
+  status,
+  path,
 });
 
 /** A flow of one job that is valid except for `fields` of its node. */

@@ -43,14 +43,18 @@ export function startServer(
   const flows = createFlowService({ system, clock: systemClock, ids });
   const logged: string[] = [];
   const alerts = new Alerts({
-    ...{ system, clock: systemClock, ids, node: "a" },
+    system,
+    clock: systemClock,
+    ids,
+    node: "a",
     settings: new AlertSettingsService({
       system: () => system,
       clock: systemClock,
       rules: [],
       channels: {},
     }),
-    ...{ raised: () => new Map(), installation: () => undefined },
+    raised: () => new Map(),
+    installation: () => undefined,
   });
   const calendars = new FakeCalendarService();
   const node = new FakeNode();
@@ -67,7 +71,11 @@ export function startServer(
   });
   const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs });
   return {
-    ...{ jobs, schedules, node, served, logged },
+    jobs,
+    schedules,
+    node,
+    served,
+    logged,
     url: served.url,
     [Symbol.asyncDispose]: () => served.stop(),
   };

@@ -152,7 +152,9 @@ Deno.test("a file's top level has the permissions that its handler declares; pro
       assert.match(problem?.problem ?? "", /`env`.*`permissions`/);
       const told = await run("written", null);
       assert.deepEqual(told.kind === "ok" && JSON.parse(told.result), {
-        ...{ atLoad: ["7", "7"], SHOP_MODE: "test", names: ["SHOP_KEY", "SHOP_MODE"] },
+        atLoad: ["7", "7"],
+        SHOP_MODE: "test",
+        names: ["SHOP_KEY", "SHOP_MODE"],
       });
       assert.deepEqual(await run("computed", null), { kind: "ok", result: '"7"' });
       assert.deepEqual(await run("changing", null), { kind: "ok", result: '"ran"' });

@@ -139,7 +139,8 @@ Deno.test({
     const comesTo = async (expression: string, wanted: number | undefined) => {
       let last: number | undefined;
       await eventually(async () => (last = await one(expression)) === wanted || undefined, {
-        ...{ what: () => `${expression} to be ${wanted}: ${last}`, everyMs: 250 },
+        what: () => `${expression} to be ${wanted}: ${last}`,
+        everyMs: 250,
       });
     };
 

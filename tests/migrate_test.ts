@@ -170,11 +170,13 @@ Deno.test("import from other schedulers", async (test) => {
   const { url } = await workspace.start();
   await test.step({
     name: "BullMQ: each job once, though the first run is cut off; the rest is named",
-    ...{ ignore: !isInstalled("redis-server"), fn: () => fromBullMq(url) },
+    ignore: !isInstalled("redis-server"),
+    fn: () => fromBullMq(url),
   });
   await test.step({
     name: "pg-boss: each job once, though the first run is cut off; the rest is named",
-    ...{ ignore: !isInstalled("pg_ctlcluster"), fn: () => fromPgBoss(url) },
+    ignore: !isInstalled("pg_ctlcluster"),
+    fn: () => fromPgBoss(url),
   });
   await test.step("a crontab's command runs as under cron", () => fromCrontab(url));
 });

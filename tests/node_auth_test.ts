@@ -128,7 +128,10 @@ Deno.test("a node that requires keys may listen beyond its machine, and accepts 
   const url = node.url.replace("0.0.0.0", "127.0.0.1");
   const client = new Client(() => url);
   const claims = {
-    ...{ iss: jwt.issuer, aud: jwt.audience, sub: "alice", scope: "orrery:read" },
+    iss: jwt.issuer,
+    aud: jwt.audience,
+    sub: "alice",
+    scope: "orrery:read",
     exp: Math.floor(Date.now() / 1_000) + 3_600,
   };
   for (const algorithm of ["RS256", "ES256", "EdDSA"] as const) {

@@ -20,8 +20,13 @@ function clientOf(
 ): OidcClient {
   const rules: OidcClientOptions = {
     clientAuthMethod: null,
-    ...{ issuer: url, clientId: CLIENT.id, publicUrl: HERE, groupsClaim: "groups" },
-    ...{ scopes: ["profile", "groups"], parameters: {}, ...more },
+    issuer: url,
+    clientId: CLIENT.id,
+    publicUrl: HERE,
+    groupsClaim: "groups",
+    scopes: ["profile", "groups"],
+    parameters: {},
+    ...more,
   };
   return new OidcClient(rules, { clock: systemClock, secret: () => Promise.resolve(secret) });
 }

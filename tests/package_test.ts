@@ -31,9 +31,14 @@ const INSTALL = ["--ignore-scripts", "--install-links", "--prefer-offline"];
 /** Runs a program to its end; returns its output, or fails with it. */
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(program, {
-    ...{ args, cwd, stdin: "null", signal: AbortSignal.timeout(HANGS_AFTER_MS) },
+    args,
+    cwd,
+    stdin: "null",
+    signal: AbortSignal.timeout(HANGS_AFTER_MS),
     env: {
-      ...{ NO_COLOR: "1", npm_config_audit: "false", npm_config_fund: "false" },
+      NO_COLOR: "1",
+      npm_config_audit: "false",
+      npm_config_fund: "false",
       // Deno builds the package, and may not be installed globally.
       PATH: `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`,
     },
@@ -84,7 +89,10 @@ Deno.test({
       await test.step("a node runs a handler that imports a package of the project", async () => {
         await using node = new Deno.Command(orrery, {
           args: ["node", "--http", "127.0.0.1:0"],
-          ...{ cwd: dir, stdin: "null", stdout: "piped", stderr: "inherit" },
+          cwd: dir,
+          stdin: "null",
+          stdout: "piped",
+          stderr: "inherit",
         }).spawn();
         const url = await readyUrl(node.stdout);
         const args = ["--url", url, "submit", "greet", '{"to":"you"}', "--id", "one", "--follow"];
@@ -92,7 +100,8 @@ Deno.test({
         assert.match(await run(dir, orrery, "--url", url, "get", "one"), /Hello, you!/);
         assert.equal(await run(dir, "node", "client.js", url), "Hello, Node!\n");
         const read = await fetch(`${url}/files/jobs`, {
-          ...{ method: "POST", headers: { "content-type": "application/json" } },
+          method: "POST",
+          headers: { "content-type": "application/json" },
           body: JSON.stringify({ content: btoa("name,to\ngreet,all") }),
         });
         assert.match(await read.text(), /"payload":\{"to":"all"\}/);

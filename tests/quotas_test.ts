@@ -33,7 +33,8 @@ clusterSuite("namespaces have quotas", {
   "jobs of all queues of a namespace share its slots, on all nodes together": async (rig) => {
     const { client } = rig.nodes[0]!;
     const jobs = Array.from({ length: JOBS }, (_, at) => ({
-      ...{ name: "ledger", payload: { ms: 250 } },
+      name: "ledger",
+      payload: { ms: 250 },
       queue: ["billing", "billing.eu", "billing.us"][at % 3],
       ...(at % 2 === 0 && { concurrencyKey: `tenant-${at % 4}` }),
     }));
@@ -65,7 +66,10 @@ clusterSuite("namespaces have quotas", {
 });
 
 const entry = (name: string, more: Readonly<Record<string, unknown>> = {}) => ({
-  ...{ name, sha256: hashOfKey(name), scopes: ["read", "write", "admin"], ...more },
+  name,
+  sha256: hashOfKey(name),
+  scopes: ["read", "write", "admin"],
+  ...more,
 });
 const own = { namespaces: ["billing"] };
 const keys = [

@@ -38,7 +38,9 @@ Deno.test(`a schedule fires every nominal time once while its node is killed ${K
   // On a busy machine a node may take longer to start than a fire may be late.
   const misfire = { policy: "catch-up", max: 1_000 };
   const json = {
-    ...{ every: EVERY_MS, overlap: "allow", misfire },
+    every: EVERY_MS,
+    overlap: "allow",
+    misfire,
     job: { name: "ledger", payload: { ms: 1 } },
   };
   const made = await client.send("/schedule/tick", { method: "PUT", json });

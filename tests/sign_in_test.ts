@@ -243,8 +243,11 @@ Deno.test({
     const url = `https://127.0.0.1:${balancer.port}/ops`;
     await using provider = await IdentityProvider.start([url]);
     const oidc = {
-      ...{ issuer: provider.url, clientId: CLIENT.id, clientSecretEnv: "ORRERY_OIDC_SECRET" },
-      ...{ scopes: ["profile", "groups"], recheck: "1s" },
+      issuer: provider.url,
+      clientId: CLIENT.id,
+      clientSecretEnv: "ORRERY_OIDC_SECRET",
+      scopes: ["profile", "groups"],
+      recheck: "1s",
       contact: "the platform team",
       groups: {
         ops: { scopes: ["read", "write", "admin"] },

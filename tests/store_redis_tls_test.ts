@@ -88,7 +88,8 @@ for (const [kind, start] of Object.entries(KINDS)) {
       };
       const open = (changes: CredentialFiles = {}) =>
         openStore(url, { shards: SHARDS }, {
-          ...{ clock: systemClock, groups: 2 },
+          clock: systemClock,
+          groups: 2,
           credentials: { ...files, ...changes },
         });
       const refused = (changes: CredentialFiles, wanted: RegExp) => {

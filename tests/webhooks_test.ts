@@ -34,7 +34,8 @@ function post<Body = WebhookView>(client: Client, path: string, json?: unknown) 
 /** Creates the webhook `in`; returns its secret. */
 async function subscribe(client: Client, receiver: Receiver, more: Record<string, unknown> = {}) {
   const { status, body } = await post(client, "/webhook", {
-    ...{ id: "in", url: `${receiver.url}/in` },
+    id: "in",
+    url: `${receiver.url}/in`,
     ...more,
   });
   assert.equal(status, 201, JSON.stringify(body));
@@ -86,7 +87,9 @@ Deno.test("events are signed, filtered, in each job's order, and the secret is s
   const secret = await subscribe(client, receiver, { queues: ["told*"] });
   assert.match(secret, /^whsec_/);
   const jobs = Array.from({ length: 40 }, (_, at) => ({
-    ...{ id: `job-${at}`, name: "noop", queue: at % 2 === 0 ? "told.a" : "other" },
+    id: `job-${at}`,
+    name: "noop",
+    queue: at % 2 === 0 ? "told.a" : "other",
   }));
   await client.bulk(jobs);
   const requests = await receiver.took(40);
@@ -217,7 +220,9 @@ Deno.test("private addresses are refused unless the configuration allows them, a
   const tried = await post<{ error: string }>(client, "/webhook/in/test");
   assert.match(tried.body.error, /address is private: webhooks\.allowPrivate/);
   await post(client, "/webhook", {
-    ...{ id: "lost", url: receiver.url, secretEnv: "ORRERY_WEBHOOK_LOST" },
+    id: "lost",
+    url: receiver.url,
+    secretEnv: "ORRERY_WEBHOOK_LOST",
   });
   const missing = await post<{ error: string }>(client, "/webhook/lost/test");
   assert.match(missing.body.error, /ORRERY_WEBHOOK_LOST is not set/);

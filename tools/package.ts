@@ -58,8 +58,14 @@ function transpile(modules: readonly string[]): void {
 /** Writes the types of what users import. */
 function declare(): void {
   const options: ts.CompilerOptions = {
-    ...{ declaration: true, emitDeclarationOnly: true, outDir: DIST, rootDir: "." },
-    ...{ strict: true, exactOptionalPropertyTypes: true, skipLibCheck: true, types: [] },
+    declaration: true,
+    emitDeclarationOnly: true,
+    outDir: DIST,
+    rootDir: ".",
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    skipLibCheck: true,
+    types: [],
     lib: ["lib.esnext.d.ts", "lib.dom.d.ts", "lib.dom.iterable.d.ts", "lib.dom.asynciterable.d.ts"],
     target: ts.ScriptTarget.ESNext,
     module: ts.ModuleKind.ESNext,

@@ -60,7 +60,8 @@ export class AlertDriver {
 
   constructor(private readonly options: AlertDriverOptions) {
     this.#outbox = new OutboxDriver({
-      ...{ outbox: ALERT_OUTBOX, recipient: INCIDENT_KIND },
+      outbox: ALERT_OUTBOX,
+      recipient: INCIDENT_KIND,
       items: (events) => {
         for (const event of events) this.#count(event);
         return events.flatMap((event) => this.#itemsOf(event));

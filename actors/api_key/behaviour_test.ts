@@ -13,18 +13,31 @@ import {
 } from "./behaviour.ts";
 
 const TERMS = {
-  ...{ sha256: "0".repeat(64), scopes: ["read"], namespaces: null, expiresMs: null, rate: null },
+  sha256: "0".repeat(64),
+  scopes: ["read"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
 };
 const CI: ApiKeyState = { name: "ci", terms: TERMS, by: "root", revokedAtMs: null };
 
 const snapshotOf = (state: ApiKeyState, more: Partial<Snapshot> = {}): Snapshot => ({
-  ...{ ...draftOfApiKey(state, 7), shard: 0 as ShardId, version: 1, ...more },
+  ...draftOfApiKey(state, 7),
+  shard: 0 as ShardId,
+  version: 1,
+  ...more,
 });
 
 function receive(state: ApiKeyState, message: ApiKeyMessage) {
   return apiKeyBehaviour.receive(state, message, {
-    ...{ id: apiKeyActorId(state.name), nowMs: 9, chance: 0, unique: "u", isAlive: () => false },
-    ...{ node: "a" as NodeName, boot: "boot-1" as InstanceId, nextVersion: 2 },
+    id: apiKeyActorId(state.name),
+    nowMs: 9,
+    chance: 0,
+    unique: "u",
+    isAlive: () => false,
+    node: "a" as NodeName,
+    boot: "boot-1" as InstanceId,
+    nextVersion: 2,
   });
 }
 
@@ -48,7 +61,10 @@ Deno.test("a revoked key is kept for a while, can't be changed, and can be repla
   }
   const make = { kind: "make", terms: { ...TERMS, sha256: "1".repeat(64) }, by: "eve" } as const;
   assert.deepEqual(receive(state, make).state, {
-    ...{ name: "ci", terms: make.terms, by: "eve", revokedAtMs: null },
+    name: "ci",
+    terms: make.terms,
+    by: "eve",
+    revokedAtMs: null,
   });
   assert.deepEqual(receive(CI, make).reply, { kind: "held" });
 });

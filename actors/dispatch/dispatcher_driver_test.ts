@@ -106,7 +106,17 @@ function setup() {
   };
   const remote = { peers, refusals };
   return {
-    ...{ clock, slots, sent, events, steps, store, dispatcher, job, perform, run, answer },
+    clock,
+    slots,
+    sent,
+    events,
+    steps,
+    store,
+    dispatcher,
+    job,
+    perform,
+    run,
+    answer,
     away: remote,
   };
 }

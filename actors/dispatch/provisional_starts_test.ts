@@ -49,7 +49,13 @@ function setup() {
     return message.kind;
   };
   return {
-    ...{ dispatcher, slots, told, appended, freed, key, answer },
+    dispatcher,
+    slots,
+    told,
+    appended,
+    freed,
+    key,
+    answer,
     /** The job tells that its start is committed. */
     commit: () => dispatcher.perform(changed!, snapshot),
   };

@@ -114,7 +114,12 @@ export function decodeFlow(snapshot: Snapshot): FlowState {
 export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
   const { state, nodes, run, wakeAtMs, quiet, endedAtMs, taken, by, late } = flow;
   const head: Head = {
-    ...{ state, nodes, run, wakeAtMs, quiet, endedAtMs },
+    state,
+    nodes,
+    run,
+    wakeAtMs,
+    quiet,
+    endedAtMs,
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
     ...(late && { late }),
@@ -153,7 +158,8 @@ function decodeFlowBody(body: string): FlowSpec {
     ...(forgotten === 1 && { forgotten: true }),
   });
   const nodes = shape.n.map(([key, job, edges]) => ({
-    ...{ key, job: jobOf(job) },
+    key,
+    job: jobOf(job),
     edges: edges.map(edgeOf),
   }));
   const [completedMs, failedMs] = shape.k;
@@ -176,7 +182,8 @@ function specOf(plan: FlowPlan, nowMs: number): FlowSpec {
   };
   const keep = ({ job, runAtMs, delayMs }: FlowJobPlan): FlowJob => {
     const spec = {
-      ...{ ...job, ...origin },
+      ...job,
+      ...origin,
       fingerprint: null,
       runAtMs: runAtMs ?? nowMs + delayMs,
     };
@@ -185,7 +192,9 @@ function specOf(plan: FlowPlan, nowMs: number): FlowSpec {
   return {
     nodes: nodes.map((node) => ({ key: node.key, edges: node.edges, job: keep(node) })),
     callback: callback && keep(callback),
-    ...{ onFailure, retention, fingerprint },
+    onFailure,
+    retention,
+    fingerprint,
     ...(plan.fire && { fire: plan.fire }),
   };
 }

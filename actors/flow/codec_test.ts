@@ -23,7 +23,12 @@ Deno.test("a flow is read back as it was written, and its body is JSON (flow.C4)
   const flow = decodeFlow(snapshot);
   const later: FlowState = {
     ...flow,
-    ...{ state: "failed", nodes: "cfs", run: 2, wakeAtMs: null, quiet: 0, endedAtMs: NOW_MS + 9 },
+    state: "failed",
+    nodes: "cfs",
+    run: 2,
+    wakeAtMs: null,
+    quiet: 0,
+    endedAtMs: NOW_MS + 9,
   };
   assert.deepEqual(decodeFlow({ ...snapshot, ...encodeFlow(later) }), later);
   assert.deepEqual(flow.spec.nodes.map(({ edges }) => edges), PLAN.nodes.map(({ edges }) => edges));
@@ -83,6 +88,12 @@ Deno.test("ids: of a flow, its actor and its jobs", () => {
 
 Deno.test("countsOf() counts nodes as users see them", () => {
   assert.deepEqual(countsOf("wvorcfxns"), {
-    ...{ total: 9, waiting: 2, active: 2, completed: 1, failed: 1, cancelled: 2, skipped: 1 },
+    total: 9,
+    waiting: 2,
+    active: 2,
+    completed: 1,
+    failed: 1,
+    cancelled: 2,
+    skipped: 1,
   });
 });

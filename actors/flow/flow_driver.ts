@@ -95,7 +95,8 @@ export class FlowDriver {
 
   #retry({ run, node, jobId, parents, by }: FlowEffect & { kind: "retry" }, flow: Snapshot): void {
     const message: JobMessage = {
-      ...{ kind: "retry", onBehalfOf: flowAsMaker(flow) },
+      kind: "retry",
+      onBehalfOf: flowAsMaker(flow),
       ...(parents !== "" && { parents }),
       ...(by !== undefined && { by }),
     };

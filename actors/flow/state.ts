@@ -82,8 +82,13 @@ export type NodeCounts = Readonly<Record<NodeStateName | "total", number>>;
 /** Counts the nodes of a flow. */
 export function countsOf(nodes: string): NodeCounts {
   const counts = {
-    ...{ total: nodes.length, waiting: 0, active: 0 },
-    ...{ completed: 0, failed: 0, cancelled: 0, skipped: 0 },
+    total: nodes.length,
+    waiting: 0,
+    active: 0,
+    completed: 0,
+    failed: 0,
+    cancelled: 0,
+    skipped: 0,
   };
   for (const status of nodes) counts[NODE_STATES[status as NodeStatus]]++;
   return counts;

@@ -111,7 +111,10 @@ export class FlowTransition {
   rerun(by: string | undefined): void {
     const { taken: _, by: __, ...before } = this.#state;
     this.#state = {
-      ...{ ...before, state: "running", run: before.run + 1, endedAtMs: null },
+      ...before,
+      state: "running",
+      run: before.run + 1,
+      endedAtMs: null,
       ...(by !== undefined && { by }),
     };
     this.#nodes.setAll((status) => status === "c" ? "c" : "v");

@@ -217,7 +217,10 @@ const outcomes: fc.Arbitrary<AttemptOutcome> = fc.oneof(
     kind: fc.constant("ok" as const),
     result: fc.json(),
     submissions: fc.constant([{
-      ...{ id: actorId("job-1/~1"), job: specOf(), runAtMs: null, delayMs: 0 },
+      id: actorId("job-1/~1"),
+      job: specOf(),
+      runAtMs: null,
+      delayMs: 0,
     }]),
   }),
 );

@@ -16,7 +16,10 @@ function setup(limits: RunLimits = TEN) {
   const turns = new Map<string, number>();
   const draft = draftOfLimiter("mail", { id: ID, nowMs: clock.nowMs });
   const snapshotOf = (stored: { head: string }) => ({
-    ...{ ...draft, ...stored, shard: 0 as ShardId, version: 1 },
+    ...draft,
+    ...stored,
+    shard: 0 as ShardId,
+    version: 1,
   });
   let state = decodeLimiter(snapshotOf(draft));
   let effects: readonly LimiterEffect[] = [];
@@ -31,17 +34,21 @@ function setup(limits: RunLimits = TEN) {
   ) => {
     turns.set(boot, turn ?? (turns.get(boot) ?? 0) + 1);
     const step = limiterBehaviour.receive(state, {
-      ...{
-        kind: "claim",
-        boot: boot as InstanceId,
-        turn: turns.get(boot)!,
-        version,
-        limits: limit,
-      },
-      gates: [{ ...{ gate: "", keep: 0, want: 0, starts: 0, unused: [] }, ...claim }],
+      kind: "claim",
+      boot: boot as InstanceId,
+      turn: turns.get(boot)!,
+      version,
+      limits: limit,
+      gates: [{ gate: "", keep: 0, want: 0, starts: 0, unused: [], ...claim }],
     }, {
-      ...{ id: ID, nowMs: clock.nowMs, chance: 0, unique: "u", nextVersion: 2 },
-      ...{ node: "n" as NodeName, boot: "n-1" as InstanceId, isAlive: (boot) => !dead.has(boot) },
+      id: ID,
+      nowMs: clock.nowMs,
+      chance: 0,
+      unique: "u",
+      nextVersion: 2,
+      node: "n" as NodeName,
+      boot: "n-1" as InstanceId,
+      isAlive: (boot) => !dead.has(boot),
     });
     state = decodeLimiter(snapshotOf(encodeLimiter(step.state)));
     effects = step.effects;

@@ -76,7 +76,11 @@ export function draftOfLimiter(
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> {
   const fresh: LimiterState = {
-    ...{ queue, version: 0, limits: UNLIMITED, turns: new Map(), gates: new Map() },
+    queue,
+    version: 0,
+    limits: UNLIMITED,
+    turns: new Map(),
+    gates: new Map(),
   };
   return {
     id,

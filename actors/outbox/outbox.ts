@@ -123,7 +123,10 @@ export function draftOfEntry(
   },
 ): Omit<Draft, "shard"> {
   return {
-    ...{ id, kind: outbox.kind, createdAtMs: nowMs, body: JSON.stringify(content) },
+    id,
+    kind: outbox.kind,
+    createdAtMs: nowMs,
+    body: JSON.stringify(content),
     ...encode(outbox, { momentsMs, overAtMs: null }),
   };
 }

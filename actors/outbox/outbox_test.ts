@@ -70,7 +70,8 @@ for (const outbox of [DEADLINES, ALERT_OUTBOX, WEBHOOK_OUTBOX]) {
     const { behaviour, draft } = begin(outbox);
     const broken = stored({ ...draft, head: "{", body: "{" });
     assert.throws(() => behaviour.decode(broken), {
-      ...{ code: "corrupt", message: new RegExp(`order-7@entry does not hold ${outbox.title}`) },
+      code: "corrupt",
+      message: new RegExp(`order-7@entry does not hold ${outbox.title}`),
     });
     assert.equal(isTold(outbox, broken), true);
   });

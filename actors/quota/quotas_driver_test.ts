@@ -5,7 +5,9 @@ import { Quotas } from "./quotas_driver.ts";
 
 const MIB = 2 ** 20;
 const job = (queue: string, more: Partial<RequestedJob> = {}): RequestedJob => ({
-  ...{ queue, payload: "1", ...more },
+  queue,
+  payload: "1",
+  ...more,
 });
 
 /** Quotas with counts that the test sets. */

@@ -48,7 +48,8 @@ export class ScheduleDriver {
     switch (effect.kind) {
       case "look":
         return this.#ask({
-          ...{ schedule: snapshot, quotas: effect.quotas },
+          schedule: snapshot,
+          quotas: effect.quotas,
           jobIds: effect.jobIds.map(actorId),
         });
       case "cancel": {

@@ -4,17 +4,18 @@ import type { NamedSecret, SecretRef } from "./source.ts";
 
 const API: SecretTarget = { kind: "host", origin: "https://api.example.com" };
 const named = (name: string, more: Partial<SecretRef> = {}): SecretRef => ({
-  ...{ secret: name, prefix: "", user: null, ...more },
+  secret: name,
+  prefix: "",
+  user: null,
+  ...more,
 });
 
 function secretsOf(files: Readonly<Record<string, string | Error>>) {
   const secret: NamedSecret = {
     source: { kind: "file", path: "stripe" },
-    ...{
-      namespaces: ["billing"],
-      hosts: [API.kind === "host" ? API.origin : ""],
-      commands: ["psql"],
-    },
+    namespaces: ["billing"],
+    hosts: [API.kind === "host" ? API.origin : ""],
+    commands: ["psql"],
   };
   return new JobSecrets({
     stripe: secret,

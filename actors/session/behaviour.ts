@@ -108,7 +108,9 @@ export function draftOfSession(
 ): Omit<Draft, "shard"> {
   const state: SessionState = { ...begun, confirmedAtMs: nowMs, checkingUntilMs: null };
   return {
-    ...{ id, kind: SESSION_KIND, createdAtMs: nowMs },
+    id,
+    kind: SESSION_KIND,
+    createdAtMs: nowMs,
     head: encodeHead(state),
     body: JSON.stringify(state.facts),
     index: indexingOf(state),

@@ -24,7 +24,10 @@ import { performUniqueKeys } from "./unique_key_driver.ts";
 const ID = uniqueKeyId("hash");
 const FREE: UniqueKeyState = { holder: null, lookAtMs: null, forgottenAtMs: null };
 const holderOf = (jobId: string, keptToMs = NOW_MS): KeyHolder => ({
-  ...{ jobId, dueAtMs: NOW_MS, untilMs: null, keptToMs },
+  jobId,
+  dueAtMs: NOW_MS,
+  untilMs: null,
+  keptToMs,
 });
 
 function receive(state: UniqueKeyState, message: UniqueKeyMessage, nowMs = NOW_MS) {
@@ -157,7 +160,10 @@ const FOLLOWER: KeyHolder = { ...holderOf("hash@2"), after: "hash@1" };
 
 Deno.test("a job that is to follow another waits after its creation, and is released after the other's end (unique.Q6)", () => {
   const { state, carries, effects } = receive(admit(FREE, null).state, {
-    ...{ kind: "admit", instead: "hash@1", holder: FOLLOWER, spec: specOf() },
+    kind: "admit",
+    instead: "hash@1",
+    holder: FOLLOWER,
+    spec: specOf(),
   });
   const [draft] = carries?.inserts ?? [];
   const job = decodeJob({ ...draft!, shard: 0 as ShardId, version: 1 });

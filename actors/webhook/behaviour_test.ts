@@ -38,7 +38,11 @@ function setup(state: WebhookState = webhookState()) {
       }, nowMs),
     sent: (part: Partial<DeliveryResult>, nowMs = NOW_MS) =>
       hook.receive({
-        ...{ kind: "sent", turn: hook.state.turn, done: [], expired: 0, failure: null },
+        kind: "sent",
+        turn: hook.state.turn,
+        done: [],
+        expired: 0,
+        failure: null,
         ...part,
       }, nowMs),
   };

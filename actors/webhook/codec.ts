@@ -27,9 +27,20 @@ export function laneOfWebhook(name: string): string {
 /** A webhook as it begins. */
 export function newWebhook(spec: WebhookSpec, nowMs: number): WebhookState {
   return {
-    ...{ spec, createdAtMs: nowMs, paused: null, next: 1, cursor: 1, ahead: [], dueAtMs: null },
-    ...{ tries: 0, failingSinceMs: null, lastError: null, deliveredAtMs: null, lost: 0 },
-    ...{ turn: 0, deletedAtMs: null },
+    spec,
+    createdAtMs: nowMs,
+    paused: null,
+    next: 1,
+    cursor: 1,
+    ahead: [],
+    dueAtMs: null,
+    tries: 0,
+    failingSinceMs: null,
+    lastError: null,
+    deliveredAtMs: null,
+    lost: 0,
+    turn: 0,
+    deletedAtMs: null,
   };
 }
 

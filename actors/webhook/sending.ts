@@ -65,7 +65,10 @@ function failed(
   const tries = state.tries + 1;
   const gaveUp = gone || nowMs - failingSinceMs >= pauseAfterMs;
   const next: WebhookState = {
-    ...{ ...state, failingSinceMs, lastError, tries },
+    ...state,
+    failingSinceMs,
+    lastError,
+    tries,
     paused: gaveUp ? "failing" : state.paused,
   };
   const plain = Math.min(RETRY_LONGEST_MS, RETRY_FIRST_MS * 2 ** (tries - 1));

@@ -156,11 +156,17 @@ function runFlows(parentsOf: (at: number, size: number) => readonly number[]): C
   return async (node, size) => {
     const plan: FlowPlan = {
       nodes: Array.from({ length: size }, (_, at) => ({
-        ...{ key: `job-${at}`, job: JOB, runAtMs: null, delayMs: 0 },
+        key: `job-${at}`,
+        job: JOB,
+        runAtMs: null,
+        delayMs: 0,
         edges: parentsOf(at, size).map((parent) => ({ parent, policy: "fail" })),
       })),
-      ...{ onFailure: "fail", callback: null, retention: RETENTION_DEFAULT },
-      ...{ traceId: null, fingerprint: null },
+      onFailure: "fail",
+      callback: null,
+      retention: RETENTION_DEFAULT,
+      traceId: null,
+      fingerprint: null,
     };
     for (let jobs = 0; jobs < FLOW_JOBS; jobs += size) {
       await Promise.all([completed(node, size), node.flows.create(plan, { kind: "generated" })]);

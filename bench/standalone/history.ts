@@ -36,7 +36,12 @@ export async function measureHistory(options: BenchOptions): Promise<string[]> {
   const url = redis ? `redis://127.0.0.1:${redis.port}` : `sqlite:${dir}/orrery.db`;
   const store = await openStore(url, { shards: 1 }, { clock });
   const system = new NodeSystem({
-    ...{ clock, store, claimant: claimantOf("a"), shards: 1, chance: Math.random, log: () => {} },
+    clock,
+    store,
+    claimant: claimantOf("a"),
+    shards: 1,
+    chance: Math.random,
+    log: () => {},
     admission: new AdmissionByKind({}),
   });
   system.register(historyBehaviour, () => {});

@@ -92,13 +92,19 @@ function* thingsOf(at: number, queue: string): Generator<Omit<Draft, "shard">> {
   yield draftOfJob(spec, { id: actorId(id), nowMs });
   if (at % JOBS_PER_PLAN !== 0) return;
   const schedule = draftOfSchedule({
-    ...{ ...SCHEDULE_DEFAULTS, rule: { kind: "every", everyMs: MONTH_MS }, job },
+    ...SCHEDULE_DEFAULTS,
+    rule: { kind: "every", everyMs: MONTH_MS },
+    job,
   }, { id, nowMs });
   const paused = { ...decodeSchedule(stored(schedule)), state: "paused", wakeAtMs: null } as const;
   yield { ...schedule, ...encodeSchedule(paused) };
   const flow = draftOfFlow({
-    ...{ nodes: [{ key: "a", edges: [], job, runAtMs: null, delayMs: 0 }], callback: null },
-    ...{ onFailure: "fail", retention: RETENTION_DEFAULT, traceId: null, fingerprint: null },
+    nodes: [{ key: "a", edges: [], job, runAtMs: null, delayMs: 0 }],
+    callback: null,
+    onFailure: "fail",
+    retention: RETENTION_DEFAULT,
+    traceId: null,
+    fingerprint: null,
   }, { id, nowMs });
   const ended = { state: "completed", nodes: "c", wakeAtMs: null, endedAtMs: nowMs } as const;
   yield { ...flow, ...encodeFlow({ ...decodeFlow(stored(flow)), ...ended }) };

@@ -121,8 +121,10 @@ async function runAll(collector: string, turns: number): Promise<Sums[]> {
 
 /** One round, however long it takes. */
 const DRAIN: Workload = {
-  ...{ kind: "drain", seconds: Number.MIN_VALUE },
-  ...{ jobs: TURN_JOBS, slots: SLOTS },
+  kind: "drain",
+  seconds: Number.MIN_VALUE,
+  jobs: TURN_JOBS,
+  slots: SLOTS,
 };
 
 function add(sums: Sums, { jobs = NaN, jobsPerSecond = NaN, cpuSeconds = NaN }: Figures): void {

@@ -123,7 +123,10 @@ async function costOf({ pid }: NodeProcess, work: () => Promise<number>): Promis
 async function httpCost(node: NodeProcess, seconds: number): Promise<Cost> {
   const load = new ChildProcess(["run", "--allow-all", "bench/load/load_main.ts"]);
   const order: Omit<LoadOrder, "seconds"> = {
-    ...{ host: node.url.hostname, port: Number(node.url.port), path: "/job", headers: {} },
+    host: node.url.hostname,
+    port: Number(node.url.port),
+    path: "/job",
+    headers: {},
     body: JSON.stringify({ name: "noop", payload: { filler: "x".repeat(64) } }),
     connections: CONNECTIONS,
   };

@@ -6,11 +6,24 @@ import { nearestName } from "../../services/jobs/missing_handler.ts";
 
 /** What other programs call our words. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(Object.entries({
-  ...{ ls: ["list"], jobs: ["list"], show: ["get"], describe: ["get"], enqueue: ["submit"] },
-  ...{ add: ["create", "submit"], rm: ["delete", "cancel"], remove: ["delete", "cancel"] },
-  ...{ edit: ["update", "change"], migrate: ["import"], status: ["state", "health"] },
-  ...{ since: ["from"], until: ["to"], tz: ["timezone"], retries: ["attempts"] },
-  ...{ waiting: ["pending"], delayed: ["scheduled"], active: ["running"] },
+  ls: ["list"],
+  jobs: ["list"],
+  show: ["get"],
+  describe: ["get"],
+  enqueue: ["submit"],
+  add: ["create", "submit"],
+  rm: ["delete", "cancel"],
+  remove: ["delete", "cancel"],
+  edit: ["update", "change"],
+  migrate: ["import"],
+  status: ["state", "health"],
+  since: ["from"],
+  until: ["to"],
+  tz: ["timezone"],
+  retries: ["attempts"],
+  waiting: ["pending"],
+  delayed: ["scheduled"],
+  active: ["running"],
 }));
 
 /** The one of `known` that `word` was probably to be. */

@@ -46,8 +46,11 @@ Deno.test("key create takes namespaces, an expiry and a rate", async () => {
   assert.match(key, /^orrery_/);
   const { sha256: _, ...rest } = entry;
   assert.deepEqual(rest, {
-    ...{ name: "ci", scopes: ["write"], namespaces: ["billing", "mail"] },
-    ...{ expires: "2026-04-01T00:00:00.000Z", rate: { requests: 100, per: "1m" } },
+    name: "ci",
+    scopes: ["write"],
+    namespaces: ["billing", "mail"],
+    expires: "2026-04-01T00:00:00.000Z",
+    rate: { requests: 100, per: "1m" },
   });
   const file = JSON.stringify({ security: { keys: [entry] } });
   assert.equal(loadConfig({ args: [], env: {}, readFile: () => file }).kind, "config");

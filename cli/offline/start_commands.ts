@@ -11,7 +11,9 @@ function start(summary: string, takes: string, example: string): ProgramCommand 
   const task = example === "dev" ? "node" : example;
   return {
     operands: [0, Infinity],
-    ...{ takes, summary, examples: [example] },
+    takes,
+    summary,
+    examples: [example],
     run: (_plan, world) => {
       world.complain(
         `this is the command line alone: use \`npx orrery ${example}\`, or in a checkout \`deno task ${task}\``,

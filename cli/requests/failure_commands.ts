@@ -134,7 +134,9 @@ function filterOf({ values, json }: ProgramPlan, world: World): Query {
 
 function onGroup(command: "retry" | "dismiss" | "restore", summary: string): ProgramCommand {
   return {
-    ...{ takes: "GROUP", summary, options: ["dry-run"] },
+    takes: "GROUP",
+    summary,
+    options: ["dry-run"],
     examples: [`failure ${command} ${GROUP}${command === "restore" ? "~dismissed" : ""}`],
     run: async (plan, world) => {
       const client = connect(plan, world);

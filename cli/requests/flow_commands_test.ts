@@ -3,7 +3,9 @@ import { planned as plannedOf, problemOf } from "../testing/planned.ts";
 
 const planned = (...args: string[]) => plannedOf(args);
 const FLOW = {
-  ...{ id: "order-7", state: "failed", createdAt: "2027-01-01T02:00:00.000Z" },
+  id: "order-7",
+  state: "failed",
+  createdAt: "2027-01-01T02:00:00.000Z",
   counts: { total: 3, waiting: 0, active: 0, completed: 1, failed: 1, cancelled: 0, skipped: 1 },
   jobs: [
     { key: "a", state: "completed", name: "noop", dependsOn: [] },

@@ -110,7 +110,9 @@ export const JOB_COMMANDS: Commands = {
   },
   "cancel": onOne("cancel a job", { method: "DELETE", suffix: "", example: "cancel order-7" }),
   "run": onOne("start a scheduled or retrying job now", {
-    ...{ method: "POST", suffix: "/run", example: "run order-7" },
+    method: "POST",
+    suffix: "/run",
+    example: "run order-7",
   }),
   "retry": {
     takes: "ID",
@@ -153,7 +155,9 @@ function onOne(
   },
 ): RequestCommand {
   return {
-    ...{ takes: "ID", summary, examples: [example] },
+    takes: "ID",
+    summary,
+    examples: [example],
     request: ([id]) => ({ method, path: job(id) + suffix, show: jobLine }),
   };
 }
@@ -179,7 +183,9 @@ function onMany(
       if (new Set(tag).size > 1) throw new Error("only one --tag can be asked for at a time");
       const { filter, notes } = jobFilter(values);
       return {
-        ...{ method: "POST", path: `/jobs/${values.undo ? "restore" : command}`, notes },
+        method: "POST",
+        path: `/jobs/${values.undo ? "restore" : command}`,
+        notes,
         ...jsonBody({
           ...filter,
           ids,

@@ -42,7 +42,9 @@ export const UPDATE_COMMAND: RequestCommand = {
       path: job(id),
       show: jobLine,
       ...jsonBody({
-        ...{ ...fieldsOf(values), timeout: orNull(timeout), expires: orNull(expires) },
+        ...fieldsOf(values),
+        timeout: orNull(timeout),
+        expires: orNull(expires),
         payload: payload === undefined ? undefined : readJson("--payload", payload, readText),
       }),
     };

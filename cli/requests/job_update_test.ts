@@ -10,8 +10,14 @@ Deno.test("update sends what is given, and null for what is taken away", () => {
   );
   assert.deepEqual([plan.method, plan.path], ["PATCH", "/job/a%2F1"]);
   assert.deepEqual(JSON.parse(plan.body ?? ""), {
-    ...{ delay: "2h", priority: 9, payload: { n: 1 }, tags: ["eu"], retry: { attempts: 5 } },
-    ...{ timeout: null, expires: "10m", queue: "slow" },
+    delay: "2h",
+    priority: 9,
+    payload: { n: 1 },
+    tags: ["eu"],
+    retry: { attempts: 5 },
+    timeout: null,
+    expires: "10m",
+    queue: "slow",
   });
   assert.match(problemOf(["update", "a", "--priority", "high"]) ?? "", /takes a number/);
 });

@@ -102,8 +102,12 @@ function grantOf(values: Values): Record<string, unknown> {
   if (burst !== undefined && !orNull(rate)) throw new Error("--burst needs --rate");
   const waitingMax = orNull(values["waiting-max"]);
   return given({
-    ...{ scopes: listed(scopes), namespaces: listed(namespaces), handlers: listed(handlers) },
-    ...{ expires: orNull(expires), queue, auditReads: values["audit-reads"] },
+    scopes: listed(scopes),
+    namespaces: listed(namespaces),
+    handlers: listed(handlers),
+    expires: orNull(expires),
+    queue,
+    auditReads: values["audit-reads"],
     rate: orNull(rate) && { requests: Number(requests), ...given({ per, burst }) },
     waitingMax: waitingMax && Number(waitingMax),
   });

@@ -4,7 +4,11 @@ import { fakeWorld } from "../testing/fake_world.ts";
 import { planned, problemOf } from "../testing/planned.ts";
 
 const CI = {
-  ...{ name: "ci", source: "api", scopes: ["read"], namespaces: ["billing"], expires: null },
+  name: "ci",
+  source: "api",
+  scopes: ["read"],
+  namespaces: ["billing"],
+  expires: null,
   lastUsedAt: "2027-01-01T00:00:00.000Z",
 };
 
@@ -16,9 +20,15 @@ Deno.test("key add asks for what the options name", () => {
   ]);
   assert.deepEqual([plan.method, plan.path], ["POST", "/key"]);
   assert.deepEqual(JSON.parse(plan.body ?? ""), {
-    ...{ name: "ci", scopes: ["read", "write"], namespaces: ["billing"], expires: "90d" },
-    ...{ rate: { requests: 100, per: "1m" }, auditReads: true, handlers: ["mail"] },
-    ...{ queue: "billing", waitingMax: 100 },
+    name: "ci",
+    scopes: ["read", "write"],
+    namespaces: ["billing"],
+    expires: "90d",
+    rate: { requests: 100, per: "1m" },
+    auditReads: true,
+    handlers: ["mail"],
+    queue: "billing",
+    waitingMax: 100,
   });
 });
 

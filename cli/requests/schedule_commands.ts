@@ -178,7 +178,13 @@ function timing(values: Values): Record<string, unknown> {
   const max = values["misfire-max"];
   const failures = values["pause-after-failures"];
   return given({
-    ...{ cron, dialect, every, rrule, timezone, jitter, overlap },
+    cron,
+    dialect,
+    every,
+    rrule,
+    timezone,
+    jitter,
+    overlap,
     succeedBy: values["succeed-by"],
     pauseAfterFailures: failures === undefined
       ? undefined

@@ -5,7 +5,10 @@ const planned = (...args: string[]) => plannedOf(args);
 const problem = (...args: string[]) => problemOf(args) ?? "";
 
 const NIGHTLY = {
-  ...{ id: "nightly", state: "active", cron: "0 2 * * *", job: { name: "mail" } },
+  id: "nightly",
+  state: "active",
+  cron: "0 2 * * *",
+  job: { name: "mail" },
   nextAt: "2027-01-01T02:00:00.000Z",
 };
 const LINE = "nightly  active  2027-01-01T02:00:00.000Z  0 2 * * *  mail";
@@ -33,8 +36,11 @@ Deno.test("schedule create makes a schedule of a name, a payload and options", (
     dst: { gap: "skip", overlap: "both" },
     exclude: { dates: ["2027-12-25", "2027-12-26"], calendars: ["de-holidays"] },
     job: {
-      ...{ name: "mail", payload: { to: "x" }, tags: ["eu"] },
-      ...{ concurrencyKey: "tenant-9", sla: { startWithin: "10s" } },
+      name: "mail",
+      payload: { to: "x" },
+      tags: ["eu"],
+      concurrencyKey: "tenant-9",
+      sla: { startWithin: "10s" },
     },
   });
   assert.equal(plan.show(NIGHTLY), LINE);

@@ -58,7 +58,9 @@ export const WEBHOOK_COMMANDS: Commands = {
     examples: ["webhook put billing https://example.com/in --states failed"],
     ...SETTINGS,
     request: ([id, url], values, readText) => ({
-      ...{ method: "PUT", path: webhook(id), show: line },
+      method: "PUT",
+      path: webhook(id),
+      show: line,
       ...jsonBody({ url, ...settingsOf(values, readText) }),
     }),
   },
@@ -93,7 +95,10 @@ export const WEBHOOK_COMMANDS: Commands = {
     request: ([id], values) => {
       const { from, notes } = lenientRange(values);
       return {
-        ...{ method: "POST", path: `${webhook(id)}/replay`, show: line, notes },
+        method: "POST",
+        path: `${webhook(id)}/replay`,
+        show: line,
+        notes,
         ...jsonBody({ from, sequence: values.sequence && Number(values.sequence) }),
       };
     },
@@ -118,10 +123,16 @@ function settingsOf(values: Values, readText: ReadText): Record<string, unknown>
     throw new Error("--secret takes @FILE or -: others on the machine can see arguments");
   }
   return {
-    ...{ states: listed(states), queues: listed(queues), names: listed(names), tags: tag },
-    ...{ progress, description, batch: batch && Number(batch) },
+    states: listed(states),
+    queues: listed(queues),
+    names: listed(names),
+    tags: tag,
+    progress,
+    description,
+    batch: batch && Number(batch),
     secret: secret && readText(secret.replace(/^@/, "")).trim(),
-    ...{ secretEnv: values["secret-env"], secretFile: values["secret-file"] },
+    secretEnv: values["secret-env"],
+    secretFile: values["secret-file"],
   };
 }
 

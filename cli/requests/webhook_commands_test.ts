@@ -4,7 +4,11 @@ import { planned as plannedOf } from "../testing/planned.ts";
 const planned = (...args: string[]) => plannedOf(args);
 
 const WEBHOOK = {
-  ...{ id: "in", status: "failing", url: "https://example.com/in", waiting: 3, lost: 0 },
+  id: "in",
+  status: "failing",
+  url: "https://example.com/in",
+  waiting: 3,
+  lost: 0,
   lastError: { message: "answered 500", at: "2027-01-01T00:00:00.000Z" },
 };
 
@@ -22,8 +26,12 @@ Deno.test("a webhook is made with filters, and its secret is printed once", () =
   const plan = planned("webhook", "create", "in", "https://example.com/in", ...filters);
   assert.deepEqual([plan.method, plan.path], ["POST", "/webhook"]);
   assert.deepEqual(JSON.parse(plan.body ?? ""), {
-    ...{ id: "in", url: "https://example.com/in", states: ["completed", "failed"] },
-    ...{ queues: ["mail*"], names: [], tags: ["eu", "us"] },
+    id: "in",
+    url: "https://example.com/in",
+    states: ["completed", "failed"],
+    queues: ["mail*"],
+    names: [],
+    tags: ["eu", "us"],
   });
   const made = plan.show({ ...WEBHOOK, lastError: null, signingSecret: "whsec_abc" });
   assert.equal(made, "in  failing  https://example.com/in  3 waiting\nwhsec_abc");

@@ -76,7 +76,10 @@ export const bench: RunProgram = async (plan, world) => {
   progress.end();
   const { failed, waitsMs } = await sampled(client, terms.queue);
   const report = {
-    ...{ name: terms.name, queue: terms.queue, jobs: terms.count, failed },
+    name: terms.name,
+    queue: terms.queue,
+    jobs: terms.count,
+    failed,
     submitted: { ms: Math.round(submittedMs), perSecond: perSecond(terms.count, submittedMs) },
     done: { ms: Math.round(overMs), perSecond: perSecond(terms.count, overMs) },
     requestMs: { jobsPerRequest: terms.batch, ...quantiles(requestMs) },
@@ -106,7 +109,8 @@ function termsOf({ values }: ProgramPlan, world: World): BenchTerms {
     count: readCount("count", values.count, { fallback: 10_000, max: 10_000_000 }),
     batch: readCount("batch", values.batch, { fallback: 250, max: CHUNK_JOBS_MAX }),
     concurrency: readCount("concurrency", values.concurrency, { fallback: 4, max: 100 }),
-    ...{ name, queue: queue ?? `bench-${salt}` },
+    name,
+    queue: queue ?? `bench-${salt}`,
     payload: payload === undefined ? null : readJson("--payload", payload, world.readText),
   };
 }

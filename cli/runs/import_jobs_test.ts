@@ -69,13 +69,12 @@ Deno.test("import --id-prefix makes nothing twice in a second run", async () => 
 
 Deno.test("import --id-prefix tells jobs that are there already from ids that others have", async () => {
   const entry = (name: string) => ({
-    ...{
-      name,
-      sha256: hashOfKey(name),
-      scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
-      namespaces: [name],
-    },
-    ...{ expiresMs: null, rate: null },
+    name,
+    sha256: hashOfKey(name),
+    scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
+    namespaces: [name],
+    expiresMs: null,
+    rate: null,
   });
   const keys = new KeyRing([entry("red"), entry("blue")]);
   const under = setup({
@@ -166,9 +165,18 @@ Deno.test("import names a file that it cannot understand, once", async () => {
 
 Deno.test("import takes jobs that list prints, but for those that have begun", async () => {
   const job = {
-    ...{ name: "mail", id: "j1", payload: { n: 1 }, priority: 3, tags: ["eu"], timeout: "50ms" },
-    ...{ runAt: "2027-01-01T00:00:00Z", expires: "2027-01-02T00:00:00Z", concurrencyKey: "c" },
-    ...{ sla: { startWithin: "5m" }, retention: { completed: "3ms" }, retry: { attempts: 7 } },
+    name: "mail",
+    id: "j1",
+    payload: { n: 1 },
+    priority: 3,
+    tags: ["eu"],
+    timeout: "50ms",
+    runAt: "2027-01-01T00:00:00Z",
+    expires: "2027-01-02T00:00:00Z",
+    concurrencyKey: "c",
+    sla: { startWithin: "5m" },
+    retention: { completed: "3ms" },
+    retry: { attempts: 7 },
   };
   const from = setup();
   await from.ask("POST /job", { body: job });

@@ -11,7 +11,8 @@ const HOSTS = ["https://example.com/orrery"];
 
 const load = (oidc: unknown, node = {}) =>
   loadConfig({
-    ...{ args: [], env: {} },
+    args: [],
+    env: {},
     readFile: () => JSON.stringify({ node: { hosts: HOSTS, ...node }, security: { oidc } }),
   });
 

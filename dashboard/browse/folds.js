@@ -20,7 +20,10 @@ export function foldable(text, paint) {
     const node = open.at(-1).appendChild(el("span", {}, paint(content, at)));
     if (at === 0 || at === length - 1 || !/[[{]$/.test(content)) return;
     const toggle = el("button", {
-      ...{ type: "button", class: "fold", tabindex: "-1", "aria-expanded": "true" },
+      type: "button",
+      class: "fold",
+      tabindex: "-1",
+      "aria-expanded": "true",
       "aria-label": `Contents of ${content.slice(0, -3) || "this item"}`,
       onclick: () => toggle.ariaExpanded = String(toggle.ariaExpanded === "false"),
     });

@@ -14,7 +14,10 @@ export class Zoom {
   #scale = 1;
   #percent = button("100 %", () => this.#zoom(1), { title: "Actual size (0)" });
   node = el("div", {
-    ...{ class: "flow-graph", tabindex: "0", role: "region", "aria-label": "Graph" },
+    class: "flow-graph",
+    tabindex: "0",
+    role: "region",
+    "aria-label": "Graph",
     onkeydown: (event) => this.#key(event),
     onwheel: (event) => this.#wheel(event),
     onpointerdown: (event) => this.#drag(event),

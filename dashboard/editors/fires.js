@@ -17,7 +17,11 @@ const AHEAD_MS = 372 * DAY_MS;
 const COUNT = 400;
 const SHOWN = 6;
 const DATE = new Intl.DateTimeFormat("en-GB", {
-  ...{ weekday: "short", day: "numeric", month: "short", year: "numeric", timeZone: "UTC" },
+  weekday: "short",
+  day: "numeric",
+  month: "short",
+  year: "numeric",
+  timeZone: "UTC",
 });
 /** The labels of the fields that need an alert rule. */
 const ALERT_FIELDS = {

@@ -48,7 +48,8 @@ export function flowJobsField(names) {
       selectField("Runs", "onFailure", { choices }),
     );
   const node = repeatedField("jobs", {
-    ...{ noun: "job", kind: "boxes" },
+    noun: "job",
+    kind: "boxes",
     fields: () => [
       textField("Key", "key", { placeholder: "The handler's name, unless given" }),
       groupField("job", jobFields(names, durationField("Delay", "delay"))),
@@ -69,7 +70,10 @@ function expand(parent) {
  */
 export function planGraph({ jobs = [], onFailure = "fail" }) {
   const planned = jobs.map(({ key, job, dependsOn = [] }) => ({
-    ...{ key: key ?? job?.name, name: job?.name ?? "", state: "planned", jobId: null },
+    key: key ?? job?.name,
+    name: job?.name ?? "",
+    state: "planned",
+    jobId: null,
     dependsOn: dependsOn.map((parent) => ({ onFailure, ...expand(parent) })).filter(({ key }) =>
       key
     ),

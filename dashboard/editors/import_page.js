@@ -49,7 +49,9 @@ class Import {
   #all = fieldRow(
     queueField(this.#names),
     textField("Name of this import", "tag", {
-      ...{ required: true, pattern: "[\\w.:\\-]{1,80}", title: "Letters, digits and . _ : -" },
+      required: true,
+      pattern: "[\\w.:\\-]{1,80}",
+      title: "Letters, digits and . _ : -",
       value: `import-${randomKey()}`,
       hint: "Its jobs' tag. Under the same name, no job is submitted twice.",
     }),

@@ -87,7 +87,8 @@ export function ruleFields() {
     weekdays,
   );
   const cron = textField("Cron expression", "cron", {
-    ...{ class: "mono", hint: "Minute, hour, day, month, weekday." },
+    class: "mono",
+    hint: "Minute, hour, day, month, weekday.",
     format: (text) => String(text).replaceAll("\n", "; "),
   });
   const dialect = selectField("Dialect", "dialect", { choices: DIALECTS });
@@ -98,8 +99,12 @@ export function ruleFields() {
     hint: "Such as FREQ=MONTHLY;BYDAY=-1FR;BYHOUR=9.",
   });
   const shown = {
-    ...{ daily: [time, cron], weekly: [time, weekdays, cron], monthly: [time, day, cron] },
-    ...{ cron: [cron, dialect], every: [every], rrule: [rrule] },
+    daily: [time, cron],
+    weekly: [time, weekdays, cron],
+    monthly: [time, day, cron],
+    cron: [cron, dialect],
+    every: [every],
+    rrule: [rrule],
   };
   const reveal = () => {
     const wanted = shown[mode.querySelector("select").value];

@@ -100,14 +100,12 @@ async function scheduleForm(id) {
   const job = groupField("job", jobFields(names));
   const flow = groupField("flow", flowJobsField(names));
   const deadline = textField("Must have succeeded by", "succeedBy", {
-    ...{
-      type: "time",
-      hint: [
-        "In that zone. It needs a rule under ",
-        link("/alerts", "Alerts"),
-        " to notify anyone.",
-      ],
-    },
+    type: "time",
+    hint: [
+      "In that zone. It needs a rule under ",
+      link("/alerts", "Alerts"),
+      " to notify anyone.",
+    ],
   });
   const reveal = () => {
     flow.hidden = kind.value === "job";

@@ -85,7 +85,9 @@ export function durationText(value) {
 /** A moment, typed in the browser's zone. @type {typeof textField} */
 export const momentField = (label, path, options) =>
   textField(label, path, {
-    ...{ type: "datetime-local", step: 1, hint: `In your time zone, ${LOCAL_ZONE}.` },
+    type: "datetime-local",
+    step: 1,
+    hint: `In your time zone, ${LOCAL_ZONE}.`,
     parse(text) {
       const iso = new Date(text).toISOString();
       if (clock(iso).replace(" ", "T").startsWith(text)) return iso;
@@ -116,7 +118,8 @@ export const listField = (label, path, options) =>
 /** Any JSON; numbers keep all their digits. @type {typeof textField} */
 export const jsonField = (label, path, options) =>
   textField(label, path, {
-    ...{ rows: 4, class: "mono" },
+    rows: 4,
+    class: "mono",
     parse(text) {
       try {
         return parseJson(text);

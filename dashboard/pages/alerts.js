@@ -121,7 +121,8 @@ function row(alert, load) {
       submit: (body) => post(`/alerts/${part(id)}/silence`, body),
     }) && load();
   return {
-    ...{ key: id, href },
+    key: id,
+    href,
     cells: [
       [
         link(href, title, { class: "error-title" }),

@@ -168,7 +168,9 @@ function groupRow(group, after) {
     silence?.note,
   ];
   return {
-    ...{ href, key: id, name: errorText(error).slice(0, 80) },
+    href,
+    key: id,
+    name: errorText(error).slice(0, 80),
     cells: [
       [link(href, title, { class: "error-title" }), excerpt(where.filter(Boolean).join(" · "), {})],
       el("b", {}, count(group.count)),

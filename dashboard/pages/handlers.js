@@ -36,12 +36,17 @@ export function handlersPage(page) {
     );
   };
   const search = el("input", {
-    ...{ type: "search", class: "narrowing", "aria-label": "Name", placeholder: "Find a handler" },
+    type: "search",
+    class: "narrowing",
+    "aria-label": "Name",
+    placeholder: "Find a handler",
     oninput: drawList,
     "data-search": true,
   });
   const order = select(Object.entries(ORDERS).map(([key, [label]]) => [key, label]), "jobs", {
-    ...{ class: "narrowing", "aria-label": "Order", onchange: drawList },
+    class: "narrowing",
+    "aria-label": "Order",
+    onchange: drawList,
   });
   const { picker, problem, load } = followHistory(page, {
     query: { by: "name", queue },

@@ -15,8 +15,14 @@ import { COMMANDS } from "./job_actions.js";
 const WAITING = ["scheduled", "pending", "retrying"];
 /** What can be changed, and what an empty field means. */
 const EMPTY = {
-  ...{ runAt: undefined, retry: undefined, queue: "default", payload: null, priority: 0 },
-  ...{ timeout: null, concurrencyKey: null, tags: [] },
+  runAt: undefined,
+  retry: undefined,
+  queue: "default",
+  payload: null,
+  priority: 0,
+  timeout: null,
+  concurrencyKey: null,
+  tags: [],
 };
 const FINISHED = ["completed", "failed", "cancelled"];
 

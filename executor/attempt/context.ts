@@ -113,8 +113,10 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     step: ((name, fn) => steps.use(name, fn)) as HandlerContext["step"],
     async checkpoint(value) {
       const text = encodeJson(value, {
-        ...{ charsMax: CHECKPOINT_CHARS_MAX, what: "the checkpoint" },
-        ...{ digits: bigint === true, lost: log },
+        charsMax: CHECKPOINT_CHARS_MAX,
+        what: "the checkpoint",
+        digits: bigint === true,
+        lost: log,
       });
       await sink.checkpoint(text);
       ctx.lastCheckpoint = parseOwnJson(text, bigint);

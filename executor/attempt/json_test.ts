@@ -70,7 +70,10 @@ Deno.test("encodeJson() writes maps, sets and errors with their contents, at any
     [new URLSearchParams("a=1&a=2"), [["a", "1"], ["a", "2"]]],
     [[new RangeError("far")], [{ name: "RangeError", message: "far" }]],
     [Object.assign(new Error("m", { cause: new Error("c") }), { code: "E1", order: 7 }), {
-      ...{ name: "Error", message: "m", code: "E1", order: 7 },
+      name: "Error",
+      message: "m",
+      code: "E1",
+      order: 7,
       cause: { name: "Error", message: "c" },
     }],
     [new URL("http://a/"), "http://a/"],

@@ -26,7 +26,8 @@ const NO_EXPORT: FoundModule["outcome"] = {
   code: NO_CODE,
 };
 const broken = (file: string, names: readonly string[] = []): FoundModule => ({
-  ...{ file, url: `file:///h/${file}` },
+  file,
+  url: `file:///h/${file}`,
   outcome: { kind: "failed", problem: "broken", names },
 });
 /** Each name with its file. */

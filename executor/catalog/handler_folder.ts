@@ -214,7 +214,9 @@ export class HandlerFolder {
     const { outcome = null, stamps = null, look, disturbed = 0 } = this.#entries.get(file.file) ??
       {};
     this.#entries.set(file.file, {
-      ...{ file, reading, outcome },
+      file,
+      reading,
+      outcome,
       begunAtMs: Infinity,
       stamps: null,
       look: this.#scans,

@@ -42,10 +42,14 @@ function callOf(
     return {
       kind: "submit",
       payload: encodeJson(payload, {
-        ...{ charsMax: PAYLOAD_BYTES_MAX, what: "the payload", digits: true, lost: log },
+        charsMax: PAYLOAD_BYTES_MAX,
+        what: "the payload",
+        digits: true,
+        lost: log,
       }),
       request: encodeJson({ ...options as object, name }, {
-        ...{ charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "what the job is submitted with" },
+        charsMax: SUBMIT_REQUEST_CHARS_MAX,
+        what: "what the job is submitted with",
         digits: true,
       }),
     };

@@ -14,7 +14,9 @@ import type { Profile } from "../pool/protocol.ts";
 export function handlerEntry({ modules, code }: Profile, telemetry: string | null): string {
   const files = modules.map(({ name, url }) => importOf(name, url));
   return entry({
-    ...{ module: "../worker/boot.ts", start: "boot", given: `[${files}]` },
+    module: "../worker/boot.ts",
+    start: "boot",
+    given: `[${files}]`,
     imports: [
       ...Object.keys(code.texts),
       ...code.imports,

@@ -6,8 +6,13 @@ import { type HostExit, HostProcess, socketPath } from "./host_process.ts";
 
 const clock: Clock = { wallMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel() {} }) };
 const LIMITS: HostLimits = {
-  ...{ size: { active: 1, spare: 0 }, workersMax: 1, retiringMax: 0, warmProfilesMax: 1 },
-  ...{ recycleAfter: 1, heapMiB: 64, solo: false },
+  size: { active: 1, spare: 0 },
+  workersMax: 1,
+  retiringMax: 0,
+  warmProfilesMax: 1,
+  recycleAfter: 1,
+  heapMiB: 64,
+  solo: false,
 };
 
 Deno.test("socketPath() is short enough for a socket, however long TMPDIR is", async () => {

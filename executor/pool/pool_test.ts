@@ -5,7 +5,13 @@ import { Pool, type PoolParts } from "./pool.ts";
 Deno.test("Pool.close() resolves for every caller", async () => {
   const clock = { wallMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel() {} }) };
   const pool = new Pool({
-    ...{ clock, log() {}, workers: 1, dedicatedWorkers: 1, vacancy() {}, secrets: [], heapMiB: 64 },
+    clock,
+    log() {},
+    workers: 1,
+    dedicatedWorkers: 1,
+    vacancy() {},
+    secrets: [],
+    heapMiB: 64,
     reports: {} as PoolParts["reports"],
     project: { dir: "/there/is/no/such/folder", options: [] }, // No process can be started there.
   });

@@ -44,7 +44,10 @@ export const ruleResponseSchema = z.strictObject({
 export function ruleView({ name, on, match, channels, groupBy, ...rule }: AlertRule) {
   const { windowMs, depth, ageMs, ...counts } = rule.threshold;
   return {
-    ...{ name, on, match, channels },
+    name,
+    on,
+    match,
+    channels,
     threshold: {
       ...counts,
       window: windowMs,

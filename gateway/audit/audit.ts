@@ -83,7 +83,10 @@ export class Audit {
     const left = this.#left;
     this.#left = 0;
     this.#sink({
-      ...{ event: "audit", ...entry, target: target.slice(0, TARGET_CHARS_MAX), outcome },
+      event: "audit",
+      ...entry,
+      target: target.slice(0, TARGET_CHARS_MAX),
+      outcome,
       ...(left > 0 && { leftOut: left }),
     });
   }

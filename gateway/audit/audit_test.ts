@@ -15,8 +15,12 @@ function audited() {
   const lines: Line[] = [];
   const audit = new Audit({ clock, sink: (line) => void lines.push({ ...line }) });
   const key = (name: string, scopes: readonly ("read" | "write" | "admin")[]) => ({
-    ...{ name, sha256: hashOfKey(`secret-${name}`), scopes, namespaces: null },
-    ...{ expiresMs: null, rate: null },
+    name,
+    sha256: hashOfKey(`secret-${name}`),
+    scopes,
+    namespaces: null,
+    expiresMs: null,
+    rate: null,
   });
   const watched = { ...key("watched", ["read"]), auditReads: true };
   const keys = new KeyRing([key("ci", ["read", "write", "admin"]), key("eye", ["read"]), watched]);
@@ -31,7 +35,11 @@ function audited() {
 }
 
 const ENTRY: AuditEntry = {
-  ...{ who: "ci", action: "submitJob", target: "/job/a", status: 202, from: "10.0.0.1" },
+  who: "ci",
+  action: "submitJob",
+  target: "/job/a",
+  status: 202,
+  from: "10.0.0.1",
 };
 
 Deno.test("every write is written down with who, what, which and what came of it", async () => {

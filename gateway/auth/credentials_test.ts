@@ -9,7 +9,9 @@ Deno.test("readCredentials() takes one Bearer token or one X-API-Key", () => {
   const token = "orrery_aB3-_.~+/x==";
   for (const scheme of ["Bearer", "bearer", "BEARER"]) {
     assert.deepEqual(read({ authorization: `${scheme} ${token}` }), {
-      ...{ kind: "token", token, bearer: true },
+      kind: "token",
+      token,
+      bearer: true,
     });
   }
   assert.deepEqual(read({ "x-api-key": token }), { kind: "token", token, bearer: false });

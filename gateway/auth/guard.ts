@@ -139,7 +139,9 @@ export class Guard {
     const { limits } = principal;
     const { jobs, schedules, flows } = limits ? withKeyLimits(own, limits) : own;
     const caller: Caller = {
-      ...{ jobs, schedules, flows },
+      jobs,
+      schedules,
+      flows,
       principal,
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;

@@ -8,8 +8,13 @@ import { hashOfKey, type KeyEntry, KeyRing } from "../../services/keys/key_ring.
 const NOW_MS = Date.UTC(2026, 0, 1);
 
 const entry = (key: string, more: Partial<KeyEntry> = {}): KeyEntry => ({
-  ...{ name: key, sha256: hashOfKey(key), scopes: ["read", "write", "admin"], namespaces: null },
-  ...{ expiresMs: null, rate: null, ...more },
+  name: key,
+  sha256: hashOfKey(key),
+  scopes: ["read", "write", "admin"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
+  ...more,
 });
 
 /** A gateway that knows these keys. */

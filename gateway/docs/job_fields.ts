@@ -89,9 +89,12 @@ function optionText({ path, form, schema }: Field): string {
       ? "10m"
       : name.split("-").at(-1)!.replace(/^on$/, "error").toUpperCase());
   const members = {
-    ...{ type: "string", ...(form === "list" && { multiple: true }), takes },
+    type: "string",
+    ...(form === "list" && { multiple: true }),
+    takes,
     what: first.toLowerCase() + others.join("") + (form === "list" ? "; may be repeated" : ""),
-    ...{ field: path, form },
+    field: path,
+    form,
   };
   const text = Object.entries(members)
     .map(([key, value]) => `    ${key}: ${JSON.stringify(value)},\n`);

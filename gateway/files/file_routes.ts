@@ -40,15 +40,22 @@ export function fileRoutes(clock: Clock): Route[] {
   };
   return [
     route({
-      ...{ method: "POST", path: "/files/jobs", access, id: "readJobFile", tag: "jobs" },
+      method: "POST",
+      path: "/files/jobs",
+      access,
+      id: "readJobFile",
+      tag: "jobs",
       summary: "Read a CSV, Excel, JSON or YAML file of jobs, and submit nothing",
       body: { schema: jobFileSchema, bytesMax },
       responses: { 200: { description: "What it holds", schema: jobFileResponseSchema } },
       handle: ({ body }) => read({ kind: "jobs", ...body }),
     }),
     route({
-      ...{ method: "POST", path: "/files/calendar", access },
-      ...{ id: "readCalendarFile", tag: "calendars" },
+      method: "POST",
+      path: "/files/calendar",
+      access,
+      id: "readCalendarFile",
+      tag: "calendars",
       summary: "Read the dates of a file, and store nothing",
       body: { schema: calendarFileSchema, bytesMax },
       responses: { 200: { description: "Its dates", schema: calendarFileResponseSchema } },

@@ -167,7 +167,9 @@ function creationResult(
       return keyReused();
     case "taken":
       return fieldProblem("conflict", {
-        ...{ path: "id", message: outcome.why, detail: `${outcome.why}: ${outcome.id}` },
+        path: "id",
+        message: outcome.why,
+        detail: `${outcome.why}: ${outcome.id}`,
       });
   }
 }

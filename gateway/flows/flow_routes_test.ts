@@ -42,7 +42,10 @@ Deno.test("POST /flow answers 202 with the flow and where it is", async () => {
   const { state, counts, jobs } = flowOf(answer);
   assert.deepEqual([state, counts.total, counts.waiting], ["running", 3, 3]);
   assert.deepEqual(jobs[2], {
-    ...{ key: "refund", name: "noop", state: "waiting", jobId: null },
+    key: "refund",
+    name: "noop",
+    state: "waiting",
+    jobId: null,
     dependsOn: [
       { key: "charge", onFailure: "fail" },
       { key: "ship", onFailure: "compensate" },
@@ -60,7 +63,9 @@ Deno.test("GET /flow/{id} shows how far it is", async () => {
   assert.deepEqual(statesOf(await ask("GET /flow/f")), ["completed", "active", "waiting"]);
   await end("f", [1, "f"]);
   await tell("f", {
-    ...{ kind: "looked", run: 1, ends: [] },
+    kind: "looked",
+    run: 1,
+    ends: [],
     gathered: [{ node: 2, ends: "cf", parents: "{}" }],
   });
   await end("f", [2, "c"]);

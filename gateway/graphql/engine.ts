@@ -44,7 +44,11 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
   const yoga = createYoga<DocumentContext>({
     schema: createSchema<DocumentContext>({ typeDefs: TYPE_DEFS, resolvers: resolvers() }),
     maskedErrors: { maskError: (error) => masked(error, unexpected) },
-    ...{ graphiql: false, landingPage: false, multipart: false, cors: false, logging: false },
+    graphiql: false,
+    landingPage: false,
+    multipart: false,
+    cors: false,
+    logging: false,
     fetchAPI: globalThis,
     // Not by way of the request's text, which is parsed again, and rounded.
     plugins: [{

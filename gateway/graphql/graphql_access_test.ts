@@ -11,8 +11,11 @@ const entry = (
   scopes: readonly Scope[],
   more: { readonly namespaces?: readonly string[]; readonly requests?: number } = {},
 ) => ({
-  ...{ name, sha256: hashOfKey(name), scopes, namespaces: more.namespaces ?? null },
-  ...{ expiresMs: null },
+  name,
+  sha256: hashOfKey(name),
+  scopes,
+  namespaces: more.namespaces ?? null,
+  expiresMs: null,
   rate: more.requests === undefined
     ? null
     : { requests: more.requests, perMs: 60_000, burst: more.requests },

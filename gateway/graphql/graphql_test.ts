@@ -28,7 +28,9 @@ Deno.test("POST /graphql submits a job and reads it", async () => {
   );
   assert.deepEqual(made.errors, []);
   assert.deepEqual(made.data?.["submitJob"], {
-    ...{ id: "j1", state: "scheduled", payload: { to: ["x"] } },
+    id: "j1",
+    state: "scheduled",
+    payload: { to: ["x"] },
   });
   const { data, errors } = await send(
     test,
@@ -37,7 +39,11 @@ Deno.test("POST /graphql submits a job and reads it", async () => {
   );
   assert.deepEqual(errors, []);
   assert.deepEqual(data?.["job"], {
-    ...{ name: "mail", tags: ["eu"], attempts: [], schedule: null, logs: { lines: [] } },
+    name: "mail",
+    tags: ["eu"],
+    attempts: [],
+    schedule: null,
+    logs: { lines: [] },
   });
   assert.deepEqual(data?.["jobs"], { nodes: [{ id: "j1" }], cursor: null });
   assert.equal(data?.["counts"]?.["total"], 1);
@@ -151,7 +157,10 @@ Deno.test("POST /graphql changes jobs, runs them again and deletes them for good
   );
   assert.deepEqual(errors, []);
   assert.deepEqual(data?.["updateJob"], {
-    ...{ priority: 9, payload: { n: 1 }, timeout: null, expiresAt: null },
+    priority: 9,
+    payload: { n: 1 },
+    timeout: null,
+    expiresAt: null,
   });
   assert.deepEqual(data?.["retryJob"], { state: "pending", payload: null });
   assert.deepEqual([data?.["purgeJob"], data?.["purgeJobs"]], ["j1", { matched: 0 }]);

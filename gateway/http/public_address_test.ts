@@ -4,7 +4,8 @@ import { behindPublicUrl } from "./public_address.ts";
 /** Answers with the path that arrived, and leads to `location`. */
 const echo = (location: string) => async (request: Request) =>
   new Response(`${request.method} ${new URL(request.url).pathname} ${await request.text()}`, {
-    ...{ status: 202, headers: { location } },
+    status: 202,
+    headers: { location },
   });
 
 Deno.test("fromOutside() understands proxies that take its path away, and those that don't", async () => {

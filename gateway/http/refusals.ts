@@ -85,7 +85,8 @@ export function fieldProblem(
 export function keyReused(members?: Readonly<Record<string, unknown>>): Problem {
   const message = "was used for another request";
   return fieldProblem("key-reused", {
-    ...{ path: "Idempotency-Key", message },
+    path: "Idempotency-Key",
+    message,
     ...(members && { members }),
   });
 }

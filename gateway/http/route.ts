@@ -206,7 +206,8 @@ async function readBody(
   { request, bodies, bodyBytesMax }: BodyOptions & { readonly request: RouteRequest },
 ): Promise<RouteRequest | Problem> {
   const read = await bodies.typedJson(request.raw, {
-    ...{ bytesMax: bytesMax ?? bodyBytesMax, optional },
+    bytesMax: bytesMax ?? bodyBytesMax,
+    optional,
     ...(readNumbers && { readNumbers }),
   });
   if (read instanceof Problem) return read;

@@ -21,7 +21,8 @@ const DECLARED = {
   params: z.strictObject({ id: z.string().max(9, "must be short") }),
 } as const;
 const PUT = route({
-  ...{ ...DECLARED, method: "PUT" },
+  ...DECLARED,
+  method: "PUT",
   query: z.strictObject({ count: wholeText(1, 9).optional() }),
   headers: { "Idempotency-Key": IDEMPOTENCY_KEY },
   body: { schema: z.strictObject({ wait: duration().optional() }), optional: true },

@@ -14,8 +14,15 @@ Deno.test("PATCH /job/{id} changes what is named and answers the job", async () 
   const { ask, clock } = await withJob({ timeout: "5s", expires: "1m", concurrencyKey: "k" });
   const before = jobResponseSchema.parse((await ask("GET /job/job-1")).json);
   const body = {
-    ...{ payload: { to: "x" }, priority: 9, queue: "slow", tags: ["eu"], delay: "2h" },
-    ...{ retry: { attempts: 7 }, timeout: null, expires: null, concurrencyKey: null },
+    payload: { to: "x" },
+    priority: 9,
+    queue: "slow",
+    tags: ["eu"],
+    delay: "2h",
+    retry: { attempts: 7 },
+    timeout: null,
+    expires: null,
+    concurrencyKey: null,
   };
   const answer = await ask("PATCH /job/job-1", { body });
   assert.equal(answer.status, 200, answer.text);
@@ -23,9 +30,17 @@ Deno.test("PATCH /job/{id} changes what is named and answers the job", async () 
   const runAt = new Date(clock.wallMs() + 7_200_000).toISOString();
   assert.deepEqual(job, {
     ...before,
-    ...{ payload: { to: "x" }, priority: 9, queue: "slow", tags: ["eu"], runAt },
-    ...{ timeout: null, expiresAt: null, concurrencyKey: null, version: before.version + 1 },
-    ...{ maxAttempts: 7, retry: { ...before.retry, attempts: 7 } },
+    payload: { to: "x" },
+    priority: 9,
+    queue: "slow",
+    tags: ["eu"],
+    runAt,
+    timeout: null,
+    expiresAt: null,
+    concurrencyKey: null,
+    version: before.version + 1,
+    maxAttempts: 7,
+    retry: { ...before.retry, attempts: 7 },
   });
   const same = await ask("PATCH /job/job-1", { body: {} });
   assert.deepEqual(same.json, answer.json);

@@ -67,7 +67,9 @@ function listRoute(clock: Clock): Route {
       return await pageResult({
         name: "jobs",
         terms: JSON.stringify([filter, order]),
-        ...{ cursor, before, goesBack: true },
+        cursor,
+        before,
+        goesBack: true,
         limit,
         fetch: (step) => jobs.list({ filter, order, ...step }),
         textOf: (record) => jobText(record, clock.wallMs()),
@@ -199,7 +201,9 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
       // What is searched for is a part of payloads, which stay out of the log.
       noteForAudit(raw, { filter: { ...filter, ...(filter.search && { search: true }) } });
       const { first, ...done } = await jobs.bulk({
-        ...{ filter, command, limit },
+        filter,
+        command,
+        limit,
         ...(body.ids !== undefined && { ids: body.ids }),
         ...(fromStart && { fromStart }),
         ...(cursor !== null && { cursor }),

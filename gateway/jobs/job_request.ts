@@ -68,7 +68,9 @@ export const jobShape = {
   priority: priority.meta({ default: 0 }),
   retry: retrySchema.optional(),
   timeout: duration({
-    ...{ minMs: 1, maxMs: TIMEOUT_MS_MAX, about: "The longest that an attempt may take" },
+    minMs: 1,
+    maxMs: TIMEOUT_MS_MAX,
+    about: "The longest that an attempt may take",
   }).optional(),
   expires: expires.optional(),
   sla: z.strictObject({

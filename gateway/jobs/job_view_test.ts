@@ -55,17 +55,28 @@ Deno.test("jobText() shows a running attempt and those before it", () => {
     counted: 1,
     startedAtMs: NOW_MS + 5,
     running: {
-      ...{ number: 2, token: "t", node: "b", boot: "b1" as InstanceId, startedAtMs: NOW_MS + 5 },
+      number: 2,
+      token: "t",
+      node: "b",
+      boot: "b1" as InstanceId,
+      startedAtMs: NOW_MS + 5,
       cancelling: false,
     },
     attempts: [{
-      ...{ number: 1, node: "a", startedAtMs: NOW_MS, finishedAtMs: NOW_MS + 1 },
-      ...{ outcome: "error", error },
+      number: 1,
+      node: "a",
+      startedAtMs: NOW_MS,
+      finishedAtMs: NOW_MS + 1,
+      outcome: "error",
+      error,
     }],
   });
   assert.deepEqual([shown.attempt, shown.node], [2, "b"]);
   assert.deepEqual(shown.attempts, [{
-    ...{ number: 1, node: "a", outcome: "error", error },
+    number: 1,
+    node: "a",
+    outcome: "error",
+    error,
     startedAt: "2026-01-01T00:00:00.000Z",
     finishedAt: "2026-01-01T00:00:00.001Z",
   }]);
@@ -114,7 +125,14 @@ Deno.test("shownState() shows a scheduled job as pending once it is due (gateway
 
 Deno.test("recordEventView() tells a job's state in the form of its events", () => {
   assert.deepEqual(recordEventView(record({ state: "failed", counted: 3 }), NOW_MS), {
-    ...{ jobId: "j1", version: 4, state: "failed", name: "mail", queue: "default" },
-    ...{ attempt: 3, progress: null, lag: null, at: "2026-01-01T00:00:00.000Z" },
+    jobId: "j1",
+    version: 4,
+    state: "failed",
+    name: "mail",
+    queue: "default",
+    attempt: 3,
+    progress: null,
+    lag: null,
+    at: "2026-01-01T00:00:00.000Z",
   });
 });

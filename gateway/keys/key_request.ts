@@ -60,7 +60,8 @@ export function keyChangesOf(asked: Change, nowMs: number): Partial<KeyGrant> {
     }),
     ...(rate !== undefined && {
       rate: rate && {
-        ...{ requests: rate.requests, perMs: rate.per ?? 1_000 },
+        requests: rate.requests,
+        perMs: rate.per ?? 1_000,
         burst: rate.burst ?? rate.requests,
       },
     }),
@@ -109,7 +110,10 @@ export const keysResponseSchema = z.strictObject({
 export function keyView({ entry, source, usedAtMs }: KeyRecord): z.input<typeof keyResponseSchema> {
   const { name, scopes, namespaces, expiresMs, rate, auditReads = false } = entry;
   return {
-    ...{ name, source, scopes: [...scopes], auditReads },
+    name,
+    source,
+    scopes: [...scopes],
+    auditReads,
     namespaces: namespaces && [...namespaces],
     expires: isoOrNull(expiresMs),
     rate: rate && { requests: rate.requests, per: rate.perMs, burst: rate.burst },

@@ -49,8 +49,12 @@ export function keyRoutes(deps: KeyDeps): Route[] {
 
 function listRoute({ keys }: KeyDeps): Route {
   return route({
-    ...{ method: "GET", path: "/keys", access },
-    ...{ id: "listKeys", tag, summary: "List the API keys, and when each was last used" },
+    method: "GET",
+    path: "/keys",
+    access,
+    id: "listKeys",
+    tag,
+    summary: "List the API keys, and when each was last used",
     responses: { 200: { description: "All that hold, by name", schema: keysResponseSchema } },
     handle: async () => keysView(await keys.list()),
   });
@@ -58,8 +62,12 @@ function listRoute({ keys }: KeyDeps): Route {
 
 function createRoute({ keys, clock }: KeyDeps): Route {
   return route({
-    ...{ method: "POST", path: "/key", access },
-    ...{ id: "createKey", tag, summary: "Make an API key" },
+    method: "POST",
+    path: "/key",
+    access,
+    id: "createKey",
+    tag,
+    summary: "Make an API key",
     description:
       "It holds on every node within a second. Where no key was asked for, keys are from now on: " +
       "the first one needs the scope admin.",
@@ -91,8 +99,13 @@ function createRoute({ keys, clock }: KeyDeps): Route {
 
 function changeRoute({ keys, clock }: KeyDeps): Route {
   return route({
-    ...{ method: "PUT", path: "/key/{name}", access },
-    ...{ id: "changeKey", tag, summary: "Let a key do more or less, or give it an end", params },
+    method: "PUT",
+    path: "/key/{name}",
+    access,
+    id: "changeKey",
+    tag,
+    summary: "Let a key do more or less, or give it an end",
+    params,
     description: "What is left out stays. Event streams that it opened end, and can come back.",
     body: { schema: keyChangeSchema },
     responses: { 200: { description: "As it is now", schema: keyResponseSchema }, ...IN_A_FILE },
@@ -106,8 +119,13 @@ function changeRoute({ keys, clock }: KeyDeps): Route {
 
 function revokeRoute({ keys }: KeyDeps): Route {
   return route({
-    ...{ method: "DELETE", path: "/key/{name}", access },
-    ...{ id: "revokeKey", tag, summary: "Revoke a key", params },
+    method: "DELETE",
+    path: "/key/{name}",
+    access,
+    id: "revokeKey",
+    tag,
+    summary: "Revoke a key",
+    params,
     description: "It is refused on every node within a second, and what it has opened ends.",
     responses: { 200: { description: "As it was", schema: keyResponseSchema }, ...IN_A_FILE },
     handle: async ({ params: { name } }) => result(await keys.revoke(name), name),

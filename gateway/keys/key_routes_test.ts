@@ -10,8 +10,13 @@ import { keyCreatedResponseSchema, keyResponseSchema, keysResponseSchema } from 
 const NOW_MS = Date.UTC(2026, 0, 1);
 
 const entry = (name: string, more: Partial<KeyEntry> = {}): KeyEntry => ({
-  ...{ name, sha256: hashOfKey(name), scopes: ["read", "write", "admin"], namespaces: null },
-  ...{ expiresMs: null, rate: null, ...more },
+  name,
+  sha256: hashOfKey(name),
+  scopes: ["read", "write", "admin"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
+  ...more,
 });
 
 /** A gateway whose configuration has these keys. */

@@ -4,7 +4,10 @@ import { queueResponseSchema } from "../schemas/responses.ts";
 import { setup } from "../testing/setup.ts";
 
 const OPEN = {
-  ...{ name: "mail", paused: false, concurrency: null, rate: null },
+  name: "mail",
+  paused: false,
+  concurrency: null,
+  rate: null,
   perKey: { concurrency: null, rate: null },
   inUse: { running: 0, starts: null },
 };
@@ -16,7 +19,9 @@ Deno.test("PUT /queue/{name} changes only what is given", async () => {
   assert.deepEqual(queueResponseSchema.parse((await ask("GET /queue/mail")).json), OPEN);
   await put({ concurrency: 5 });
   assert.deepEqual(await put({ paused: true, rate: null }), {
-    ...{ ...OPEN, paused: true, concurrency: 5 },
+    ...OPEN,
+    paused: true,
+    concurrency: 5,
   });
   assert.deepEqual(await put({ concurrency: null }), { ...OPEN, paused: true });
 });
@@ -34,7 +39,8 @@ Deno.test("PUT /queue/{name} sets rates, and limits of each key", async () => {
     concurrency: null,
   });
   assert.deepEqual((await put({ rate: { limit: 3, per: 90_000 } })).rate, {
-    ...{ limit: 3, per: 90_000 },
+    limit: 3,
+    per: 90_000,
   });
   assert.deepEqual(await put({ rate: null, perKey: null }), OPEN);
 });

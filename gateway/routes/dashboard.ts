@@ -51,8 +51,12 @@ const tag = "operations" as const;
 export function dashboardRoute(): Route {
   const dashboard = dashboardAssets();
   return route({
-    ...{ method: "GET", path: "/", access: "open" },
-    ...{ id: "dashboard", tag, summary: "The dashboard" },
+    method: "GET",
+    path: "/",
+    access: "open",
+    id: "dashboard",
+    tag,
+    summary: "The dashboard",
     responses: { 200: { description: "The page", type: "text/html" } },
     handle: ({ raw }) => pageResponse(raw, dashboard),
   });
@@ -61,8 +65,11 @@ export function dashboardRoute(): Route {
 /** What the page needs to know of the node and of who asks. */
 export function dashboardSettingsRoute(settings: DashboardSettings): Route {
   return route({
-    ...{ method: "GET", path: "/dashboard/settings", access: "known" },
-    ...{ id: "dashboardSettings", tag },
+    method: "GET",
+    path: "/dashboard/settings",
+    access: "known",
+    id: "dashboardSettings",
+    tag,
     summary: "What the dashboard shows of the node and the key",
     responses: { 200: { description: "The settings", schema: settingsResponseSchema } },
     handle: (_, { principal }) => ({ ...settings, key: callerView(principal) }),
@@ -73,8 +80,13 @@ export function dashboardSettingsRoute(settings: DashboardSettings): Route {
 export function dashboardFileRoutes(): Route[] {
   return dashboardAssets().files.map((asset) =>
     route({
-      ...{ method: "GET", path: asset.path, access: "open" },
-      ...{ id: "dashboardFile", tag, summary: "A file of the dashboard", responses: {} },
+      method: "GET",
+      path: asset.path,
+      access: "open",
+      id: "dashboardFile",
+      tag,
+      summary: "A file of the dashboard",
+      responses: {},
       handle: () => fileResponse(asset),
     })
   );

@@ -22,14 +22,22 @@ export function documentationRoutes(
   };
   const own = [
     route({
-      ...{ method: "GET", path: "/openapi.json", access: "open" },
-      ...{ id: "openApi", tag: "operations", summary: "This document" },
+      method: "GET",
+      path: "/openapi.json",
+      access: "open",
+      id: "openApi",
+      tag: "operations",
+      summary: "This document",
       responses: { 200: { description: "The document", schema: z.looseObject({}) } },
       handle: async () => (await (written ??= write())).document(),
     }),
     route({
-      ...{ method: "GET", path: "/docs", access: "open" },
-      ...{ id: "docs", tag: "operations", summary: "This document for people" },
+      method: "GET",
+      path: "/docs",
+      access: "open",
+      id: "docs",
+      tag: "operations",
+      summary: "This document for people",
       responses: { 200: { description: "The page", type: "text/html" } },
       handle: async () => (await (written ??= write())).page(),
     }),

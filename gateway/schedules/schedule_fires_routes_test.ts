@@ -143,8 +143,12 @@ Deno.test("POST /schedule/{id}/backfill refuses a range that is none", async () 
 async function withLedger(lines: number) {
   const test = await withSchedule();
   const entries = Array.from({ length: lines }, (_, at): LedgerEntry => ({
-    ...{ nominalAtMs: NOW_MS + at, dueAtMs: NOW_MS + at, decision: "excluded" },
-    ...{ jobId: null, node: "a", atMs: NOW_MS + at },
+    nominalAtMs: NOW_MS + at,
+    dueAtMs: NOW_MS + at,
+    decision: "excluded",
+    jobId: null,
+    node: "a",
+    atMs: NOW_MS + at,
   }));
   test.schedules.ledgers.set("nightly", entries);
   const page = async (query: string) => {

@@ -145,7 +145,9 @@ export class ScheduleParser {
   ): ScheduleSpec | Problem {
     if ((id?.length ?? 0) > FLOW_SCHEDULE_ID_CHARS_MAX) return invalid([LONG_ID]);
     const read = new FlowParser(this.options.defaults).parse(flow, {
-      ...{ idempotencyKey: null, traceId: null, queue },
+      idempotencyKey: null,
+      traceId: null,
+      queue,
     });
     if (read instanceof Problem) {
       return invalid(under("flow.", read.more.errors ?? []), read.kind);

@@ -107,7 +107,9 @@ Deno.test("scheduleSpec() reads moments without a zone in the schedule's, and pa
   assert.equal(made.endAtMs, Date.UTC(2027, 9, 31, 1, 30), "the later one of two");
   assert.deepEqual(made.daily, { fromMinute: 1_320, toMinute: 390 });
   assert.deepEqual(made.exclude, {
-    ...{ dates: ["2027-05-01T09:00"], calendars: [], move: "next-workday" },
+    dates: ["2027-05-01T09:00"],
+    calendars: [],
+    move: "next-workday",
   });
   assert.deepEqual(paths({ startAt: "2027-02-30T00:00", daily: { from: "24:00" } }), [
     ...["daily.from", "daily.to", "startAt"],
@@ -120,7 +122,9 @@ Deno.test("scheduleSpec() reads moments without a zone in the schedule's, and pa
 Deno.test("scheduleSpec() keeps the reading and the dialect that are asked for", () => {
   assert.equal("reading" in spec({ cron: "@daily", reading: 1 }), false);
   assert.deepEqual(spec({ cron: "0 0 9 ? * 2-6", dialect: "quartz" }).rule, {
-    ...{ kind: "cron", text: "0 0 9 ? * 2-6", dialect: "quartz" },
+    kind: "cron",
+    text: "0 0 9 ? * 2-6",
+    dialect: "quartz",
   });
   assert.deepEqual(paths({ reading: 3, dialect: "jenkins" }), ["dialect", "reading"]);
   assert.deepEqual(paths({ cron: undefined, every: "1h", dialect: "quartz" }), ["dialect"]);

@@ -27,7 +27,12 @@ const terms = Object.fromEntries(
 ) as LeftOut<typeof termsShape>;
 
 const template = z.strictObject({
-  ...{ name, payload, queue, priority, tags, ...terms },
+  name,
+  payload,
+  queue,
+  priority,
+  tags,
+  ...terms,
   expires: ms.optional(),
   sla: z.strictObject({
     startWithin: ms.optional(),

@@ -45,7 +45,9 @@ export function creationResult(
     case "taken": {
       const message = "a schedule with this id exists";
       return fieldProblem("conflict", {
-        ...{ path: "id", message, detail: `${message}: ${outcome.id}` },
+        path: "id",
+        message,
+        detail: `${message}: ${outcome.id}`,
       });
     }
     default:

@@ -83,7 +83,8 @@ Deno.test("POST /schedule refuses an id that is taken, and changes nothing", asy
 Deno.test("POST /schedule takes retention and retry rules that the node and the handler bring", async () => {
   const retry = {
     ...{ attempts: 9, backoff: "fixed", baseMs: 5, factor: 1, maxMs: 9, jitter: 0 } as const,
-    ...{ on: [], notOn: [] },
+    on: [],
+    notOn: [],
   };
   const { ask } = setup({ retention: { completedMs: 1, failedMs: 2 }, retryOf: () => retry });
   const { job } = scheduleResponseSchema.parse((await ask("POST /schedule", { body: BODY })).json);

@@ -220,7 +220,8 @@ export function scheduleTiming(timing: TimingRequest): ScheduleTiming {
     ...(alertAfterFailures !== undefined && { alertAfterFailures }),
     ...(daily !== undefined && { daily: { fromMinute: daily.from, toMinute: daily.to } }),
     exclude: {
-      ...{ dates: exclude?.dates ?? [], calendars: exclude?.calendars ?? [] },
+      dates: exclude?.dates ?? [],
+      calendars: exclude?.calendars ?? [],
       ...(exclude?.weekends !== undefined && { weekends: exclude.weekends }),
       ...(exclude?.move !== undefined && { move: exclude.move }),
     },

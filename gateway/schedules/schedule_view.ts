@@ -126,7 +126,9 @@ function ruleView(rule: ScheduleRule) {
 function templateText(job: JobTemplate): string {
   const { startWithinMs, finishWithinMs, succeedWithinMs = null } = job.sla;
   const remainder = JSON.stringify({
-    ...{ queue: job.queue, priority: job.priority, tags: job.tags },
+    queue: job.queue,
+    priority: job.priority,
+    tags: job.tags,
     ...given({ ...termsView(job), expires: expiresOf(job) }),
     sla: given({
       startWithin: startWithinMs,

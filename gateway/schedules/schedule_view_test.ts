@@ -88,8 +88,12 @@ Deno.test("occurrenceView() tells the wall clock's time without a zone", () => {
 
 Deno.test("entryView() tells a line of the ledger", () => {
   const entry = {
-    ...{ nominalAtMs: NOW_MS, dueAtMs: NOW_MS + 5, decision: "misfired" as const },
-    ...{ jobId: null, node: "a", atMs: NOW_MS + 60_000 },
+    nominalAtMs: NOW_MS,
+    dueAtMs: NOW_MS + 5,
+    decision: "misfired" as const,
+    jobId: null,
+    node: "a",
+    atMs: NOW_MS + 60_000,
   };
   assert.deepEqual(entryView({ n: 3, entry }), {
     n: 3,

@@ -41,12 +41,23 @@ Deno.test("whole() and wholeText() bound whole numbers", () => {
 
 Deno.test("jobFilter() keeps the given conditions only", () => {
   const action = jobActionSchema.parse({
-    ...{ state: "failed", name: "mail", queue: "q", tag: "eu", scheduleId: "nightly" },
-    ...{ from: "2027-01-01T00:00:00Z", to: "2027-01-02T00:00:00Z", limit: 5 },
+    state: "failed",
+    name: "mail",
+    queue: "q",
+    tag: "eu",
+    scheduleId: "nightly",
+    from: "2027-01-01T00:00:00Z",
+    to: "2027-01-02T00:00:00Z",
+    limit: 5,
   });
   assert.deepEqual(jobFilter(action), {
-    ...{ state: "failed", name: "mail", queue: "q", tag: "eu", scheduleId: "nightly" },
-    ...{ fromMs: Date.UTC(2027, 0, 1), toMs: Date.UTC(2027, 0, 2) },
+    state: "failed",
+    name: "mail",
+    queue: "q",
+    tag: "eu",
+    scheduleId: "nightly",
+    fromMs: Date.UTC(2027, 0, 1),
+    toMs: Date.UTC(2027, 0, 2),
   });
   assert.deepEqual(jobFilter(jobActionSchema.parse({ all: true })), {});
 });

@@ -53,7 +53,11 @@ export class FakeNode implements NodeService {
       handlers: [
         { name: "noop", kind: "builtin", isolation: "inline", timeoutMs: null, file: null },
         {
-          ...{ name: "mail", kind: "module", isolation: "worker", timeoutMs: 30, file: "mail.ts" },
+          name: "mail",
+          kind: "module",
+          isolation: "worker",
+          timeoutMs: 30,
+          file: "mail.ts",
           warnings: ["30 is 30 ms"],
         },
       ],

@@ -13,7 +13,9 @@ import { FakeSystem } from "./fake_system.ts";
 export function keyServiceFor(security: Security | undefined, clock: Clock): KeyService {
   const known = security?.keys;
   return new Keys({
-    ...{ system: new FakeSystem(clock.wallMs()).host(apiKeyBehaviour), clock, broadcast: () => {} },
+    system: new FakeSystem(clock.wallMs()).host(apiKeyBehaviour),
+    clock,
+    broadcast: () => {},
     cache: known instanceof KeyCache ? known : new KeyCache({ clock, asked: false }),
     randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
   });

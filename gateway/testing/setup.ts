@@ -86,7 +86,11 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
     channels: { ops },
   });
   const alerts = new Alerts({
-    ...{ system: alertSystem, clock, ids, node: "a", settings },
+    system: alertSystem,
+    clock,
+    ids,
+    node: "a",
+    settings,
     installation: () => "prod",
     raised: () => new Map([["job.failed", 3]]),
   });
@@ -99,8 +103,17 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   const fetch = async (request: string, ask: TestRequest = {}): Promise<Response> =>
     await gateway.fetch(newRequest(request, ask));
   return {
-    ...{ jobs, node, schedules, calendars, flowSystem, alertSystem, webhookSystem },
-    ...{ clock, gateway, logged, fetch },
+    jobs,
+    node,
+    schedules,
+    calendars,
+    flowSystem,
+    alertSystem,
+    webhookSystem,
+    clock,
+    gateway,
+    logged,
+    fetch,
     ask: async (request, ask) => await read(await fetch(request, ask)),
   };
 }

@@ -15,7 +15,9 @@ export const MADE_SECRET = `whsec_${btoa("0123456789".repeat(3))}`;
 export function webhookServiceOn(system: FakeSystem, clock: Clock): WebhookService {
   system.host(webhookBehaviour({ pauseAfterMs: 3_600_000, report: () => [] }));
   return new Webhooks({
-    ...{ system, clock, cache: new WebhookCache() },
+    system,
+    clock,
+    cache: new WebhookCache(),
     makeSecret: () => MADE_SECRET,
     test: ({ url }) => Promise.resolve(url.endsWith("/bad") ? { message: "answered 500" } : null),
   });

@@ -96,7 +96,9 @@ export function problemsOf(
 export function termsOf(asked: Settings): WebhookTerms {
   const { url, description, batch, states, queues, names, tags, progress } = asked;
   return {
-    ...{ url, description, batch },
+    url,
+    description,
+    batch,
     filter: { states, queues, names, tags, progress },
     secret: secretOf(asked),
   };

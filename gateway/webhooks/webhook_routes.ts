@@ -59,8 +59,12 @@ export function webhookRoutes(deps: WebhookDeps): Route[] {
 
 function listRoute({ webhooks }: WebhookDeps): Route {
   return route({
-    ...{ method: "GET", path: "/webhooks", access },
-    ...{ id: "listWebhooks", tag, summary: "List the webhooks" },
+    method: "GET",
+    path: "/webhooks",
+    access,
+    id: "listWebhooks",
+    tag,
+    summary: "List the webhooks",
     responses: { 200: { description: "All of them, by name", schema: webhooksResponseSchema } },
     handle: async () => ({ webhooks: (await webhooks.list()).map(webhookView) }),
   });
@@ -68,8 +72,12 @@ function listRoute({ webhooks }: WebhookDeps): Route {
 
 function createRoute({ webhooks, rules }: WebhookDeps): Route {
   return route({
-    ...{ method: "POST", path: "/webhook", access },
-    ...{ id: "createWebhook", tag, summary: "Have the events of jobs sent to a receiver" },
+    method: "POST",
+    path: "/webhook",
+    access,
+    id: "createWebhook",
+    tag,
+    summary: "Have the events of jobs sent to a receiver",
     description: "It hears of what happens from now on, on other nodes within some seconds.",
     body: { schema: webhookPostSchema },
     responses: {
@@ -86,8 +94,13 @@ function createRoute({ webhooks, rules }: WebhookDeps): Route {
 
 function getRoute({ webhooks }: WebhookDeps): Route {
   return route({
-    ...{ method: "GET", path: "/webhook/{id}", access },
-    ...{ id: "getWebhook", tag, summary: "Get a webhook, and how far its receiver is", params },
+    method: "GET",
+    path: "/webhook/{id}",
+    access,
+    id: "getWebhook",
+    tag,
+    summary: "Get a webhook, and how far its receiver is",
+    params,
     responses: AS_NOW,
     handle: async ({ params: { id } }) => {
       const webhook = await webhooks.get(id);
@@ -98,8 +111,13 @@ function getRoute({ webhooks }: WebhookDeps): Route {
 
 function putRoute({ webhooks, rules }: WebhookDeps): Route {
   return route({
-    ...{ method: "PUT", path: "/webhook/{id}", access },
-    ...{ id: "putWebhook", tag, summary: "Give a webhook other settings", params },
+    method: "PUT",
+    path: "/webhook/{id}",
+    access,
+    id: "putWebhook",
+    tag,
+    summary: "Give a webhook other settings",
+    params,
     description: "What is left out has its default; a secret that is left out stays as it is.",
     body: { schema: webhookPutSchema },
     responses: AS_NOW,
@@ -113,8 +131,12 @@ function putRoute({ webhooks, rules }: WebhookDeps): Route {
 
 function deleteRoute({ webhooks }: WebhookDeps): Route {
   return route({
-    ...{ method: "DELETE", path: "/webhook/{id}", access },
-    ...{ id: "deleteWebhook", tag, summary: "Delete a webhook; what waits is sent no more" },
+    method: "DELETE",
+    path: "/webhook/{id}",
+    access,
+    id: "deleteWebhook",
+    tag,
+    summary: "Delete a webhook; what waits is sent no more",
     params,
     responses: { 200: { description: "As it was", schema: webhookResponseSchema } },
     handle: async ({ params: { id } }) => result(await webhooks.remove(id), id),
@@ -123,8 +145,13 @@ function deleteRoute({ webhooks }: WebhookDeps): Route {
 
 function stopRoute({ webhooks }: WebhookDeps, verb: "pause" | "resume"): Route {
   return route({
-    ...{ method: "POST", path: `/webhook/{id}/${verb}`, access },
-    ...{ id: `${verb}Webhook`, tag, params, responses: AS_NOW },
+    method: "POST",
+    path: `/webhook/{id}/${verb}`,
+    access,
+    id: `${verb}Webhook`,
+    tag,
+    params,
+    responses: AS_NOW,
     summary: verb === "pause"
       ? "Send nothing for a while; events wait"
       : "Send what waits, and what comes",
@@ -134,18 +161,28 @@ function stopRoute({ webhooks }: WebhookDeps, verb: "pause" | "resume"): Route {
 
 function replayRoute({ webhooks }: WebhookDeps): Route {
   return route({
-    ...{ method: "POST", path: "/webhook/{id}/replay", access },
-    ...{ id: "replayWebhook", tag, summary: "Go on with an earlier event, or a later one" },
+    method: "POST",
+    path: "/webhook/{id}/replay",
+    access,
+    id: "replayWebhook",
+    tag,
+    summary: "Go on with an earlier event, or a later one",
     description: "`from`: with the first kept event that came then; `sequence`: with this one.",
-    ...{ params, body: { schema: replaySchema }, responses: AS_NOW },
+    params,
+    body: { schema: replaySchema },
+    responses: AS_NOW,
     handle: async ({ params: { id }, body }) => result(await webhooks.replay(id, body), id),
   });
 }
 
 function testRoute({ webhooks }: WebhookDeps): Route {
   return route({
-    ...{ method: "POST", path: "/webhook/{id}/test", access },
-    ...{ id: "testWebhook", tag, summary: "Send an event that is none, and say what came of it" },
+    method: "POST",
+    path: "/webhook/{id}/test",
+    access,
+    id: "testWebhook",
+    tag,
+    summary: "Send an event that is none, and say what came of it",
     params,
     responses: { 200: { description: "What came", schema: webhookTestResponseSchema } },
     handle: async ({ params: { id } }) => {

@@ -55,8 +55,16 @@ export function webhookView(state: WebhookState): z.input<typeof webhookResponse
   const { states, queues, names, tags, progress } = filter;
   const { lastError, paused, lost, failingSinceMs } = state;
   return {
-    ...{ id: name, url, description, states: [...states], queues: [...queues] },
-    ...{ names: [...names], tags: [...tags], progress, batch, lost },
+    id: name,
+    url,
+    description,
+    states: [...states],
+    queues: [...queues],
+    names: [...names],
+    tags: [...tags],
+    progress,
+    batch,
+    lost,
     secret: placeOf(secret),
     status: paused !== null ? "paused" : failingSinceMs !== null ? "failing" : "active",
     why: paused === null ? null : paused === "asked" ? "it was asked for" : "the receiver failed",

@@ -28,12 +28,17 @@ Deno.test("logText() prints what matters to a developer, and nothing about the n
 
 Deno.test("jobTexts() prints each failure once, with the error as it was thrown, and the end", () => {
   const attempt = (number: number, outcome: AttemptRecord["outcome"]): AttemptRecord => ({
-    ...{ number, outcome, node: "a", startedAtMs: NOW_MS + number, finishedAtMs: NOW_MS + 10 },
+    number,
+    outcome,
+    node: "a",
+    startedAtMs: NOW_MS + number,
+    finishedAtMs: NOW_MS + 10,
     error: outcome === "ok" ? null : { name: "Error", message: "no" },
   });
   const attempts = [attempt(1, "error"), attempt(2, "timeout")];
   const error = {
-    ...{ name: "Error", message: "no" },
+    name: "Error",
+    message: "no",
     stack: "Error: no\n    at run (file:///srv/a.ts:1:2)",
   };
   const failing = jobIn("retrying", { attempts, error, runAtMs: NOW_MS + 60_000 });

@@ -16,7 +16,9 @@ export async function logMissingSecrets(config: Config, log: Log): Promise<void>
     } catch (error) {
       const problem = error instanceof SecretMissingError ? error.message : "cannot be read";
       log("error", "a secret that jobs may name cannot be used", {
-        ...{ event: "secrets.missing", name, problem },
+        event: "secrets.missing",
+        name,
+        problem,
       });
     }
   }

@@ -59,8 +59,13 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     cluster: {
       members: () => [],
       counts: {
-        ...{ misdirected: 0, refused: 0, undecodable: 0 },
-        ...{ probes: 0, probesFailed: 0, refuted: 0, stalls: 0 },
+        misdirected: 0,
+        refused: 0,
+        undecodable: 0,
+        probes: 0,
+        probesFailed: 0,
+        refuted: 0,
+        stalls: 0,
       },
       fences: () => [],
     },

@@ -70,8 +70,13 @@ Deno.test("nodeMetrics() in a cluster counts members by state, and shards withou
     cluster: {
       members: () => states.map((state) => ({ state }) as MemberView),
       counts: {
-        ...{ misdirected: 1, refused: 2, undecodable: 3 },
-        ...{ probes: 4, probesFailed: 5, refuted: 6, stalls: 7 },
+        misdirected: 1,
+        refused: 2,
+        undecodable: 3,
+        probes: 4,
+        probesFailed: 5,
+        refuted: 6,
+        stalls: 7,
       },
       fences: () => [
         { shard: 0 as ShardId, epoch: 1, owner },

@@ -43,7 +43,9 @@ function setup(configured: readonly string[] = ["default"]) {
   const exposition = new Exposition(metrics.metrics());
   let made = 0;
   return {
-    ...{ clock, calls, faults },
+    clock,
+    calls,
+    faults,
     put: async (
       queue: string,
       job: { state?: JobStateName; runAtMs?: number; priority?: number; lacks?: string },

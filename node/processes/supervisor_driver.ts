@@ -35,7 +35,9 @@ export function superviseProcesses(
   const layout = layOut(node);
   const ids = layout.nodes.map(({ id }) => id);
   const supervisor = new ProcessSupervisor({
-    ...{ clock: systemClock, log, exit: Deno.exit },
+    clock: systemClock,
+    log,
+    exit: Deno.exit,
     spawn: (id) => spawnNode({ ...layout, index: ids.indexOf(id) }, onDrain),
   });
   for (const id of ids) supervisor.start(id);

@@ -99,7 +99,11 @@ export class TestExecutor implements Executor {
 
   handlers(): readonly HandlerInfo[] {
     return Array.from(this.#handlers, ([name, { timeoutMs, retry }]) => ({
-      ...{ name, timeoutMs, kind: "module", isolation: "inline", file: null },
+      name,
+      timeoutMs,
+      kind: "module",
+      isolation: "inline",
+      file: null,
       ...(retry !== null && { retry }),
     }));
   }
@@ -134,7 +138,10 @@ export class TestExecutor implements Executor {
     const { name, timeoutMs, graceMs, retry } = described.description;
     if (this.#handlers.has(name)) throw new TypeError(`two handlers are called ${name}`);
     this.#handlers.set(name, {
-      ...{ timeoutMs, graceMs, retry, bigint },
+      timeoutMs,
+      graceMs,
+      retry,
+      bigint,
       run: (ctx, payload) => definition.run(ctx, payload as never),
     });
   }
@@ -148,7 +155,9 @@ export class TestExecutor implements Executor {
     const timeoutMs = order.timeoutMs ?? handler.timeoutMs;
     if (timeoutMs === null) this.#endless.add(order.key.token);
     this.#inline.start(order, {
-      ...{ run: handler.run, bigint: handler.bigint, timeoutMs },
+      run: handler.run,
+      bigint: handler.bigint,
+      timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

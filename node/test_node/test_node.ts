@@ -76,46 +76,74 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
   const calendars = new CalendarCache();
   const recurrences = new Recurrences(calendars.isExcluded);
   const told: ReturnType<typeof notificationsOf> = notificationsOf({
-    ...{ config, clock, store, boot: BOOT, log, cluster: undefined },
+    config,
+    clock,
+    store,
+    boot: BOOT,
+    log,
+    cluster: undefined,
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
   const { system, dispatcher, lanes, permits } = hostActors({
-    ...{ clock, store, shards: SHARDS, log, slots, cluster: undefined, recurrences, quotas },
+    clock,
+    store,
+    shards: SHARDS,
+    log,
+    slots,
+    cluster: undefined,
+    recurrences,
+    quotas,
     claimant: { node: config.node.id as NodeName, boot: BOOT },
     subscribers: [{ changed: (event) => feed.publish(jobChangeOf(event)) }],
     alerts: told.watch,
-    ...{ webhooks: told.webhooks, history: told.history },
+    webhooks: told.webhooks,
+    history: told.history,
   });
   const retries = new Map<string, RetryPolicy>();
   const submissions = submissionsOf({ config, retries, quotas, system, clock, feed, queues });
   const executor = new TestExecutor({
-    ...{ clock, handlers, readSubmission: submissions.read, began: submissions.began },
+    clock,
+    handlers,
+    readSubmission: submissions.read,
+    began: submissions.began,
     own: new Map([...told.watch.handlers, ...submissions.handlers]),
   }, dispatcher);
   dispatcher.join(executor);
   applyQueues(queues, config, { slots, permits, system, alone: true });
   useHandlers(executor.handlers(), { retries, lanes });
   const services = servicesOf({
-    ...{ system, clock, feed, queues, recurrences, calendars, executor, config, quotas, ...told },
+    system,
+    clock,
+    feed,
+    queues,
+    recurrences,
+    calendars,
+    executor,
+    config,
+    quotas,
+    ...told,
     lanes,
     keys: new KeyCache({ clock, asked: false }),
-    ...{ refusalOf: (lane) => permits.refusalOf(lane), others: undefined, metrics: undefined },
+    refusalOf: (lane) => permits.refusalOf(lane),
+    others: undefined,
+    metrics: undefined,
   });
   const node = nodeService(config, { system, slots, executor });
   const gateway = createGateway({ ...services, node }, {
-    ...{
-      clock,
-      log,
-      retention: config.retention,
-      retryOf: (name) => retries.get(name),
-      pages: false,
-    },
+    clock,
+    log,
+    retention: config.retention,
+    retryOf: (name) => retries.get(name),
+    pages: false,
   });
   system.start();
   told.history.start();
   return {
-    ...{ clock, store, system, gateway },
+    clock,
+    store,
+    system,
+    gateway,
     startMonitors: () => told.watch.start(),
     working: () => executor.running,
     endless: () => executor.endless,
@@ -144,7 +172,8 @@ function nodeService(
 ): NodeService {
   const load = () => ({ running: slots.running, slots: slots.total });
   return {
-    ...{ node: id, load },
+    node: id,
+    load,
     readiness: () => system.readiness(),
     shards: () => system.shards(),
     nodes: () =>

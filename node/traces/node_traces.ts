@@ -110,7 +110,10 @@ export class NodeTraces {
     const facts = this.named({ type: "send", operation, queue, more });
     const { attributes } = facts;
     const span = this.tracer.begin(facts.name, {
-      ...{ kind: "producer", attributes, parent: null, link: cause },
+      kind: "producer",
+      attributes,
+      parent: null,
+      link: cause,
     });
     span.end();
     return traceOf(span);

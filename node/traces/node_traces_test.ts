@@ -26,7 +26,9 @@ function setup({ active = null as { readonly sampled: boolean } | null } = {}) {
       const span: Begun = { name, ...options, ended: null };
       spans.push(span);
       return {
-        ...{ ...ids, traceparent, sampled: true },
+        ...ids,
+        traceparent,
+        sampled: true,
         setAttributes: () => {},
         end: (error) => span.ended = error ?? "well",
       };
@@ -42,8 +44,11 @@ function setup({ active = null as { readonly sampled: boolean } | null } = {}) {
 }
 
 const ORDER = orderOf({
-  ...{ key: { jobId: "job-1", attempt: 2, token: "t" }, name: "noop" },
-  ...{ notBeforeMs: NOW_MS - 30, scheduledForMs: NOW_MS, trace: { parent: PARENT, queue: "mail" } },
+  key: { jobId: "job-1", attempt: 2, token: "t" },
+  name: "noop",
+  notBeforeMs: NOW_MS - 30,
+  scheduledForMs: NOW_MS,
+  trace: { parent: PARENT, queue: "mail" },
 });
 
 /** Runs `order` on an executor under `traces`, ending as `outcome`; returns the order that the executor got. */

@@ -26,7 +26,9 @@ function setup(believed: Owner, answer: (address: string) => unknown) {
   const owners = new OwnershipView();
   owners.learn({ shard: 0 as ShardId, epoch: 1, owner: believed, reservation: null } as never);
   const delivery = new RemoteDelivery({
-    ...{ transport, owners, shards: 1 },
+    transport,
+    owners,
+    shards: 1,
     addressOf: (boot) => `at ${boot}`,
     local: {
       router: {} as Pick<MessageRouter, "deliver" | "appendHere">,

@@ -56,7 +56,9 @@ Deno.test("parseWithBigInts() gives BigInts for whole numbers beyond 2^53, and f
 
 Deno.test("firstMisread() finds numbers that lose digits, not those that are only written differently", () => {
   assert.deepEqual(firstMisread('{"at":1732469191649000000,"id":[1970670598291982290]}'), {
-    ...{ key: "0", written: "1970670598291982290", read: 1970670598291982300 },
+    key: "0",
+    written: "1970670598291982290",
+    read: 1970670598291982300,
   });
   assert.deepEqual(firstMisread("-1e400"), { key: "", written: "-1e400", read: -Infinity });
   for (const text of ['"1970670598291982290"', "[0.1234567890123456789, 1e21, 9007199254740991]"]) {

@@ -366,7 +366,9 @@ export class NodeSystem implements ActorSystem {
   #makeSweeper(): Sweeper {
     const { clock, store } = this.#options;
     return new Sweeper({
-      ...{ clock, store, may: () => this.mayWork },
+      clock,
+      store,
+      may: () => this.mayWork,
       leads: () => this.#owns(SWEEPERS_SHARD),
       writes: () => this.#commits.counters.writes,
     });

@@ -153,7 +153,10 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
   );
   fc.assert(fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
     const { lines, announce, take } = setup({
-      ...{ futureMax: 9, laneReadyMax: 999, queueReadyMax: 9_999, lanesMax: 9 },
+      futureMax: 9,
+      laneReadyMax: 999,
+      queueReadyMax: 9_999,
+      lanesMax: 9,
     });
     const waiting = new Map(names.map((name) => [name, 0]));
     /** How often others of its queue went since a lane that could have gone did, or came. */

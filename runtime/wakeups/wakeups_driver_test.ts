@@ -41,7 +41,9 @@ function setup(
       dueInLane: async ({ lane, untilMs, limit, from }) => {
         assert.equal(untilMs, clock.wallMs() + ARM_AHEAD_MS);
         const event = await answer({
-          ...{ kind: "read-lane", lane, most: limit },
+          kind: "read-lane",
+          lane,
+          most: limit,
           ...from && { from: { ...dueEntry("known", from.wakeAtMs), rank: from.rank } },
         });
         return event.kind === "lane-read" ? event.entries : [];

@@ -7,8 +7,12 @@ import { hashOfKey, KeyRing } from "../keys/key_ring.ts";
 
 function signedSetup() {
   const keys = new KeyRing([{
-    ...{ name: "ci", sha256: hashOfKey("ci"), scopes: ["read", "write"], namespaces: ["q"] },
-    ...{ expiresMs: null, rate: null },
+    name: "ci",
+    sha256: hashOfKey("ci"),
+    scopes: ["read", "write"],
+    namespaces: ["q"],
+    expiresMs: null,
+    rate: null,
   }]);
   const security = { keys, limiter: new RateLimiter({ clock: new VirtualClock() }) };
   return { ...setup({ security }), headers: { authorization: "Bearer ci" } };

@@ -7,8 +7,13 @@ import { setup, type TestRequest } from "../../gateway/testing/setup.ts";
 import { hashOfKey, type KeyEntry, KeyRing } from "../keys/key_ring.ts";
 
 const entry = (name: string, more: Partial<KeyEntry> = {}): KeyEntry => ({
-  ...{ name, sha256: hashOfKey(name), scopes: ["read", "write"], namespaces: null },
-  ...{ expiresMs: null, rate: null, ...more },
+  name,
+  sha256: hashOfKey(name),
+  scopes: ["read", "write"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
+  ...more,
 });
 
 function guarded(limits: Partial<KeyEntry>) {

@@ -24,11 +24,15 @@ const sequences = (events: readonly StreamedEvent[]) => events.map((event) => ev
 Deno.test("changeOf() tells what changed, and which attempt it is about", () => {
   const spec = specOf({ name: "pay", queue: "mail" });
   const running = jobIn("running", {
-    ...{ spec, running: runningOf({ number: 3, startedAtMs: NOW_MS }), progress: 40 },
+    spec,
+    running: runningOf({ number: 3, startedAtMs: NOW_MS }),
+    progress: 40,
     runAtMs: NOW_MS - 7,
   });
   assert.deepEqual(jobChangeOf(jobEventOf({ version: 5, after: running })), {
-    ...{ jobId: "job-1", version: 5, atMs: NOW_MS },
+    jobId: "job-1",
+    version: 5,
+    atMs: NOW_MS,
     state: "running",
     name: "pay",
     queue: "mail",

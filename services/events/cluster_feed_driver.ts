@@ -165,7 +165,10 @@ export class ClusterFeed implements WritableJobFeed {
         waiter.done();
       });
       const waiter: PendingSubscription = {
-        ...{ revision, jobId, missing, past: [] },
+        revision,
+        jobId,
+        missing,
+        past: [],
         done: () => {
           timer.cancel();
           this.#waiters.delete(waiter);
@@ -205,7 +208,11 @@ export class ClusterFeed implements WritableJobFeed {
   #subscribeTo(peer: Peer): PeerSubscription {
     const { clock, peers } = this.#options;
     return new PeerSubscription({
-      ...{ clock, peer, peers, subscriptions: this.#subscriptions, newcomer: this.#hasLooked },
+      clock,
+      peer,
+      peers,
+      subscriptions: this.#subscriptions,
+      newcomer: this.#hasLooked,
       onEvents: (events) => this.#receive(events),
       missed: (why) => this.#all.markGap(why),
       onAcknowledged: (revision, past) => {

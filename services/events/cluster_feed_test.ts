@@ -35,7 +35,9 @@ class Company {
     const { clock } = this;
     this.known.add(boot);
     return new ClusterFeed({
-      ...{ clock, instance: boot as InstanceId, heldMax },
+      clock,
+      instance: boot as InstanceId,
+      heldMax,
       peers: {
         others: () =>
           [...this.known].filter((one) => one !== boot)

@@ -8,7 +8,12 @@ import type { PollReply, SubscriptionChange } from "./messages.ts";
 
 const B = "b1" as InstanceId;
 const ALL: SubscriptionChange = {
-  ...{ base: null, revision: 1, all: true, add: [], remove: [], newcomer: false },
+  base: null,
+  revision: 1,
+  all: true,
+  add: [],
+  remove: [],
+  newcomer: false,
 };
 
 function setup({ heldMax = 10_000 } = {}) {

@@ -32,12 +32,18 @@ Deno.test("Interest.changeSince() tells a revision what came and what went since
   interest.remove("gone");
   const revision = interest.add(undefined);
   assert.deepEqual(interest.changeSince(base), {
-    ...{ base, revision, all: true },
-    ...{ add: ["new"], remove: ["brief", "gone"] },
+    base,
+    revision,
+    all: true,
+    add: ["new"],
+    remove: ["brief", "gone"],
   });
   assert.deepEqual(interest.changeSince(revision), {
-    ...{ base: revision, revision, all: true },
-    ...{ add: [], remove: [] },
+    base: revision,
+    revision,
+    all: true,
+    add: [],
+    remove: [],
   });
 });
 

@@ -18,7 +18,12 @@ async function setup() {
   const clock = new VirtualClock();
   const store = new MemoryStore({ wallMs: () => clock.monotonicMs() }, { shards: 1 });
   const system = new NodeSystem({
-    ...{ clock, store, claimant: claimantOf("a"), shards: 1, chance: () => 0, log: () => {} },
+    clock,
+    store,
+    claimant: claimantOf("a"),
+    shards: 1,
+    chance: () => 0,
+    log: () => {},
     admission: new AdmissionByKind({}),
   });
   system.register(historyBehaviour, () => {});
@@ -27,7 +32,8 @@ async function setup() {
   const faults = { answersLeft: Infinity };
   const node = (boot: string) => {
     const driver = new HistoryDriver({
-      ...{ boot, clock },
+      boot,
+      clock,
       system: () => ({
         ref: (kind, id) => system.ref(kind, id),
         shardOf: (id) => system.shardOf(id),

@@ -43,7 +43,10 @@ async function rowReader(lines: string): Promise<ReadRows> {
   return (delimiter, rows, to) => {
     let before = 0;
     parse(lines, {
-      ...{ delimiter, relax_column_count: true, trim: true, ...(to !== undefined && { to }) },
+      delimiter,
+      relax_column_count: true,
+      trim: true,
+      ...(to !== undefined && { to }),
       on_record: (record: readonly string[], { lines }) => {
         const cells = record.map(trimmed);
         if (cells.some((cell) => cell !== "")) {

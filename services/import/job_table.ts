@@ -81,7 +81,9 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
   return {
     columns: [
       ...typed.map((column) => ({
-        ...{ column: column.title, field: column.path.join("."), type: column.form },
+        column: column.title,
+        field: column.path.join("."),
+        type: column.form,
         ...firstValue(column, terms),
       })),
       ...leftOut.map((column) => ({ column, field: "-", type: "left out" })),

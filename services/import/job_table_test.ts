@@ -9,11 +9,18 @@ const TABLE = [
 ];
 const JOBS = [
   {
-    ...{ name: "mail", id: "o-1", priority: 3, runAt: "2027-01-01T09:00:00Z", tags: ["a", "b"] },
+    name: "mail",
+    id: "o-1",
+    priority: 3,
+    runAt: "2027-01-01T09:00:00Z",
+    tags: ["a", "b"],
     payload: { customer: "Müller, Jürgen", amount: 1234.5, zip: "01067", paid: true },
   },
   {
-    ...{ name: "mail", id: "o-2", priority: 5, runAt: "2027-02-01T09:00:00Z" },
+    name: "mail",
+    id: "o-2",
+    priority: 5,
+    runAt: "2027-02-01T09:00:00Z",
     payload: { customer: 'Zoë "Z"', amount: 7, zip: "99999", paid: false },
   },
 ];

@@ -21,7 +21,9 @@ export async function readYaml(text: string): Promise<readonly unknown[]> {
   const { LineCounter, parseAllDocuments, visit } = await yamlParser();
   const lineCounter = new LineCounter();
   const documents = parseAllDocuments(text.replace(/\r\n?/g, "\n"), {
-    ...{ lineCounter, merge: true, resolveKnownTags: false },
+    lineCounter,
+    merge: true,
+    resolveKnownTags: false,
   });
   if (!Array.isArray(documents)) return [];
   return documents.map((document) => {

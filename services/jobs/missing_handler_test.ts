@@ -3,12 +3,19 @@ import type { HandlerInfo, HandlersStatus } from "../../actors/executor/port.ts"
 import { missingHandlerExplainer, nearestName } from "./missing_handler.ts";
 
 const handler = (name: string): HandlerInfo => ({
-  ...{ name, kind: "module", isolation: "worker", timeoutMs: null, file: `${name}.ts` },
+  name,
+  kind: "module",
+  isolation: "worker",
+  timeoutMs: null,
+  file: `${name}.ts`,
 });
 const STATUS: HandlersStatus = {
   handlers: ["echo", "send-invoice"].map(handler),
   problems: [{
-    ...{ file: "pay.ts", problem: "syntax error", handler: null, names: ["charge", "refund"] },
+    file: "pay.ts",
+    problem: "syntax error",
+    handler: null,
+    names: ["charge", "refund"],
   }],
   loading: [],
 };

@@ -6,11 +6,20 @@ import { hashOfKey, type KeyEntry } from "./key_ring.ts";
 import { KeyCache, type KeyUpdate } from "./key_cache.ts";
 
 const entry = (name: string, more: Partial<KeyEntry> = {}): KeyEntry => ({
-  ...{ name, sha256: hashOfKey(name), scopes: ["read", "write"], namespaces: null },
-  ...{ expiresMs: null, rate: null, ...more },
+  name,
+  sha256: hashOfKey(name),
+  scopes: ["read", "write"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
+  ...more,
 });
 const news = (name: string, more: Partial<KeyUpdate> = {}): KeyUpdate => ({
-  ...{ entry: entry(name), revoked: false, createdAtMs: 7, version: 1, ...more },
+  entry: entry(name),
+  revoked: false,
+  createdAtMs: 7,
+  version: 1,
+  ...more,
 });
 
 function bookOf(...names: readonly string[]) {

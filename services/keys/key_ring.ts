@@ -39,7 +39,9 @@ export function principalOf(
   const { handlers = null, queue = null, waitingMax = null } = more;
   const isLimited = (handlers ?? queue ?? waitingMax) !== null;
   return {
-    ...{ name, namespaces, rate },
+    name,
+    namespaces,
+    rate,
     scopes: new Set(scopes),
     untilMs: expiresMs,
     ...(auditReads === true && { auditReads }),

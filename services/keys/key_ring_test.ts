@@ -3,8 +3,12 @@ import fc from "fast-check";
 import { hashOfKey, type KeyEntry, KeyRing } from "./key_ring.ts";
 
 const entry = (name: string, key: string): KeyEntry => ({
-  ...{ name, sha256: hashOfKey(key), scopes: ["read"], namespaces: null },
-  ...{ expiresMs: null, rate: null },
+  name,
+  sha256: hashOfKey(key),
+  scopes: ["read"],
+  namespaces: null,
+  expiresMs: null,
+  rate: null,
 });
 
 Deno.test("KeyRing.find() finds each key and nothing else", () => {
@@ -33,7 +37,11 @@ Deno.test("KeyRing.find() needs all bits of the hash, also where sums of words w
 
 Deno.test("KeyRing hands out what the key allows", () => {
   const full: KeyEntry = {
-    ...{ name: "ci", sha256: hashOfKey("x"), scopes: ["write"], namespaces: ["a"], expiresMs: 5 },
+    name: "ci",
+    sha256: hashOfKey("x"),
+    scopes: ["write"],
+    namespaces: ["a"],
+    expiresMs: 5,
     rate: { requests: 1, perMs: 2, burst: 3 },
   };
   const found = new KeyRing([full]).find("x");

@@ -98,7 +98,10 @@ export class RateLimiter {
     const known = this.#accounts.get(caller);
     const share = { rate, of: this.#count(nowMs) };
     const account = known ?? {
-      ...{ bucket: fullBucket(share, nowMs), rate, waiting: null, pausedUntilMs: -Infinity },
+      bucket: fullBucket(share, nowMs),
+      rate,
+      waiting: null,
+      pausedUntilMs: -Infinity,
     };
     if (known !== undefined) this.#accounts.delete(caller);
     else if (this.#accounts.size >= RATE_BUCKETS_MAX) this.#forgetOldest();

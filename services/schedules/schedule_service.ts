@@ -197,7 +197,11 @@ class Schedules implements ScheduleService {
     for (let looks = 0; nextMs !== null && looks < BACKFILL_LOOKS_MAX; looks++) {
       if (jobIds.length >= BACKFILL_MAX) break;
       const look: MissingTimesPage = await findMissingTimes(system, recurrence, {
-        ...{ id, spec, fromMs: nextMs, toMs: untilMs, madeMs },
+        id,
+        spec,
+        fromMs: nextMs,
+        toMs: untilMs,
+        madeMs,
       });
       for (let left = look.missingMs; left.length > 0;) {
         const nominalAtMs = left.slice(0, ATOMIC_INSERTS_MAX);

@@ -162,7 +162,9 @@ Deno.test("backfill() makes and tells what is missing alone, and repeats nothing
     ...["01:00Z", "02:00Z", "03:00Z", "05:00Z"],
   ]);
   assert.deepEqual(await service.backfill("nightly", range), {
-    ...{ kind: "fired", jobIds: [], nextMs: null },
+    kind: "fired",
+    jobIds: [],
+    nextMs: null,
   });
   const lines = await service.occurrences("nightly", { after: 0, limit: 99 });
   const backfilled = lines?.filter(({ entry }) => entry.decision === "backfilled") ?? [];

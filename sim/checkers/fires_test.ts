@@ -62,7 +62,11 @@ function setup(checker: Checker, spec: Partial<ScheduleSpec> = {}) {
       id: ID,
       transition: {
         kind: "transition",
-        ...{ id: ID, shard: snapshot.shard, epoch: 1, expectedVersion: version, ...stored },
+        id: ID,
+        shard: snapshot.shard,
+        epoch: 1,
+        expectedVersion: version,
+        ...stored,
         carries: { lines: { stream: LEDGER_STREAM, texts } },
       },
       epoch: 1,

@@ -26,7 +26,11 @@ function setup(checker: Checker, mode: "u" | "t") {
       run.move({ state: "completed", finishedAtMs: RUN_BEGAN_MS }, { id: idOf(name) }),
     told: (name: string, outcome: string, payload = "null") =>
       run.tell({
-        ...{ kind: "keyed", gate: THROTTLE, sentAtMs: run.time.nowMs, payload, outcome },
+        kind: "keyed",
+        gate: THROTTLE,
+        sentAtMs: run.time.nowMs,
+        payload,
+        outcome,
         job: idOf(name),
       }),
     begin: (name: string) => {

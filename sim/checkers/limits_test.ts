@@ -8,7 +8,10 @@ import type { Checker } from "./checker.ts";
 import { paces, permits, starvation } from "./limits.ts";
 
 const NARROW: PlannedLimits = {
-  ...{ queue: "q", concurrency: 2, rate: null, perKey: { concurrency: 1, rate: null } },
+  queue: "q",
+  concurrency: 2,
+  rate: null,
+  perKey: { concurrency: 1, rate: null },
 };
 
 function setup(checker: Checker, limits: PlannedLimits = NARROW) {
@@ -22,7 +25,9 @@ function setup(checker: Checker, limits: PlannedLimits = NARROW) {
   };
   const ends = (name: string) =>
     run.tell({
-      ...{ kind: "ended", boot: "a.1", outcome: { kind: "ok", result: "1" } },
+      kind: "ended",
+      boot: "a.1",
+      outcome: { kind: "ok", result: "1" },
       key: { jobId: name, attempt: 1, token: name },
     });
   return { run, session, starts, ends };

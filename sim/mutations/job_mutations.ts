@@ -284,7 +284,10 @@ export const SUBMISSION_MUTATIONS: readonly Mutation[] = [
         if (step.state.state !== "retrying" || state.spec.name !== "submitting") return step;
         const { runAtMs: _, ...template } = state.spec;
         const submission = {
-          ...{ id: actorId(`${id}/~early`), job: template, runAtMs: null, delayMs: 0 },
+          id: actorId(`${id}/~early`),
+          job: template,
+          runAtMs: null,
+          delayMs: 0,
         };
         const parent = { id, spec: state.spec };
         const inserts = draftsOfSubmissions([submission], { parent, nowMs });

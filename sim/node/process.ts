@@ -160,7 +160,9 @@ export class SimProcess {
       link: this.#clusterNode?.link,
     });
     this.#permits = permitsOf(this.system, {
-      ...{ clock: this.clock, boot, slots: this.slots },
+      clock: this.clock,
+      boot,
+      slots: this.slots,
       call: (to, call) => this.#clusterNode?.callForClaims(to, call),
       behaviour: mutation?.limiter?.(limiterBehaviour) ?? limiterBehaviour,
     });
@@ -291,7 +293,8 @@ export class SimProcess {
       if (this.life.cross()) perform(effect, snapshot);
     });
     const performDeadline = performDeadlines(this.system, {
-      ...{ clock: this.clock, admission: this.#deadlines },
+      clock: this.clock,
+      admission: this.#deadlines,
     });
     const deadline = mutation?.deadline?.(deadlineBehaviour) ?? deadlineBehaviour;
     this.system.register(deadline, (effect, snapshot) => {
@@ -347,16 +350,22 @@ export class SimProcess {
       this.#options.observe(event);
     };
     const relay = relayHandler({
-      ...{
-        system: this.system,
-        clock,
-        feed: new BufferedFeed({ boot }),
-        queues: new QueueSettingsCache(),
-      },
+      system: this.system,
+      clock,
+      feed: new BufferedFeed({ boot }),
+      queues: new QueueSettingsCache(),
     });
     const own = new Map([[RELAY_HANDLER, relay]]);
     return new SimExecutor({
-      ...{ boot, clock, life, reports, observe, random, knows, healed, own },
+      boot,
+      clock,
+      life,
+      reports,
+      observe,
+      random,
+      knows,
+      healed,
+      own,
     });
   }
 }

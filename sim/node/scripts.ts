@@ -82,7 +82,11 @@ export function scriptOf(order: AttemptOrder, random: Random): Script {
 
 /** The script after the end of faults: short and successful. */
 export const HEALED_SCRIPT: Script = {
-  ...{ forMs: 5, outcome: OK, deafMs: 0, talks: false, submits: [] },
+  forMs: 5,
+  outcome: OK,
+  deafMs: 0,
+  talks: false,
+  submits: [],
 };
 
 /** Most are made with the job's end; some have ids or keys of users, and are relayed. */

@@ -40,11 +40,11 @@ export function ownerPlanOf(
     const { id, atMs } = job;
     const soonMs = random.pick([random.int(0, 50), random.int(0, 5_000)]);
     return {
-      ...{ kind: "team", id, atMs: atMs + soonMs },
-      ...{
-        command: random.pick(squatters.includes(job) ? FLOW_COMMANDS : COMMANDS),
-        team: random.pick(TEAMS),
-      },
+      kind: "team",
+      id,
+      atMs: atMs + soonMs,
+      command: random.pick(squatters.includes(job) ? FLOW_COMMANDS : COMMANDS),
+      team: random.pick(TEAMS),
     };
   });
   return { jobs: squatters, actions };

@@ -42,13 +42,11 @@ export class KeyClients {
     process?.life.enter(async () => {
       const { system, clock } = process;
       const deps = {
-        ...{
-          system,
-          clock,
-          ids: this.#ids,
-          feed: new BufferedFeed({ boot: process.boot }),
-          queues: new QueueSettingsCache(),
-        },
+        system,
+        clock,
+        ids: this.#ids,
+        feed: new BufferedFeed({ boot: process.boot }),
+        queues: new QueueSettingsCache(),
       };
       try {
         const outcome = await submitDeduplicated(

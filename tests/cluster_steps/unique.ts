@@ -18,7 +18,10 @@ export const DEBOUNCE: ClusterSteps = {
     for (let n = 0; n < 40; n++) {
       const queue = n % 3 === 0 ? "one" : "other";
       last = await nodes[n % nodes.length]!.client.submit({
-        ...{ name: "ledger", payload: { n }, queue, tags: ["debounced", `n-${n}`] },
+        name: "ledger",
+        payload: { n },
+        queue,
+        tags: ["debounced", `n-${n}`],
         debounce: { key: "page-1", wait: "1500ms" },
       });
       ids.add(last.id);
@@ -39,7 +42,9 @@ export const UNIQUE: ClusterSteps = {
   async "a unique key has one job at a time, whichever nodes are asked and killed"(rig) {
     const [a, b, c] = rig.nodes as [RigNode, RigNode, RigNode];
     const job = (key: number) => ({
-      ...{ name: "ledger", delay: "1h", tags: [`key-${key}`] },
+      name: "ledger",
+      delay: "1h",
+      tags: [`key-${key}`],
       unique: { key: `key-${key}` },
     });
     const accepted = new Map<number, Set<string>>();
@@ -49,7 +54,8 @@ export const UNIQUE: ClusterSteps = {
       for (let round = 0; round < rounds; round++) {
         for (let key = 0; key < KEYS; key++) {
           const { status, body } = await node.client.post(job(key)).catch(() => ({
-            ...{ status: 0, body: { id: "" } },
+            status: 0,
+            body: { id: "" },
           }));
           if (status === 202) accepted.set(key, (accepted.get(key) ?? new Set()).add(body.id));
           if (status !== 202 && status !== 409) break;
@@ -59,7 +65,8 @@ export const UNIQUE: ClusterSteps = {
     };
     const crowds = Promise.all([crowd(a), crowd(b), crowd(c), crowd(a), crowd(b)]);
     await eventually(() => Promise.resolve(accepted.size >= KEYS / 3 || undefined), {
-      ...{ what: "some accepted jobs", everyMs: 1 },
+      what: "some accepted jobs",
+      everyMs: 1,
     });
     await c.process.end("SIGKILL");
     await crowds;

@@ -132,7 +132,10 @@ export async function startContainer(image: Image, options: ContainerOptions): P
   await logged("node.ready");
   const pid = Number(await run(["ps", "-o", "pid=", "--ppid", `${child.pid}`]));
   return {
-    ...{ url: `http://${options.machine.address}:8080`, pid, status, logged },
+    url: `http://${options.machine.address}:8080`,
+    pid,
+    status,
+    logged,
     async [Symbol.asyncDispose]() {
       if (!hasEnded) Deno.kill(pid, "SIGTERM");
       await status;

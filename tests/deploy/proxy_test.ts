@@ -116,7 +116,8 @@ for (const program of PROXIES) {
       const nodes = rig.nodes.map(({ process }) => process.url);
       await using proxy = await startProxy(program, nodes, port);
       const jobs = ["", PATH].map((path, n) => ({
-        ...{ url: `https://127.0.0.1:${port}${path}`, id: `order-${n}/charge` },
+        url: `https://127.0.0.1:${port}${path}`,
+        id: `order-${n}/charge`,
       }));
       for (const { url, id } of jobs) {
         const place = { url, fetch: proxy.fetch };

@@ -39,7 +39,9 @@ async function put(
 }
 
 const every = (calendar: string) => ({
-  ...{ every: "1s", overlap: "allow", job: { name: "noop" } },
+  every: "1s",
+  overlap: "allow",
+  job: { name: "noop" },
   exclude: { calendars: [calendar] },
 });
 

@@ -72,7 +72,8 @@ nodeSuite("a queue", options, {
   "holds one key to its own limit, until that is removed": async ({ client, workspace }) => {
     const limit = (key: string, limits: unknown) =>
       client.request("/queue/tenants", {
-        ...{ method: "PUT", headers: { "content-type": "application/json" } },
+        method: "PUT",
+        headers: { "content-type": "application/json" },
         body: JSON.stringify({ keys: { [key]: limits } }),
       });
     // At once: neither change is lost.

@@ -109,7 +109,9 @@ nodeSuite("failed attempts", { handlers: ["flaky", "modest"] }, {
   ) => {
     const plan = [{ name: "BadAddress" }];
     const { id } = await client.submit({
-      ...{ name: "flaky", payload: { plan }, retry: { attempts: 1 } },
+      name: "flaky",
+      payload: { plan },
+      retry: { attempts: 1 },
     });
     await client.reach(id, "failed");
     const retried = await client.send(`/job/${id}/retry`, { json: { payload: { plan: [] } } });

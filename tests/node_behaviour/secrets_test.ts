@@ -118,7 +118,8 @@ Deno.test("jobs name secrets instead of carrying them", async (test) => {
     const done = await run(client, { name: "command", payload });
     assert.deepEqual(done.result, { code: 0, stdout: "it is [secret]\n[secret]", stderr: "" });
     const failed = await run(client, {
-      ...{ name: "command", payload: { ...payload, env: { ...payload.env, FAIL: "1" } } },
+      name: "command",
+      payload: { ...payload, env: { ...payload.env, FAIL: "1" } },
       retry: { attempts: 1 },
     });
     assert.match(failed.error?.message ?? "", /code 1: it is \[secret\]/);

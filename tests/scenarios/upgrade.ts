@@ -44,7 +44,9 @@ export async function upgrade(
   const [previous, upgraded] = [await previousRelease(), new Set(options.upgraded)];
   await using receiver = Receiver.start();
   await using rig = await ClusterRig.start([], {
-    ...{ handlers: ["ledger"], config: configOf(receiver), key: ADMIN_KEY },
+    handlers: ["ledger"],
+    config: configOf(receiver),
+    key: ADMIN_KEY,
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
   });
   // The previous release doesn't know `grace`.

@@ -109,7 +109,8 @@ export async function signInWithout(start: URL, login: string): Promise<URL> {
     const cookie = [...cookies].map((pair) => pair.join("=")).join("; ");
     const response = await fetch(next, {
       ...(form !== undefined && { method: "POST", body: form }),
-      ...{ headers: { cookie }, redirect: "manual" },
+      headers: { cookie },
+      redirect: "manual",
     });
     await response.body?.cancel();
     for (const set of response.headers.getSetCookie()) {

@@ -36,7 +36,8 @@ export class Nginx implements AsyncDisposable {
     await Deno.writeTextFile(`${dir}/nginx.conf`, AROUND(dir, config));
     const child = new Deno.Command("nginx", {
       args: ["-p", dir, "-c", `${dir}/nginx.conf`, "-e", `${dir}/error.log`],
-      ...{ stdout: "null", stderr: "inherit" },
+      stdout: "null",
+      stderr: "inherit",
     }).spawn();
     const nginx = new Nginx(child, dir);
     await eventually(async () => {

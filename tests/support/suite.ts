@@ -37,7 +37,8 @@ export function nodeSuite(
     const running = { node: await workspace.start() };
     const start = async () => void (running.node = await workspace.start());
     const context: SuiteContext = {
-      ...{ workspace, start },
+      workspace,
+      start,
       node: () => running.node,
       client: new Client(() => running.node.url),
       restart: async (signal) => {

@@ -8,9 +8,15 @@
 import { ts } from "../../tools/rules/deps.ts";
 
 const OPTIONS: ts.CompilerOptions = {
-  ...{ strict: true, exactOptionalPropertyTypes: true, skipLibCheck: true, types: [] },
-  ...{ lib: ["lib.esnext.d.ts"], target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext },
-  ...{ allowImportingTsExtensions: true, noEmit: true },
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  skipLibCheck: true,
+  types: [],
+  lib: ["lib.esnext.d.ts"],
+  target: ts.ScriptTarget.ESNext,
+  module: ts.ModuleKind.ESNext,
+  allowImportingTsExtensions: true,
+  noEmit: true,
 };
 
 /** The program of the modules at `paths`. */

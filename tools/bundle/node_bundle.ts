@@ -43,8 +43,13 @@ export async function bundleNode(folder: string): Promise<string> {
   rmSync(folder, { recursive: true, force: true });
   try {
     await esbuild.build({
-      ...{ entryPoints: ["main.ts"], outdir: folder, outExtension: { ".js": ".mjs" } },
-      ...{ bundle: true, splitting: true, format: "esm", platform: "node" },
+      entryPoints: ["main.ts"],
+      outdir: folder,
+      outExtension: { ".js": ".mjs" },
+      bundle: true,
+      splitting: true,
+      format: "esm",
+      platform: "node",
       conditions: ["deno"],
       external: Object.keys(imports).filter((name) => !BUNDLED.includes(name)),
       loader: { ".lua": "text" },

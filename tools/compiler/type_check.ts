@@ -45,9 +45,15 @@ export async function checkTypes(): Promise<StepResult> {
   if (!declarations.passed) return declarations;
   return await checkProject({
     compilerOptions: {
-      ...{ target: "esnext", module: "nodenext", moduleDetection: "force", isolatedModules: true },
-      ...{ allowJs: true, allowImportingTsExtensions: true },
-      ...{ lib: ["esnext"], libReplacement: true, paths: { orrery: [`${ROOT}mod.ts`] } },
+      target: "esnext",
+      module: "nodenext",
+      moduleDetection: "force",
+      isolatedModules: true,
+      allowJs: true,
+      allowImportingTsExtensions: true,
+      lib: ["esnext"],
+      libReplacement: true,
+      paths: { orrery: [`${ROOT}mod.ts`] },
       ...manifest.compilerOptions,
     },
     files: ["deno.d.ts", "modules.d.ts", NODE_TYPES],

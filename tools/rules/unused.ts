@@ -33,7 +33,8 @@ export function checkExports(files: readonly FileFacts[]): Finding[] {
     if (isTest(path) || matchesAny(path, RUN_BY_OTHERS) || taken.has(`${path} *`)) return [];
     return exports.filter(({ name, isType }) => !isType && !taken.has(`${path} ${name}`))
       .map(({ name, line }) => ({
-        ...{ path, line },
+        path,
+        line,
         problem: `nobody imports ${name}: delete it, or leave out \`export\``,
       }));
   });
@@ -67,7 +68,8 @@ export function checkPatterns(
     for (const path of paths) if (matchesAny(path, [pattern])) return false;
     return true;
   }).map((pattern) => ({
-    ...{ path: "tools/rules/layers.ts", line: 0 },
+    path: "tools/rules/layers.ts",
+    line: 0,
     problem: `no file matches ${pattern}: remove it`,
   }));
 }

@@ -80,7 +80,12 @@ export function deliveryHandler(
       throw new DeliveryError(`there is no channel ${name} in this node's configuration`);
     }
     const attempt: DeliveryAttempt = {
-      ...{ notice: notification, openedBy, ctx, clock, publicUrl, secrets: new Secrets(secrets) },
+      notice: notification,
+      openedBy,
+      ctx,
+      clock,
+      publicUrl,
+      secrets: new Secrets(secrets),
       egress,
       keysFor: (keys) => routingKeys.seen(receiverOf(name, channel), keys),
     };

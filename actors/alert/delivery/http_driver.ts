@@ -47,7 +47,8 @@ export async function post(
   try {
     const answer = await performExchange({ url: new URL(url), method: "POST", headers, body }, {
       allows: (address) => allowPrivate || isPublicAddress(address),
-      ...{ bodyBytesMax: ANSWER_BYTES_MAX, ca },
+      bodyBytesMax: ANSWER_BYTES_MAX,
+      ca,
       egress,
       signal: AbortSignal.any([signal, overdue.signal]),
     });

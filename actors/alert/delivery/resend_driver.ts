@@ -105,7 +105,10 @@ export class ResendDriver {
     let cursor: string | null | undefined;
     do {
       const page = await this.options.system().find({
-        ...{ kind: INCIDENT_KIND, labels: [statusLabel("firing")], order: "oldest", limit: PAGE },
+        kind: INCIDENT_KIND,
+        labels: [statusLabel("firing")],
+        order: "oldest",
+        limit: PAGE,
         ...(cursor != null && { cursor }),
       });
       found.push(...page.snapshots);

@@ -14,7 +14,11 @@ function resending(url: string) {
   const clock = new VirtualClock(NOW_MS);
   const state = { isOurs: true };
   const driver = new ResendDriver({
-    ...{ clock, system: () => system, isOurs: () => state.isOurs, log: () => {}, publicUrl: null },
+    clock,
+    system: () => system,
+    isOurs: () => state.isOurs,
+    log: () => {},
+    publicUrl: null,
     channels: () => ({
       ops: { type: "alertmanager", url: { kind: "plain", url }, allowPrivate: true, token: null },
     }),

@@ -35,7 +35,9 @@ export function incidentBehaviour(
     encode: encodeIncident,
     receive: (state, message, context) =>
       receive(state, message, {
-        ...{ context, beginTrace, installation: installation?.() },
+        context,
+        beginTrace,
+        installation: installation?.(),
         rules: rules(),
         rule: rules().find((rule) =>
           rule.name === state.subject.rule && coversIncident(rule, state.subject)

@@ -54,11 +54,13 @@ export const ANSWERS: Readonly<
   pagerduty: [
     ...HTTP,
     {
-      ...{ status: 202, means: "told" },
+      status: 202,
+      means: "told",
       body: '{"status":"success","message":"Event processed","dedup_key":"orrery/abc"}',
     },
     {
-      ...{ status: 400, means: "never" },
+      status: 400,
+      means: "never",
       body: '{"status":"invalid event","message":"Event object is invalid","errors":["…"]}',
     },
     { status: 500, means: "again" },
@@ -100,11 +102,13 @@ export const MAIL_ANSWERS: readonly RecordedTalk[] = [
   { says: { "RCPT": "550 5.1.1 No such user" }, means: "never" },
   {
     says: { "RCPT TO:<boss": "450 4.2.1 Greylisted" },
-    ...{ means: "again", has: ["ops@example.com"] },
+    means: "again",
+    has: ["ops@example.com"],
   },
   {
     says: { "RCPT TO:<boss": "550 5.1.1 No such user" },
-    ...{ means: "told", has: ["ops@example.com"] },
+    means: "told",
+    has: ["ops@example.com"],
   },
   { says: { ".": "452 4.3.1 Insufficient system storage" }, means: "again" },
   { says: { ".": "554 5.7.1 Message refused" }, means: "never" },

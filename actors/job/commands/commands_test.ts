@@ -65,7 +65,11 @@ Deno.test("runNow() keeps the time first requested, from which its service level
 });
 
 const LATER = specOf({
-  ...{ name: "later", payload: '{"n":2}', queue: "other", runAtMs: NOW_MS + 5, priority: 9 },
+  name: "later",
+  payload: '{"n":2}',
+  queue: "other",
+  runAtMs: NOW_MS + 5,
+  priority: 9,
   tags: ["eu", "eu"],
 });
 

@@ -22,8 +22,16 @@ const attempts: readonly AttemptRecord[] = [{
 function telling(state: "completed" | "failed" | "cancelled") {
   const text = JSON.stringify(SECRET);
   const spec = specOf({
-    ...{ name: SECRET, queue: SECRET, tags: [SECRET], concurrencyKey: SECRET, payload: text },
-    ...{ traceId: SECRET, fingerprint: SECRET, scheduleId: SECRET, flowId: SECRET, parents: text },
+    name: SECRET,
+    queue: SECRET,
+    tags: [SECRET],
+    concurrencyKey: SECRET,
+    payload: text,
+    traceId: SECRET,
+    fingerprint: SECRET,
+    scheduleId: SECRET,
+    flowId: SECRET,
+    parents: text,
   });
   return jobIn(state, { spec, attempts, error, result: text, checkpoint: text, run: 2 });
 }

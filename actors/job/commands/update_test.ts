@@ -40,7 +40,11 @@ Deno.test("update() leaves a job that its handler has postponed scheduled", () =
 
 Deno.test("update() changes the given fields, commits them as the job's body, and moves the job to its new lane", () => {
   const changes: JobChanges = {
-    ...{ priority: 7, queue: "mail", concurrencyKey: "eu", tags: ["a", "a"], timeoutMs: 9 },
+    priority: 7,
+    queue: "mail",
+    concurrencyKey: "eu",
+    tags: ["a", "a"],
+    timeoutMs: 9,
     payload: '{"n":2}',
     retry: { attempts: 5 },
   };
@@ -49,7 +53,9 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
   assert.equal(reply?.kind, "done");
   const { retry, tags, ...rest } = changes;
   assert.deepEqual(state.spec, {
-    ...{ ...job.spec, ...rest, tags: tags!.slice(1) },
+    ...job.spec,
+    ...rest,
+    tags: tags!.slice(1),
     retry: { ...job.spec.retry, ...retry },
   });
   assert.equal(state.maxAttempts, 5);

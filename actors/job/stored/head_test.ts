@@ -36,7 +36,10 @@ const FORMS = [
   [
     jobIn("failed", {
       error: {
-        ...{ name: "TypeError", message: "fetch failed", code: "E1", details: { status: 502 } },
+        name: "TypeError",
+        message: "fetch failed",
+        code: "E1",
+        details: { status: 502 },
         cause: { name: "Error", message: "refused", stack: "at net()", code: 111 },
         errors: [{ name: "Error", message: "one" }],
       },

@@ -35,7 +35,11 @@ function setup(limits: Partial<SharedLimits>) {
     const opened = claims.flatMap((claim) => {
       const given = typeof grant === "function" ? grant(claim) : grant;
       const gates = claim.gates.map(({ gate, keep }): PermitGrant => ({
-        ...{ gate, held: keep, share: null, starts: [], nextInMs: null },
+        gate,
+        held: keep,
+        share: null,
+        starts: [],
+        nextInMs: null,
         ...given,
       }));
       return permits.answered(claim.limiter, gates, clock.nowMs);

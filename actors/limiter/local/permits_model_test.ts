@@ -64,7 +64,10 @@ class Node {
 class World {
   nowMs = 0;
   readonly limits = {
-    ...{ queue: "q", version: 1, concurrency: LIMIT, rate: null },
+    queue: "q",
+    version: 1,
+    concurrency: LIMIT,
+    rate: null,
     perKey: { concurrency: null, rate: null },
   };
   nodes: Node[] = [];
@@ -130,7 +133,12 @@ class World {
     this.#post(2_000, () => answer(undefined), { certain: true });
     this.#post(this.#chance() * 4_000 ** this.#chance(), () => {
       const message: LimiterMessage = {
-        ...{ kind: "claim", boot: node.boot, turn, version, limits, gates },
+        kind: "claim",
+        boot: node.boot,
+        turn,
+        version,
+        limits,
+        gates,
       };
       const reply = this.#receive(message);
       this.#post(this.#chance() * 3_000 ** this.#chance(), () => answer(reply));
@@ -139,8 +147,13 @@ class World {
 
   #receive(message: LimiterMessage): LimiterReply | undefined {
     const step = limiterBehaviour.receive(this.state, message, {
-      ...{ id: actorId("q~all@limiter"), nowMs: WALL_MS + this.nowMs, chance: 0, unique: "u" },
-      ...{ node: "n" as NodeName, boot: "n1" as InstanceId, nextVersion: 1 },
+      id: actorId("q~all@limiter"),
+      nowMs: WALL_MS + this.nowMs,
+      chance: 0,
+      unique: "u",
+      node: "n" as NodeName,
+      boot: "n1" as InstanceId,
+      nextVersion: 1,
       isAlive: (boot) => this.#lives(boot),
     });
     const stored = limiterBehaviour.encode(step.state);

@@ -69,7 +69,9 @@ Deno.test("after() of an rrule without startAt goes by the day of its creation, 
 
 Deno.test("after() takes an UNTIL in UTC as the instant that it is, in the hour that comes twice, too", () => {
   const recurrence = setup({
-    ...{ ...NOW_READ, timezone: "Europe/Amsterdam", startAtMs: Date.UTC(2027, 9, 30, 0, 30) },
+    ...NOW_READ,
+    timezone: "Europe/Amsterdam",
+    startAtMs: Date.UTC(2027, 9, 30, 0, 30),
     rule: { kind: "rrule", text: "FREQ=DAILY;UNTIL=20271031T010000Z" },
   });
   assert.deepEqual(describe(recurrence, "2027-10-01T00:00", 9), [

@@ -50,8 +50,14 @@ export function testMessage(
   { id, webhook, nowMs }: { readonly id: string; readonly webhook: string; readonly nowMs: number },
 ): WebhookMessageBody {
   const body = JSON.stringify({
-    ...{ specversion: "1.0", id, source: "/orrery", type: "orrery.webhook.test", subject: webhook },
-    ...{ time: moment(nowMs), datacontenttype: "application/json", data: { webhook } },
+    specversion: "1.0",
+    id,
+    source: "/orrery",
+    type: "orrery.webhook.test",
+    subject: webhook,
+    time: moment(nowMs),
+    datacontenttype: "application/json",
+    data: { webhook },
   });
   return { id, contentType: "application/cloudevents+json; charset=utf-8", body };
 }

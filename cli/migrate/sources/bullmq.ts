@@ -34,7 +34,9 @@ export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGene
   // TLS refuses an address as a server's name.
   const tls = isIP(url.hostname.replace(/[[\]]/g, "")) ? {} : { servername: url.hostname };
   const redis = new Redis(url.href, {
-    ...{ lazyConnect: true, retryStrategy: () => null, commandTimeout: ANSWER_MS_MAX },
+    lazyConnect: true,
+    retryStrategy: () => null,
+    commandTimeout: ANSWER_MS_MAX,
     ...(url.protocol === "rediss:" && { tls }),
   });
   let failure: Error | undefined;

@@ -99,7 +99,10 @@ export function jobEntry(
     const repeat = repeats.get(hash["rjk"] ?? "");
     const isFire = repeat?.next?.id === id && laterFires(hash) > 0;
     return {
-      ...{ kind: "job", from, notes, group: `${queue}, ${state}` },
+      kind: "job",
+      from,
+      notes,
+      group: `${queue}, ${state}`,
       id: idPrefix + idOf(`${nameOf(queue)}:${id}:${hash["timestamp"]}`),
       job: { ...fieldsOf(hash, { context, notes }), runAt: instantOf(atMs) },
       ...(isFire && { fire: { scheduleId: scheduleId(repeat, context), atMs: dueMs(repeat) } }),

@@ -89,12 +89,18 @@ function scheduleOf(line: string, context: LineContext): Entry {
   const { exports, secrets } = environmentOf({ ...env, SHELL }, notes);
   const argv = [SHELL, "-c", `${exports}\n${command}`];
   return {
-    ...{ kind: "schedule", from, notes, id: options.idPrefix + (copy > 1 ? `${id}-${copy}` : id) },
+    kind: "schedule",
+    from,
+    notes,
+    id: options.idPrefix + (copy > 1 ? `${id}-${copy}` : id),
     timing: given({ cron, timezone, jitter, overlap: "allow", misfire: { policy: "skip" } }),
     job: {
-      ...{ name: "command", ...given({ queue: options.queue }), tags: ["import:crontab"] },
+      name: "command",
+      ...given({ queue: options.queue }),
+      tags: ["import:crontab"],
       payload: given({ argv, cwd: HOME, env: secrets, stdin }),
-      ...{ retry: { attempts: 1 }, delivery: "at-most-once" },
+      retry: { attempts: 1 },
+      delivery: "at-most-once",
     },
   };
 }

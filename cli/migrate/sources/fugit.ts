@@ -14,7 +14,11 @@ const ZONE = / (?:(?:in|on) )?([A-Z][\w+/-]+|[+-]\d\d:?\d\d)$/;
 const RULE_WORD =
   /^((sun|mon|tue|wed|thu|fri|sat)(\b|l$)|[a-z]*days?\b|[ap]m$|noon|midnight|(second|minute|hour|week|month|year)s?$)/i;
 const UNIT_SECONDS: Readonly<Record<string, number>> = {
-  ...{ s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 },
+  s: 1,
+  m: 60,
+  h: 3_600,
+  d: 86_400,
+  w: 604_800,
 };
 const SPAN = /(\d+(?:\.\d+)?) ?((?:second|sec|minute|min|hour|day|week)s?|[smhdw]) ?/gy;
 

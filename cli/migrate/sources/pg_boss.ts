@@ -30,8 +30,10 @@ interface Selected {
 export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGenerator<Entry> {
   const { Client } = await postgresClient();
   const db = new Client({
-    ...{ connectionString: url.href, application_name: "orrery import" },
-    ...{ connectionTimeoutMillis: CONNECT_MS_MAX, query_timeout: ANSWER_MS_MAX },
+    connectionString: url.href,
+    application_name: "orrery import",
+    connectionTimeoutMillis: CONNECT_MS_MAX,
+    query_timeout: ANSWER_MS_MAX,
   });
   let isConnected = false;
   db.on("error", () => isConnected = false);

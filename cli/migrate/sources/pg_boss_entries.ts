@@ -81,7 +81,10 @@ export function jobEntry(row: Row, context: Context): Entry {
     const notes: string[] = [];
     const due = Date.parse(startafter) > context.nowMs ? "delayed" : "waiting";
     return {
-      ...{ kind: "job", from, notes, group: `${name}, ${made > 0 ? "retrying" : due}` },
+      kind: "job",
+      from,
+      notes,
+      group: `${name}, ${made > 0 ? "retrying" : due}`,
       id: context.idPrefix + idOf(`${name}:${id}`),
       job: {
         ...fieldsOf(row, { context, made, notes }),
@@ -121,11 +124,14 @@ export function scheduleEntry(row: Row, context: Context): Entry {
     const terms = { ...context.queues.get(name), ...rowOf({ fields: options, data }), name };
     const notes = terms.startafter === undefined ? [] : ["startAfter is not imported"];
     return {
-      ...{ kind: "schedule", from, notes },
+      kind: "schedule",
+      from,
+      notes,
       id: context.idPrefix + idOf(key ? `${name}:${key}` : name),
       timing: {
         ...(kind === "rrule" ? { rrule: cron } : { cron: minuteCron(cron) }),
-        ...{ timezone, overlap: "allow" },
+        timezone,
+        overlap: "allow",
         misfire: { policy: "fire-once", ...(terms.missed !== "once" && { window: "1m" }) },
       },
       job: {

@@ -29,7 +29,14 @@ function publicPart({ kty, kid, use, alg, key_ops, crv, x, y, n, e }: Partial<JW
   // Ed25519 has two names (RFC 9864), and a token may use the other one.
   const anyName = crv === "Ed25519" && (alg === "EdDSA" || alg === "Ed25519");
   const given = {
-    ...{ kty, kid, use, crv, x, y, n, e },
+    kty,
+    kid,
+    use,
+    crv,
+    x,
+    y,
+    n,
+    e,
     alg: anyName ? undefined : alg,
     key_ops: publicOperations(key_ops),
   };

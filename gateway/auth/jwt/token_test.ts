@@ -11,12 +11,20 @@ import { JwtVerifier } from "./verifier_driver.ts";
 const NOW_MS = Date.UTC(2027, 0, 1);
 const NOW_S = NOW_MS / 1_000;
 const RULES: JwtRules = {
-  ...{ issuer: "https://id.example", audience: "orrery", algorithms: JWT_ALGORITHMS },
-  ...{ scopesClaim: "scope", scopePrefix: "orrery:", namespacesClaim: null },
-  ...{ leewayMs: 30_000, rate: null },
+  issuer: "https://id.example",
+  audience: "orrery",
+  algorithms: JWT_ALGORITHMS,
+  scopesClaim: "scope",
+  scopePrefix: "orrery:",
+  namespacesClaim: null,
+  leewayMs: 30_000,
+  rate: null,
 };
 const CLAIMS = {
-  ...{ iss: "https://id.example", aud: "orrery", sub: "alice", exp: NOW_S + 60 },
+  iss: "https://id.example",
+  aud: "orrery",
+  sub: "alice",
+  exp: NOW_S + 60,
   scope: "openid orrery:read orrery:write",
 };
 const issuer = await Issuer.create();

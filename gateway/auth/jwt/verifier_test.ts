@@ -10,12 +10,20 @@ import { JwtVerifier } from "./verifier_driver.ts";
 
 const NOW_MS = Date.UTC(2027, 0, 1);
 const RULES: JwtRules = {
-  ...{ issuer: "https://id.example", audience: "orrery", algorithms: JWT_ALGORITHMS },
-  ...{ scopesClaim: "scope", scopePrefix: "orrery:", namespacesClaim: null },
-  ...{ leewayMs: 30_000, rate: null },
+  issuer: "https://id.example",
+  audience: "orrery",
+  algorithms: JWT_ALGORITHMS,
+  scopesClaim: "scope",
+  scopePrefix: "orrery:",
+  namespacesClaim: null,
+  leewayMs: 30_000,
+  rate: null,
 };
 const CLAIMS = {
-  ...{ iss: "https://id.example", aud: "orrery", sub: "alice", scope: "orrery:read" },
+  iss: "https://id.example",
+  aud: "orrery",
+  sub: "alice",
+  scope: "orrery:read",
   exp: NOW_MS / 1_000 + 3_600,
 };
 const issuer = await Issuer.create();

@@ -22,10 +22,13 @@ export function callerView(
   { name, scopes, namespaces, person }: Principal,
 ): z.output<typeof callerResponseSchema> {
   return {
-    ...{ name, scopes: [...scopes], namespaces: namespaces && [...namespaces] },
+    name,
+    scopes: [...scopes],
+    namespaces: namespaces && [...namespaces],
     ...(person && {
       person: {
-        ...{ name: person.name, subject: person.subject },
+        name: person.name,
+        subject: person.subject,
         until: new Date(person.endsAtMs).toISOString(),
       },
     }),

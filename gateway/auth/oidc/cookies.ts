@@ -86,7 +86,10 @@ export class Cookies {
     { seconds, sameSite }: { readonly seconds: number; readonly sameSite: "Strict" | "Lax" },
   ): string {
     return cookieText(name, value ?? "", {
-      ...{ path: "/", httpOnly: true, secure: this.#isSecure, sameSite },
+      path: "/",
+      httpOnly: true,
+      secure: this.#isSecure,
+      sameSite,
       maxAge: value === null ? 0 : Math.ceil(seconds),
     });
   }

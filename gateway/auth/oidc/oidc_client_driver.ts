@@ -105,7 +105,8 @@ export class OidcClient {
         ...(afresh && { prompt: chooses ? "select_account" : "login" }),
         redirect_uri: this.#callback.href,
         scope: [...new Set(["openid", ...scopes])].join(" "),
-        ...{ state: flow.state, nonce: flow.nonce },
+        state: flow.state,
+        nonce: flow.nonce,
         code_challenge: await library.calculatePKCECodeChallenge(verifier),
         code_challenge_method: "S256",
       });
@@ -119,7 +120,9 @@ export class OidcClient {
       const back = this.#callback;
       back.search = search;
       const answer = await found.library.authorizationCodeGrant(found.client, back, {
-        ...{ expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier },
+        expectedState: state,
+        expectedNonce: nonce,
+        pkceCodeVerifier: verifier,
         idTokenExpected: true,
       });
       const tokens = this.#tokensOf(answer);

@@ -209,7 +209,8 @@ export class Sessions {
     const known = held.principals.get(kind);
     if (known !== undefined) return known;
     const principal: Principal = {
-      ...{ name: `oidc:${name}`, rate: this.rules.rate },
+      name: `oidc:${name}`,
+      rate: this.rules.rate,
       ...grantFor(groups, this.rules.groups, access),
       untilMs: Math.min(endsAtMs, checkAtMs),
       revoked: held.end.signal,

@@ -17,7 +17,10 @@ import { Sessions } from "./sessions_driver.ts";
 const READ: AccessRequirement = { scope: "read", over: "queues" };
 const MINUTE_MS = 60_000;
 const RULES = {
-  ...{ groupsClaim: "groups", sessionMs: 720 * MINUTE_MS, recheckMs: 5 * MINUTE_MS, rate: null },
+  groupsClaim: "groups",
+  sessionMs: 720 * MINUTE_MS,
+  recheckMs: 5 * MINUTE_MS,
+  rate: null,
   groups: {
     ops: { scopes: ["read", "admin"], namespaces: null },
     billing: { scopes: ["read"], namespaces: ["billing"] },
@@ -59,7 +62,11 @@ function cluster({ aheadMs = 0 } = {}) {
   };
   const node = () =>
     new Sessions(RULES, {
-      ...{ system, clock, provider, peers, cookies: new Cookies("http://localhost") },
+      system,
+      clock,
+      provider,
+      peers,
+      cookies: new Cookies("http://localhost"),
       log: (_, message, fields) => void logged.push(message + JSON.stringify(fields)),
       randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
     });
@@ -104,7 +111,10 @@ Deno.test("nothing in the store is a cookie or a token (session.E3)", async () =
   const { a, system } = cluster();
   const headers = await signedIn(a);
   const { snapshots } = await system.find({
-    ...{ kind: "session", labels: [], order: "oldest", limit: 10 },
+    kind: "session",
+    labels: [],
+    order: "oldest",
+    limit: 10,
   });
   const stored = JSON.stringify(snapshots);
   assert.equal(snapshots.length, 1);

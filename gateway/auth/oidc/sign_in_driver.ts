@@ -56,7 +56,8 @@ export class SignIn {
     try {
       const { flow, url } = await provider.begin({ afresh });
       return {
-        ...{ kind: "onward", location: url.href },
+        kind: "onward",
+        location: url.href,
         cookies: [cookies.setSignIn({ ...flow, to })],
       };
     } catch (error) {
@@ -81,7 +82,10 @@ export class SignIn {
       if (session === null) {
         const { name, groups, missing } = person;
         log("warn", "somebody signed in none of whose groups is in security.oidc.groups", {
-          ...{ event: "session.refused", "user.name": name, groups: groups.slice(0, 100), missing },
+          event: "session.refused",
+          "user.name": name,
+          groups: groups.slice(0, 100),
+          missing,
         });
         return { next: { kind: "no-rights", person, contact }, person };
       }

@@ -31,7 +31,8 @@ export function signInFailurePage(reason: SignInFailure, top: "./" | "../"): Res
   // Who went back to an old page may be signed in.
   const other = status === 400 ? "Open the dashboard" : "Use an API key";
   return shell("The sign-in did not work", `<p>${escapeHtml(why)}</p>`, {
-    ...{ status, links: [[signIn, "Sign in again"], [top, other]] },
+    status,
+    links: [[signIn, "Sign in again"], [top, other]],
   });
 }
 

@@ -55,8 +55,12 @@ export function signInRoutes(deps: SignInRouteDeps): Route[] {
 
 function beginRoute({ signIn }: SignInRouteDeps): Route {
   return route({
-    ...{ method: "GET", path: SIGN_IN_PATH, access: "open" },
-    ...{ id: "signIn", tag, summary: "Sign in to the dashboard, in a browser" },
+    method: "GET",
+    path: SIGN_IN_PATH,
+    access: "open",
+    id: "signIn",
+    tag,
+    summary: "Sign in to the dashboard, in a browser",
     query: signInQuery,
     responses: { 302: { description: "To the identity provider" }, ...TURNED_AWAY },
     handle: async ({ query: { to, afresh = false } }) => {
@@ -68,8 +72,12 @@ function beginRoute({ signIn }: SignInRouteDeps): Route {
 
 function callbackRoute({ signIn, audit }: SignInRouteDeps): Route {
   return route({
-    ...{ method: "GET", path: CALLBACK_PATH, access: "open" },
-    ...{ id: "finishSignIn", tag, summary: "Where the identity provider sends browsers back to" },
+    method: "GET",
+    path: CALLBACK_PATH,
+    access: "open",
+    id: "finishSignIn",
+    tag,
+    summary: "Where the identity provider sends browsers back to",
     responses: {
       302: { description: "To the dashboard, with a session" },
       400: { description: "This browser began no such sign-in", type: PAGE },
@@ -89,8 +97,12 @@ function callbackRoute({ signIn, audit }: SignInRouteDeps): Route {
 
 function endRoute({ signIn, audit }: SignInRouteDeps): Route {
   return route({
-    ...{ method: "POST", path: "/sign-out", access: "open" },
-    ...{ id: "signOut", tag, summary: "End the browser's session, on all nodes" },
+    method: "POST",
+    path: "/sign-out",
+    access: "open",
+    id: "signOut",
+    tag,
+    summary: "End the browser's session, on all nodes",
     responses: { 200: { description: "It is over", schema: signedOutResponseSchema } },
     handle: async ({ raw, context }) => {
       if (signIn === undefined) return NOBODY_SIGNS_IN;
@@ -106,8 +118,12 @@ function endRoute({ signIn, audit }: SignInRouteDeps): Route {
 
 function meRoute(): Route {
   return route({
-    ...{ method: "GET", path: "/me", access: "known" },
-    ...{ id: "me", tag, summary: "The caller and its permissions" },
+    method: "GET",
+    path: "/me",
+    access: "known",
+    id: "me",
+    tag,
+    summary: "The caller and its permissions",
     responses: {
       200: { description: "The key, or who signed in", schema: callerResponseSchema },
     },

@@ -31,7 +31,10 @@ function gateway(groups = ["billing"]) {
   };
   const cookies = new Cookies("http://127.0.0.1");
   const rules = {
-    ...{ groupsClaim: "groups", sessionMs: 3_600_000, recheckMs: 300_000, rate: null },
+    groupsClaim: "groups",
+    sessionMs: 3_600_000,
+    recheckMs: 300_000,
+    rate: null,
     groups: { billing: { scopes: ["read", "write"], namespaces: ["billing"] } },
   } as const;
   const log = () => {};

@@ -24,8 +24,12 @@ export const jobOf = (queue: string) => ({ name: "mail", queue });
 /** Each team has a job, a schedule and a flow called `<team>-one`, and a queue of its name; `root` may everything. */
 export async function teams() {
   const entry = (name: string, namespaces: readonly string[] | null) => ({
-    ...{ name, sha256: hashOfKey(name), scopes: [...ANONYMOUS_FULL_ACCESS.scopes], namespaces },
-    ...{ expiresMs: null, rate: null },
+    name,
+    sha256: hashOfKey(name),
+    scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
+    namespaces,
+    expiresMs: null,
+    rate: null,
   });
   const keys = new KeyRing([entry("red", ["red"]), entry("blue", ["blue"]), entry("root", null)]);
   const limiter = new RateLimiter({ clock: new VirtualClock() });
@@ -65,7 +69,10 @@ export async function teams() {
     return { status: response.status, headers: response.headers, text, json: {} };
   };
   return {
-    ...{ jobs, ask, fetch: as, furnish },
+    jobs,
+    ask,
+    fetch: as,
+    furnish,
     /** Everything that is red's, but for the progress that {@link ask} makes. */
     ofRed: async () =>
       JSON.stringify([

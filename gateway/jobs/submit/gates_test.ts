@@ -5,19 +5,33 @@ Deno.test("POST /job passes on the key that a job shares, with its rule's defaul
   const { ask, jobs } = setup();
   const cases: [Record<string, unknown>, unknown][] = [
     [{ unique: { key: "invoice-7" } }, {
-      ...{ mode: "unique", key: "invoice-7", windowMs: null, onConflict: "reject" },
+      mode: "unique",
+      key: "invoice-7",
+      windowMs: null,
+      onConflict: "reject",
     }],
     [{ unique: { key: "k", window: "1h", onConflict: "keep" }, delay: "5m" }, {
-      ...{ mode: "unique", key: "k", windowMs: 3_600_000, onConflict: "keep" },
+      mode: "unique",
+      key: "k",
+      windowMs: 3_600_000,
+      onConflict: "keep",
     }],
     [{ debounce: { key: "k", wait: "5s" } }, {
-      ...{ mode: "debounce", key: "k", waitMs: 5_000, maxWaitMs: null },
+      mode: "debounce",
+      key: "k",
+      waitMs: 5_000,
+      maxWaitMs: null,
     }],
     [{ debounce: { key: "k", wait: "5s", maxWait: "1m" } }, {
-      ...{ mode: "debounce", key: "k", waitMs: 5_000, maxWaitMs: 60_000 },
+      mode: "debounce",
+      key: "k",
+      waitMs: 5_000,
+      maxWaitMs: 60_000,
     }],
     [{ throttle: { key: "ключ 1", every: 60_000 } }, {
-      ...{ mode: "throttle", key: "ключ 1", everyMs: 60_000 },
+      mode: "throttle",
+      key: "ключ 1",
+      everyMs: 60_000,
     }],
   ];
   for (const [fields, gate] of cases) {

@@ -21,19 +21,25 @@ function ask(request: Asked, origin: Partial<CallOrigin & { count: number }> = {
 
 Deno.test("a submission is read as a request is, defaults included, and goes to its submitter's queue", () => {
   const { runAtMs: _, traceId: __, fingerprint: ___, ...template } = specOf({
-    ...{ name: "careful", payload: "1", queue: "mail", retry: own },
+    name: "careful",
+    payload: "1",
+    queue: "mail",
+    retry: own,
   });
   const submission = ask({ name: "careful" });
   assert.match(submission.id, /^order-7\/~[0-9a-f]{20}$/);
   assert.deepEqual(submission, { id: submission.id, job: template, runAtMs: null, delayMs: 0 });
   const { job, runAtMs, delayMs } = ask({
-    ...{ name: "x", queue: "bulk", priority: 9, tags: ["a"], concurrencyKey: "t", timeout: "5s" },
-    ...{
-      delay: "1m",
-      retry: { attempts: 2 },
-      retention: { completed: 0 },
-      sla: { startWithin: 9 },
-    },
+    name: "x",
+    queue: "bulk",
+    priority: 9,
+    tags: ["a"],
+    concurrencyKey: "t",
+    timeout: "5s",
+    delay: "1m",
+    retry: { attempts: 2 },
+    retention: { completed: 0 },
+    sla: { startWithin: 9 },
   });
   assert.deepEqual([job.queue, job.priority, job.tags, job.timeoutMs], ["bulk", 9, ["a"], 5_000]);
   assert.deepEqual([job.retry.attempts, job.retention.completedMs], [2, 0]);

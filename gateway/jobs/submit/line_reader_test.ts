@@ -23,7 +23,12 @@ function setup() {
   const writer = writable.getWriter();
   writer.closed.catch(() => {});
   return {
-    ...{ clock, told, stop, run, writer, options },
+    clock,
+    told,
+    stop,
+    run,
+    writer,
+    options,
     read: (more = {}) => readLines(readable.getReader(), { ...options, ...more }),
     write: (text: string) => writer.write(new TextEncoder().encode(text)),
   };

@@ -177,7 +177,10 @@ Deno.test("POST /job takes prototype keys inside of a payload as plain data", as
 Deno.test("POST /job with a schedule creates it: the rest of the body is its job, the id its id", async () => {
   const { ask, jobs, schedules } = setup();
   const body = {
-    ...{ name: "mail", payload: { to: "x" }, id: "nightly", queue: "bulk" },
+    name: "mail",
+    payload: { to: "x" },
+    id: "nightly",
+    queue: "bulk",
     schedule: { cron: "0 2 * * *", timezone: "Europe/Berlin" },
   };
   const answer = await ask("POST /job", { body });

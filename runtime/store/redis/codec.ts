@@ -190,7 +190,9 @@ export function snapshotOf(id: ActorId, packed: Uint8Array, apart: SeparateParts
     ? unpack(apart.shape ?? new Uint8Array(0)) as KeptShape
     : shape;
   const index = {
-    ...{ lane, rank, tally },
+    lane,
+    rank,
+    tally,
     // An empty table is an empty map to Lua.
     labels: Array.isArray(labels) ? labels : [],
     wakeAtMs: wakeAfterMs === false ? null : createdAtMs + wakeAfterMs,

@@ -9,8 +9,12 @@ import { setup, StreamReader, type TestRequest } from "../../../gateway/testing/
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 
 const entry = (name: string, namespaces: readonly string[] | null) => ({
-  ...{ name, sha256: hashOfKey(name), scopes: [...ANONYMOUS_FULL_ACCESS.scopes], namespaces },
-  ...{ expiresMs: null, rate: null },
+  name,
+  sha256: hashOfKey(name),
+  scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
+  namespaces,
+  expiresMs: null,
+  rate: null,
 });
 
 /** Two teams and an operator; each team has a job, a schedule and a flow. */

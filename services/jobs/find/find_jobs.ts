@@ -34,7 +34,10 @@ export async function findJobs(
   const compares = needsComparing(filter);
   const text = storedPartOf(filter.search ?? filter.concurrencyKey ?? "");
   const query = {
-    ...{ kind: JOB_KIND, order, ...searchOf(filter), ...(text !== undefined && { text }) },
+    kind: JOB_KIND,
+    order,
+    ...searchOf(filter),
+    ...(text !== undefined && { text }),
     ...(indexOnly && !compares && { indexOnly }),
     ...await queuesWithin(system, JOB_KIND, whose),
   };

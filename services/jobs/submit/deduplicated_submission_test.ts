@@ -111,7 +111,9 @@ Deno.test("keep hands out the job that has the key; replace makes it this one", 
   await tell(first, { kind: "start" });
   const late = await submit({ ...UNIQUE, onConflict: "replace" }, '{"n":4}');
   assert.deepEqual(late, {
-    ...{ kind: "key-held", id: first, why: "the job that has this key has started" },
+    kind: "key-held",
+    id: first,
+    why: "the job that has this key has started",
   });
   assert.equal((await job(first)).spec.payload, '{"n":3}');
 });

@@ -22,7 +22,9 @@ function setup() {
   const fake = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
   const told: string[] = [];
   const system = {
-    ...{ create: fake.create.bind(fake), read: fake.read.bind(fake), ref: fake.ref.bind(fake) },
+    create: fake.create.bind(fake),
+    read: fake.read.bind(fake),
+    ref: fake.ref.bind(fake),
     shardOf: fake.shardOf.bind(fake),
     append: ({ id, lines }: { id: ActorId; lines: readonly string[] }) => {
       told.push(...lines.map((line) => `${id}: ${line}`));

@@ -119,8 +119,10 @@ export class DueReads {
       if (found.length === wanted) break;
       if (mine !== null && !mine(this.#idOf(seq as number))) continue;
       found.push({
-        ...{ seq: seq as number, wake: wake as number },
-        ...{ lane: lane as number, rank: rank as number },
+        seq: seq as number,
+        wake: wake as number,
+        lane: lane as number,
+        rank: rank as number,
       });
     }
     if (found.length === wanted) untilMs = Math.min(untilMs, (found.at(-1) as Place).wake + 1);
