@@ -37,7 +37,7 @@ import { servicesOf } from "./node/services.ts";
 import { feedOf, notificationsOf } from "./node/notifications.ts";
 import type { NodeTraces } from "./node/traces/node_traces.ts";
 import type { NodeWebhooks } from "./node/webhooks.ts";
-import type { Clock } from "./runtime/clock.ts";
+import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
@@ -353,7 +353,7 @@ async function becomeReady(
   { system, clock }: Parts,
   { url, options }: { url: string; options: NodeOptions },
 ): Promise<void> {
-  while (!system.readiness().ready) await pause(clock, LOOK_EVERY_MS);
+  while (!system.readiness().ready) await delay(LOOK_EVERY_MS, { clock });
   options.log("info", "node is ready", {
     event: "node.ready",
     http: url,
@@ -378,7 +378,7 @@ async function stop(
     const deadlineMs = clock.monotonicMs() + withinMs;
     // The job's next owner would count an end that was not handled as a loss.
     const busy = () => slots.taken + dispatcher.unacknowledged > 0;
-    while (busy() && clock.monotonicMs() < deadlineMs) await pause(clock, LOOK_EVERY_MS);
+    while (busy() && clock.monotonicMs() < deadlineMs) await delay(LOOK_EVERY_MS, { clock });
   };
   await rest(config.timings.drainTimeoutMs);
   dispatcher.interrupt();
@@ -398,10 +398,6 @@ async function stop(
   clock.end();
   await traces?.tracer.flush?.();
   log("info", "node stopped", { event: "node.stopped" });
-}
-
-function pause(clock: Clock, delayMs: number): Promise<void> {
-  return new Promise((resume) => clock.after(delayMs, resume));
 }
 
 /** 16 random hex digits, different for each start. */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Config } from "../config/schema.ts";
+import { retry } from "../runtime/async.ts";
 import { Fault } from "../runtime/fault.ts";
 import { STORE_RETRY_MAX_MS } from "../runtime/limits.ts";
 import { openStore } from "../runtime/store/open_driver.ts";
@@ -24,27 +25,23 @@ export async function untilReachable<Result>(
   { log, giveUp }: { readonly log: Log; readonly giveUp?: AbortSignal },
   reach: () => Promise<Result>,
 ): Promise<Result> {
-  while (giveUp?.aborted !== true) {
-    try {
-      return await reach();
-    } catch (error) {
-      if (!(error instanceof Fault) || !error.retryable) throw error;
-      log("error", "store out of reach; trying again", { event: "store.unreachable", error });
-      await unlessAborted(giveUp, STORE_RETRY_MAX_MS);
-    }
+  const isRetriable = (error: unknown) => {
+    if (!(error instanceof Fault) || !error.retryable) return false;
+    log("error", "store out of reach; trying again", { event: "store.unreachable", error });
+    return true;
+  };
+  try {
+    return await retry(reach, {
+      clock: systemClock,
+      minTimeout: STORE_RETRY_MAX_MS,
+      maxTimeout: STORE_RETRY_MAX_MS,
+      signal: giveUp,
+      isRetriable,
+    });
+  } catch (error) {
+    if (giveUp?.aborted !== true || error !== giveUp.reason) throw error;
+    throw new StartGivenUp("the start was given up while the store was out of reach");
   }
-  throw new StartGivenUp("the start was given up while the store was out of reach");
-}
-
-/** Resolves after `delayMs`, or as soon as `signal` aborts. */
-function unlessAborted(signal: AbortSignal | undefined, delayMs: number): Promise<void> {
-  return new Promise((resume) => {
-    const timer = systemClock.after(delayMs, resume);
-    signal?.addEventListener("abort", () => {
-      timer.cancel();
-      resume();
-    }, { once: true });
-  });
 }
 
 /** The configured store, with metrics if they are on. Rejects with a `Fault`. */

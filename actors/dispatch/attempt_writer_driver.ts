@@ -14,6 +14,8 @@
  *     attempt looks for what it wrote.
  * @module
  */
+import { delay } from "../../runtime/async.ts";
+import { exponentialBackoff } from "../../runtime/backoff.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -245,8 +247,8 @@ export class AttemptWriter {
   }
 
   #pause(failures: number): Promise<void> {
-    const delayMs = Math.min(STORE_RETRY_MIN_MS * 2 ** failures, STORE_RETRY_MAX_MS / 2);
-    return new Promise((resume) => this.#options.clock.after(delayMs, resume));
+    const backoff = { minTimeout: STORE_RETRY_MIN_MS, maxTimeout: STORE_RETRY_MAX_MS / 2 };
+    return delay(exponentialBackoff(failures, backoff), { clock: this.#options.clock });
   }
 }
 

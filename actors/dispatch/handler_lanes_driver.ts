@@ -14,6 +14,7 @@
  * offer fails keeps its place.
  * @module
  */
+import { delay } from "../../runtime/async.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { PEER_FULL_MS } from "../../runtime/limits.ts";
@@ -190,7 +191,7 @@ export class HandlerLanes implements WakeAdmission {
     if (answer === "reserved") return "wake";
     this.#selector.markFull(boot);
     // Asking again at once would get the same refusal.
-    if (answer !== "busy") await new Promise<void>((resume) => clock.after(PEER_FULL_MS, resume));
+    if (answer !== "busy") await delay(PEER_FULL_MS, { clock });
     return "again"; // (dispatch.HL3)
   }
 

@@ -17,6 +17,7 @@
  *   flow.F6. Answers from an earlier run are ignored in a later one: jobs that failed then may run again by now.
  * @module
  */
+import { exponentialBackoff } from "../../runtime/backoff.ts";
 import type { AtomicWrites, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
@@ -160,7 +161,10 @@ export class FlowTransition {
       return { state: this.before, reply, effects: this.#effects };
     }
     const quiet = moved ? 0 : this.before.quiet + 1;
-    const afterMs = Math.min(this.#firstCheckMs * 2 ** quiet, CHECK_LAST_MS);
+    const afterMs = exponentialBackoff(quiet, {
+      minTimeout: this.#firstCheckMs,
+      maxTimeout: CHECK_LAST_MS,
+    });
     const ended = hasEnded(this.#state.state);
     const wakeAtMs = ended ? null : this.context.nowMs + afterMs;
     const carries: AtomicWrites = { inserts: this.#inserts };

@@ -2,6 +2,7 @@
  * Sending: what becomes of a webhook when a turn of sending has ended.
  * @module
  */
+import { exponentialBackoff } from "../../runtime/backoff.ts";
 import type { DeliveryFailure, DeliveryResult } from "./messages.ts";
 import {
   RETRY_AFTER_MAX_MS,
@@ -71,7 +72,10 @@ function failed(
     tries,
     paused: gaveUp ? "failing" : state.paused,
   };
-  const plain = Math.min(RETRY_LONGEST_MS, RETRY_FIRST_MS * 2 ** (tries - 1));
+  const plain = exponentialBackoff(tries - 1, {
+    minTimeout: RETRY_FIRST_MS,
+    maxTimeout: RETRY_LONGEST_MS,
+  });
   const drawn = Math.round(plain * (0.8 + 0.4 * chance));
   const delayMs = Math.max(drawn, Math.min(retryAfterMs ?? 0, RETRY_AFTER_MAX_MS));
   return rescheduled(next, nowMs + delayMs);

@@ -11,6 +11,7 @@
  * Not here: the disk and the processes (FolderSource), the use of the files (catalog.ts).
  * @module
  */
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { FoundModule } from "./catalog.ts";
 import { type HandlerCode, isSameCode, NO_CODE } from "./handler_code.ts";
@@ -146,7 +147,7 @@ export class HandlerFolder {
       if (unread.length > 0) await this.#read([...unread, ...tried], new Set(unread));
       else if (tried.length > 0) await this.#read(tried, new Set(tried));
       else if (!hasNewGaps) return;
-      else await new Promise<void>((resume) => this.#source.clock.after(ROUND_MS, resume));
+      else await delay(ROUND_MS, { clock: this.#source.clock });
     }
   }
 

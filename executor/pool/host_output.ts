@@ -9,6 +9,7 @@
  * node's secrets are removed, and so are the values of fields with a secret's name in lines that are JSON.
  * @module
  */
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { SECRET_STORE, Secrets } from "../../actors/secret/secrets_driver.ts";
@@ -49,7 +50,7 @@ export async function logOutput(
       // Read each time, because their files may be replaced. A missing one cannot have been printed.
       await Promise.allSettled(secrets.map((source) => known.read(source)));
       lines.add(pieces.add(decoder.decode(bytes, { stream: true })));
-      await new Promise<void>((resume) => clock.after(PAUSE_MS, resume));
+      await delay(PAUSE_MS, { clock });
     },
   });
   await stream.pipeTo(sink, { signal }).catch(() => {}); // It was aborted.

@@ -2,6 +2,7 @@
  * HostRecord: the pool scheduler's records of its executor-hosts, and of the attempts in them.
  * @module
  */
+import { exponentialBackoff } from "../../runtime/backoff.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { AttemptOrder } from "../../actors/executor/port.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
@@ -140,8 +141,10 @@ export class HostRecord {
   /** The pause before its start after that many failed starts in a row. */
   startDelayMs(failedStarts: number): number {
     if (this.reserve) return RESERVE_AFTER_MS;
-    const [least, most] = RESTART_MS;
-    return failedStarts === 0 ? 0 : Math.min(most, least * 2 ** (failedStarts - 1));
+    const [minTimeout, maxTimeout] = RESTART_MS;
+    return failedStarts === 0
+      ? 0
+      : exponentialBackoff(failedStarts - 1, { minTimeout, maxTimeout });
   }
 
   /** Leaves its generation for one that is not in use, so that it ends like the hosts of earlier ones. */

@@ -11,6 +11,7 @@
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
+import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
@@ -118,7 +119,7 @@ export class QueueMetrics {
     const nowMs = clock.monotonicMs();
     if (this.#reading === undefined || nowMs - this.#readAtMs >= READING_EVERY_MS) {
       this.#readAtMs = nowMs;
-      this.#reading = within(READING_WAIT_MS, { clock, work: this.#readStore() });
+      this.#reading = deadline(this.#readStore(), READING_WAIT_MS, { clock });
       // Callers get the failure; without one it must not be an unhandled rejection.
       this.#reading.catch(() => {});
     }
@@ -169,16 +170,4 @@ function jobSamples({ counts }: Reading): Sample[] {
   return [...counts].flatMap(([queue, states]) =>
     withZeros(states).map(([state, value]) => ({ labels: { queue, state }, value }))
   );
-}
-
-/** The answer of `work`, or a rejection when it takes longer. */
-function within<Answer>(
-  limitMs: number,
-  { clock, work }: { readonly clock: Clock; readonly work: Promise<Answer> },
-): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const late = () => reject(new Error(`no answer within ${limitMs} ms`));
-    const timer = clock.after(limitMs, late);
-    work.then(resolve, reject).finally(() => timer.cancel());
-  });
 }

@@ -10,6 +10,7 @@
  * node.W2. An end is reported together with whether a SIGHUP came meanwhile, which is the sign of a closed terminal.
  * @module
  */
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 
 /** A process above the node that was started in its place. */
@@ -92,10 +93,10 @@ export class WrapperWatch {
     const { processes, pid, ended } = this.options;
     let wrappers = wrappersOf(await processes.list(), pid);
     while (wrappers.length > 0) {
-      await this.#pause();
+      await delay(LOOK_EVERY_MS, { clock: this.options.clock });
       if (!this.#hungUp && wrappers.every((one) => processes.exists(one.pid))) continue;
       // By then the process has received the signal that ended them, if any, and their children have a new parent.
-      await this.#pause();
+      await delay(LOOK_EVERY_MS, { clock: this.options.clock });
       const hungUp = this.#hungUp;
       this.#hungUp = false;
       const left = wrappersOf(await processes.list(), pid);
@@ -103,9 +104,5 @@ export class WrapperWatch {
       if (gone !== undefined) ended(gone, { hungUp });
       wrappers = left;
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resume) => this.options.clock.after(LOOK_EVERY_MS, resume));
   }
 }

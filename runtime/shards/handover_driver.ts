@@ -15,6 +15,7 @@
  *   shards.HA3. One hand-over at a time, of at most `HANDOVER_SHARDS_MAX` shards: the others go on.
  * @module
  */
+import { deadline } from "../async.ts";
 import type { Clock } from "../clock.ts";
 import type { NodeName, ShardId } from "../ids.ts";
 import {
@@ -88,11 +89,11 @@ export class Handover {
     owned.beginRelease(shards);
     const present = shards.filter((shard) => owned.epochOf(shard) !== undefined);
     if (releasing && present.length > 0) {
-      await atMost(HANDOVER_FLUSH_MS, { clock, work: releasing(present) });
+      await deadline(releasing(present), HANDOVER_FLUSH_MS, { clock }).catch(() => {});
     }
     const gone = this.#closed ? [] : owned.gone(shards);
     if (gone.length > 0) lost(gone);
-    if (quiet) await atMost(HANDOVER_QUIET_MS, { clock, work: quiet(shards) });
+    if (quiet) await deadline(quiet(shards), HANDOVER_QUIET_MS, { clock }).catch(() => {});
   }
 
   /**
@@ -114,16 +115,4 @@ export class Handover {
     }
     return parts.size > 0;
   }
-}
-
-/** Waits for `work`, however it ends, but at most `limitMs`. */
-function atMost(limitMs: number, { clock, work }: { clock: Clock; work: Promise<void> }) {
-  return new Promise<void>((resume) => {
-    const timer = clock.after(limitMs, resume);
-    const end = () => {
-      timer.cancel();
-      resume();
-    };
-    work.then(end, end);
-  });
 }

@@ -9,6 +9,7 @@
  * applied. Delayed calls may overtake each other, as they may between connections.
  * @module
  */
+import { delay } from "../async.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import { BATCH_WRITES_MAX } from "../limits.ts";
@@ -52,8 +53,7 @@ export function faultyStore(
   { clock, decide }: { clock: Pick<Clock, "after">; decide: DecideFault },
 ): Store {
   let calls = 0;
-  const wait = (ms = 0) =>
-    ms > 0 ? new Promise<void>((resume) => clock.after(ms, resume)) : undefined;
+  const wait = (ms = 0) => ms > 0 ? delay(ms, { clock }) : undefined;
   const store = wrapStore(inner, async (op, work) => {
     const plan = decide({ op, call: ++calls });
     // Without a delay the call is made in this turn, in its caller's order.

@@ -13,6 +13,7 @@
  * Not here: timers and the restart itself (system/cell.ts). Source: Erlang/OTP supervisor principles.
  * @module
  */
+import { exponentialBackoff } from "../backoff.ts";
 import { MESSAGE_CRASHES_MAX, RESTARTS_MAX, RESTARTS_WINDOW_MS } from "../limits.ts";
 
 /** First pause before a restart, ms; it doubles with every restart in the window. */
@@ -56,7 +57,10 @@ export function supervise(
   }
   const setAside = crash.messageCrashes >= MESSAGE_CRASHES_MAX;
   if (setAside) return { directive: { kind: "resume", setAside }, history: recent };
-  const delayMs = Math.min(RESTART_DELAY_MIN_MS * 2 ** recent.length, RESTART_DELAY_MAX_MS);
+  const delayMs = exponentialBackoff(recent.length, {
+    minTimeout: RESTART_DELAY_MIN_MS,
+    maxTimeout: RESTART_DELAY_MAX_MS,
+  });
   return {
     directive: { kind: "restart", delayMs, setAside },
     history: [...recent, crash.nowMs],

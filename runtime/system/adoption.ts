@@ -13,6 +13,7 @@
  * finished before the next is read.
  * @module
  */
+import { retry } from "../async.ts";
 import type { Reindexing } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
@@ -157,15 +158,10 @@ async function* pagesOf(
 }
 
 /** Repeats a read until the store answers; undefined: the node has ended. */
-async function answerOf<Answer>(
+function answerOf<Answer>(
   ask: () => Promise<Answer>,
   { ended, clock }: AdoptionOptions,
 ): Promise<Answer | undefined> {
-  while (!ended()) {
-    try {
-      return await ask();
-    } catch {
-      await new Promise<void>((resume) => clock.after(STORE_RETRY_MAX_MS, resume));
-    }
-  }
+  const pauses = { clock, minTimeout: STORE_RETRY_MAX_MS, maxTimeout: STORE_RETRY_MAX_MS };
+  return retry<Answer | undefined>(() => ended() ? undefined : ask(), pauses);
 }

@@ -11,6 +11,7 @@
  * actor of a shard that retires is activated or gets a message, until the shard is lost: then it may come back.
  * @module
  */
+import { retry } from "../async.ts";
 import { ChurnMap } from "../memory/churn_map.ts";
 import type { Behaviour, ReducerContext } from "../actor/behaviour.ts";
 import type { Envelope } from "../actor/envelope.ts";
@@ -230,13 +231,11 @@ export class Directory {
 
   /** Resolves when no earlier write to `shard` can take effect any more; waits for the store (store.S1). */
   async fence(shard: ShardId): Promise<void> {
-    for (;;) {
-      try {
-        return void await this.#reacquire(shard);
-      } catch {
-        await new Promise<void>((resume) => this.#options.clock.after(STORE_RETRY_MIN_MS, resume));
-      }
-    }
+    await retry(() => this.#reacquire(shard), {
+      clock: this.#options.clock,
+      minTimeout: STORE_RETRY_MIN_MS,
+      maxTimeout: STORE_RETRY_MIN_MS,
+    });
   }
 
   /** One re-acquisition per shard at a time, however many of its actors need it. */

@@ -21,6 +21,7 @@ import type { ErrorReport } from "../../actors/executor/port.ts";
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -212,7 +213,7 @@ export class Alerts {
       const snapshot = await system.read(id);
       const job = snapshot && decodeJob(snapshot);
       if (job?.finishedAtMs != null || clock.monotonicMs() >= untilMs) return job;
-      await new Promise<void>((resume) => clock.after(TEST_LOOKS_EVERY_MS, resume));
+      await delay(TEST_LOOKS_EVERY_MS, { clock });
     }
   }
 }

@@ -23,6 +23,7 @@ import {
 } from "../../actors/alert/settings/behaviour.ts";
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import { isNewer, type Snapshot } from "../../runtime/snapshot.ts";
@@ -162,7 +163,7 @@ export class AlertSettingsService {
     if (outcome.kind !== "replied") return { kind: outcome.kind === "busy" ? "busy" : "unknown" };
     this.apply(outcome.snapshot);
     if (clustered && outcome.reply.kind === "done") {
-      await new Promise<void>((resume) => clock.after(SPREAD_MS, resume));
+      await delay(SPREAD_MS, { clock });
     }
     if (message.kind === "put-rule") await this.#wakeIncidents(message.rule.name);
     if (message.kind === "delete-rule") await this.#wakeIncidents(message.name);

@@ -10,6 +10,7 @@
  * events.O2. Nothing is asked before the node noted what is wanted, nor after `close`.
  * @module
  */
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { POLL_RETRY_MS } from "../limits.ts";
 import type { StreamedEvent } from "../jobs/service.ts";
@@ -116,7 +117,9 @@ export class PeerSubscription {
 
   async #untilAcknowledged(): Promise<void> {
     this.sync();
-    while (!this.#closed && this.#acknowledged === null) await this.#pause();
+    while (!this.#closed && this.#acknowledged === null) {
+      await delay(POLL_RETRY_MS, { clock: this.#options.clock });
+    }
   }
 
   /** The answer, or undefined after a pause. */
@@ -126,12 +129,8 @@ export class PeerSubscription {
       return await peers.ask(peer.boot, channel, body) as Answer;
     } catch {
       // Whether it lives is membership's to say.
-      await this.#pause();
+      await delay(POLL_RETRY_MS, { clock: this.#options.clock });
       return undefined;
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resume) => this.#options.clock.after(POLL_RETRY_MS, resume));
   }
 }

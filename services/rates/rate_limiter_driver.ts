@@ -16,6 +16,7 @@
  * Not here: who the caller is (auth/).
  * @module
  */
+import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Peers } from "../events/peers.ts";
 import {
@@ -164,7 +165,7 @@ export class RateLimiter {
       // Late answers count as well (rates.L1).
       bucket.tokens = Math.min(rate.burst + plea.wanted, bucket.tokens + lent);
     });
-    await this.#within(RATE_BORROW_MS, Promise.all(asked));
+    await deadline(Promise.all(asked), RATE_BORROW_MS, { clock: this.#clock }).catch(() => {});
     return given >= needed;
   }
 
@@ -184,17 +185,6 @@ export class RateLimiter {
     if (plea === undefined) return 0;
     const account = this.#account(plea.caller, plea.rate);
     return account.waiting === null ? takeUpTo(account.bucket, plea.wanted) : 0;
-  }
-
-  /** Resolves with `work`, or after `ms`. */
-  #within(ms: number, work: Promise<unknown>): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#clock.after(ms, resolve);
-      work.then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
   }
 }
 

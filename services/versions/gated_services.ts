@@ -12,6 +12,7 @@ import {
 import type { VersionGate } from "../../actors/versions/version_gate.ts";
 import { updatedQueue } from "../../actors/queue/state.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { CallerServices } from "../access/caller.ts";
 import { decorate } from "../decorate.ts";
@@ -40,7 +41,7 @@ async function requireUsed(
     if (refusal === null) return;
     if (refusal.kind === "older") throw new Refused("older-nodes", refusal.message);
     if (waitedMs >= SETTLE_MS) throw new Refused("busy", refusal.message);
-    await new Promise<void>((resume) => clock.after(LOOK_EVERY_MS, resume));
+    await delay(LOOK_EVERY_MS, { clock });
   }
 }
 

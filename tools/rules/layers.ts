@@ -174,6 +174,7 @@ export const CORES: readonly string[] = ["runtime/**", "actors/**", "config/**"]
 export const DRIVERS: readonly string[] = [
   "**/*_driver.ts",
   "**/testing/**",
+  "runtime/async.ts",
   "runtime/store/memory*.ts",
   "runtime/store/faulty*.ts",
   "runtime/store/redis/**",

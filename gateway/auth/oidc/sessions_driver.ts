@@ -20,6 +20,7 @@ import {
   type SessionReply,
   type SessionState,
 } from "../../../actors/session/behaviour.ts";
+import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -141,7 +142,7 @@ export class Sessions {
       } else if (asked === "over") return OVER;
       else if (asked === null) return BUSY;
       // Another node checks it, or has done so, or has a clock by which it is not time yet.
-      else await this.#pause(SESSION_POLL_MS);
+      else await delay(SESSION_POLL_MS, { clock: this.deps.clock });
     }
   }
 
@@ -256,10 +257,6 @@ export class Sessions {
     const outcome = await system.ref<SessionMessage, SessionReply>(SESSION_KIND, id).ask(message);
     if (outcome.kind === "replied") return outcome.reply.kind;
     return outcome.kind === "missing" ? "over" : null;
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resume) => this.deps.clock.after(ms, resume));
   }
 }
 

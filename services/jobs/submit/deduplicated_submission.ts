@@ -11,6 +11,7 @@
  * (ownership.J20).
  * @module
  */
+import { delay } from "../../../runtime/async.ts";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { decodeJob, isOver, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
@@ -85,7 +86,7 @@ export async function submitDeduplicated(
     else if (outcome !== "busy" && outcome !== "starting") return outcome;
     else {
       const pauseMs = outcome === "busy" ? BUSY_PAUSE_MS : STARTING_PAUSE_MS;
-      await new Promise<void>((resume) => deps.clock.after(pauseMs, resume));
+      await delay(pauseMs, { clock: deps.clock });
       waitedMs += pauseMs;
     }
   }

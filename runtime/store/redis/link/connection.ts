@@ -8,6 +8,9 @@
  * @module
  */
 import type { Socket } from "node:net";
+import { systemClock } from "../../../system/system_clock.ts";
+import { deadline } from "../../../async.ts";
+import { exponentialBackoff } from "../../../backoff.ts";
 import { Cluster, Redis } from "../../../deps.ts";
 import { unreachable } from "../../../fault.ts";
 import {
@@ -30,7 +33,10 @@ const scripts = Object.fromEntries(
 );
 
 function pauseMs(times: number): number {
-  return Math.min(REDIS_RECONNECT_MAX_MS, STORE_RETRY_MIN_MS * 2 ** times);
+  return exponentialBackoff(times, {
+    minTimeout: STORE_RETRY_MIN_MS,
+    maxTimeout: REDIS_RECONNECT_MAX_MS,
+  });
 }
 
 /** Options of every connection to a server that holds jobs. */
@@ -139,14 +145,6 @@ function hearRefusals(cluster: Cluster): Cluster {
 
 /** Connects, or rejects after `REDIS_OPEN_MS`: the client of a cluster would otherwise try for ever. */
 export async function connectAll(clients: readonly RedisClient[]): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const error = new Error(`no answer within ${REDIS_OPEN_MS} ms`);
-    timer = setTimeout(() => reject(error), REDIS_OPEN_MS);
-  });
-  try {
-    await Promise.race([Promise.all(clients.map((client) => client.connect())), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const connected = Promise.all(clients.map((client) => client.connect()));
+  await deadline(connected, REDIS_OPEN_MS, { clock: systemClock });
 }
