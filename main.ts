@@ -19,7 +19,7 @@ import type { joinSupervisor } from "./node/processes/supervisor_driver.ts";
 import { machineProcesses } from "./node/signals/processes.ts";
 import { type SignalActions, Signals } from "./node/signals/signals.ts";
 import { WrapperWatch } from "./node/signals/wrappers.ts";
-import { tracesOf } from "./node/traces/node_traces.ts";
+import { type NodeTraces, tracesOf } from "./node/traces/node_traces.ts";
 import { type RunningNode, startNode } from "./node.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
@@ -120,8 +120,8 @@ export function runNode(
 ): Promise<RunningNode> {
   catchTheRest();
   const service = { version: VERSION, node: config.node.id };
-  const traces = tracesOf(Deno.env.toObject(), config.node.id, log);
-  const span = traces && (() => traces.tracer.active());
+  let traces: NodeTraces | undefined;
+  const span = () => traces?.tracer.active();
   configureLog({ level: config.log.level, service, span, ...(write !== undefined && { write }) });
   takeConsole();
   for (const warning of warnings) log("warn", warning, { event: "config.warning" });
@@ -134,16 +134,18 @@ export function runNode(
     actions: signalActions(() => started, giveUp),
   });
   const report = supervised?.join(() => signals.drain());
-  const started = startNode({
-    config,
-    log,
-    traces,
-    siblings: supervised?.ids,
-    // One process that drains alone would refuse its share of the requests to the port.
-    onDrain: () => report ? report("drain") : signals.drain(),
-    giveUp: giveUp.signal,
-    loadKeys: () => loadKeys(sources),
-  });
+  const start = async () =>
+    startNode({
+      config,
+      log,
+      traces: traces = await tracesOf(service, log),
+      siblings: supervised?.ids,
+      // One process that drains alone would refuse its share of the requests to the port.
+      onDrain: () => report ? report("drain") : signals.drain(),
+      giveUp: giveUp.signal,
+      loadKeys: () => loadKeys(sources),
+    });
+  const started = start();
   started.then(() => report?.("started"), fail);
   listenTo(signals);
   return started;

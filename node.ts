@@ -128,7 +128,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   front.setReason("handlers: being loaded");
   await reload(parts);
   const gateway = gatewayOf({ ...parts, store }, { url: served.url, options });
-  front.handOver(gateway);
+  const fetch = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
+  front.handOver({ fetch, stop: () => gateway.stop() });
   for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
   const ready = becomeReady(parts, { url: served.url, options });
   const endCollecting = collectWhenIdle(parts.clock, {
@@ -396,7 +397,7 @@ async function stop(
   await store.close();
   // What could not be reported any more is found by the next start: the store has it.
   clock.end();
-  await traces?.tracer.flush?.();
+  await traces?.tracing.close();
   log("info", "node stopped", { event: "node.stopped" });
 }
 

@@ -41,15 +41,16 @@ function argumentsOf(words) {
     : [...common, join(DIST, "gateway/cli.js"), ...words];
 }
 
-/** Deno exits at its start if OTLP over HTTP is given any compression, so it has to send without. */
-function dropOtlpCompression(env) {
-  if (!env.OTEL_DENO || env.OTEL_DENO === "false") return;
+/**
+ * With OTEL_DENO=true, Deno exits at its start if it is told to compress. So the setting moves to a variable that only
+ * the node's exporter of spans reads.
+ */
+function hideOtlpCompression(env) {
+  if (env.OTEL_DENO !== "true") return;
+  const forTraces = env.OTEL_EXPORTER_OTLP_TRACES_COMPRESSION || env.OTEL_EXPORTER_OTLP_COMPRESSION;
+  if (forTraces) env.OTEL_ORRERY_COMPRESSION = forTraces;
   for (const name of Object.keys(env)) {
-    if (!/^OTEL_EXPORTER_OTLP_(\w+_)?COMPRESSION$/.test(name)) continue;
-    if (env[name] !== "" && env[name] !== "none") {
-      console.error(`orrery: ${name} is ignored: telemetry is sent without compression.`);
-    }
-    delete env[name];
+    if (/^OTEL_EXPORTER_OTLP_(\w+_)?COMPRESSION$/.test(name)) delete env[name];
   }
 }
 
@@ -68,7 +69,7 @@ if (!existsSync(DIST)) {
   console.error("Install it without --ignore-scripts, or from the tarball that `npm pack` makes.");
   process.exit(EXIT_FAILED);
 }
-dropOtlpCompression(process.env);
+hideOtlpCompression(process.env);
 const deno = findDeno();
 const args = argumentsOf(process.argv.slice(2));
 // Node.js 22.15 and later can become another program, so that nobody stands between it and who started it.

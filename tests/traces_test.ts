@@ -8,7 +8,7 @@ import { Workspace } from "./support/workspace.ts";
 const CLIENT_SPAN = "b7ad6b7169203331";
 /** The protocol's number for the status of an error. */
 const ERROR = 2;
-const EXPORTERS = { itself: {}, Deno: { OTEL_EXPORTER_OTLP_TIMEOUT: "60000" } };
+const SET_UPS = { "standard variables": {}, OTEL_DENO: { OTEL_DENO: "true" } };
 
 /** A job that the API shows with its trace. */
 type Traced = JobView & { readonly traceId: string | null };
@@ -183,8 +183,8 @@ Deno.test("a node's spans show the course of each request", async (test) => {
   assert.equal((await first.client.send("/schedule/often", { method: "DELETE" })).status, 200);
   await first.node.end();
 
-  for (const [by, more] of Object.entries(EXPORTERS)) {
-    await test.step(`a node that is drained exports its remaining spans, by ${by}`, async () => {
+  for (const [by, more] of Object.entries(SET_UPS)) {
+    await test.step(`a node that is drained exports its remaining spans, with ${by}`, async () => {
       const never = "3600000";
       const env = { ...collector.env("a"), ...more, OTEL_BSP_SCHEDULE_DELAY: never };
       const { client, node } = await workspace.serve({ args, env });

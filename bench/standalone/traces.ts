@@ -21,13 +21,10 @@ import { median, ratios } from "../stats.ts";
 const SETTINGS = [
   { title: "off", env: {} },
   { title: "on, every trace", env: { OTEL_TRACES_SAMPLER: "parentbased_always_on" } },
-  // A variable that only Deno's exporter implements, at its default.
-  { title: "on, every trace, exported by Deno", env: { OTEL_EXPORTER_OTLP_TIMEOUT: "10000" } },
   {
     title: "on, a tenth of the traces",
     env: { OTEL_TRACES_SAMPLER: "parentbased_traceidratio", OTEL_TRACES_SAMPLER_ARG: "0.1" },
   },
-  // The rest is the platform's cost.
   { title: "on, no trace", env: { OTEL_TRACES_SAMPLER: "always_off" } },
 ] as const;
 const WARM_UP_SECONDS = 1;
@@ -170,7 +167,7 @@ class Collector implements Disposable {
   /** Makes a node export to it. */
   get env(): Readonly<Record<string, string>> {
     const endpoint = `http://127.0.0.1:${this.#server.addr.port}`;
-    return { OTEL_DENO: "true", OTEL_EXPORTER_OTLP_ENDPOINT: endpoint };
+    return { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint };
   }
 
   [Symbol.dispose](): void {

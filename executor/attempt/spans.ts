@@ -7,7 +7,7 @@
 
 /** Creates spans around the code of handlers. */
 export interface CodeSpans {
-  /** Calls `run` with the span that `traceparent` (W3C) names as the active one; undefined: without one. */
+  /** Calls `run` with the span that `traceparent` (W3C) names as the active one; undefined: it is not traced. */
   within<Result>(traceparent: string | undefined, run: () => Result): Result;
   /** Runs a step in a span of its own, a child of the active one; a rejection is the span's error. */
   step<Result>(name: string, run: () => Promise<Result>): Promise<Result>;

@@ -11,7 +11,7 @@ import { ORRERY_URL } from "../worker/orrery_url.ts";
 import type { Profile } from "../pool/protocol.ts";
 
 /** The entry of a worker that runs the handlers of `profile`; their code comes with its first message. */
-export function handlerEntry({ modules, code }: Profile, telemetry: string | null): string {
+export function handlerEntry({ modules, code }: Profile): string {
   const files = modules.map(({ name, url }) => importOf(name, url));
   return entry({
     module: "../worker/boot.ts",
@@ -20,7 +20,6 @@ export function handlerEntry({ modules, code }: Profile, telemetry: string | nul
     imports: [
       ...Object.keys(code.texts),
       ...code.imports,
-      ...telemetry === null ? [] : [telemetry],
     ],
   });
 }

@@ -13,10 +13,10 @@ Deno.test("handlerEntry() names each file, and each module that Deno has to load
     modules: [{ name: 'quo"te', url }, { name: "b", url: "file:///h/b.ts" }],
     code: { texts: { [url]: "export default 1" }, imports: ['npm:"x"', "file:///h/c.cjs"] },
   };
-  const text = textOf(handlerEntry(profile, "file:///telemetry.js"));
+  const text = textOf(handlerEntry(profile));
   assert.match(text, /^import\{boot\}from "file:.*\/worker\/boot\.ts";boot\(\[/);
   assert.ok(text.includes(`["quo\\"te",()=>import("${url}")],["b",()=>import("file:///h/b.ts")]`));
-  for (const needed of ['npm:\\"x\\"', "file:///h/c.cjs", "file:///telemetry.js"]) {
+  for (const needed of ['npm:\\"x\\"', "file:///h/c.cjs"]) {
     assert.ok(text.includes(`,()=>import("${needed}")`), needed);
   }
 });

@@ -14,7 +14,7 @@ import type { WorkerRecord } from "./worker_record.ts";
 
 /** Input of the scheduler. */
 export type SchedulerEvent =
-  | Exclude<HostCommand, { kind: "describe" | "ping" | "run" }>
+  | Exclude<HostCommand, { kind: "describe" | "ping" | "exit" | "run" }>
   /** `beginWithinMs`: the time left until the order's `beginByMs`. */
   | { readonly kind: "run"; readonly order: WireOrder; readonly beginWithinMs?: number }
   | { readonly kind: "seat-up"; readonly worker: number }
@@ -61,6 +61,4 @@ export interface HostSettings {
   readonly limits: HostLimits;
   /** The base of relative paths in handlers. */
   readonly workingDir: string;
-  /** URL of OpenTelemetry's API; null: tracing is off. */
-  readonly telemetry: string | null;
 }

@@ -31,7 +31,6 @@ const MIB = 1024 * 1024;
 
 /** The driver of one host. */
 class Host {
-  readonly #settings: HostSettings;
   readonly #scheduler: HostScheduler;
   readonly #channel: Channel<HostEvent, HostCommand>;
   readonly #links = new Map<number, WorkerLink>();
@@ -42,7 +41,6 @@ class Host {
   #ordered = 0;
 
   constructor(settings: HostSettings, channel: Channel<HostEvent, HostCommand>) {
-    this.#settings = settings;
     this.#scheduler = new HostScheduler(settings.limits);
     this.#channel = channel;
     this.#watch(CHECK_IDLE_MS);
@@ -62,6 +60,8 @@ class Host {
     switch (command.kind) {
       case "ping":
         return this.#channel.send({ kind: "pong" });
+      case "exit":
+        return Deno.exit(0);
       case "describe":
         return void describeAll(command, (event) => this.#channel.send(event));
       case "run": {
@@ -120,8 +120,7 @@ class Host {
       reported: (events: readonly WorkerEvent[]) =>
         on({ kind: "worker-said", worker: worker.id, events }),
     };
-    const { telemetry } = this.#settings;
-    const link = new WorkerLink(worker, { telemetry, listener });
+    const link = new WorkerLink(worker, listener);
     this.#links.set(worker.id, link);
   }
 

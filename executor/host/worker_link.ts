@@ -45,15 +45,14 @@ export class WorkerLink {
   #used = CREDITS;
   #over = false;
 
-  /** `telemetry`: as in {@link HostSettings}. */
   constructor(
     worker: WorkerRecord,
-    { telemetry, listener }: { readonly telemetry: string | null; readonly listener: LinkListener },
+    listener: LinkListener,
   ) {
     this.#id = worker.id;
     this.#listener = listener;
     const { profile } = worker;
-    this.#worker = new Worker(handlerEntry(profile, telemetry), {
+    this.#worker = new Worker(handlerEntry(profile), {
       type: "module",
       name: `handlers-${worker.id}`,
       deno: { permissions: workerPermissions(profile.permissions) },
@@ -76,7 +75,6 @@ export class WorkerLink {
       port: port2,
       memory: worker.table.buffer,
       lastLines: worker.lastLines.buffer,
-      telemetry,
       texts: profile.code.texts,
       modules: MODULES,
       variables: variablesOf(profile.permissions),

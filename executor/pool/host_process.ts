@@ -11,6 +11,10 @@
  */
 import { dirname } from "node:path";
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import {
+  hostsAreTraced,
+  withHostTelemetry,
+} from "../../runtime/telemetry/traces/host_variables.ts";
 import type { HostLimits, HostSettings } from "../host/events.ts";
 import { Channel } from "./channel.ts";
 import { logOutput, type OutputParts } from "./host_output.ts";
@@ -42,13 +46,10 @@ const SILENCE_MS_MAX = 12_000;
 const LAST_OUTPUT_MS = 1_000;
 /** V8 ends a process that is out of heap by a trap; some builds abort instead. */
 const MEMORY_SIGNALS: ReadonlySet<string> = new Set(["SIGTRAP", "SIGABRT", "SIGILL", "SIGSEGV"]);
-/** For traced handlers: a host may be killed at any time, and loses the spans that it has not exported. */
-const SPANS_EXPORTED_EVERY_MS = "1000";
+/** A traced host has this long to export its last spans when it is stopped. */
+const EXIT_MS_MAX = 1_000;
 /** For a Unix socket, on the system with the lowest limit (macOS). */
 const SOCKET_PATH_BYTES_MAX = 103;
-const TELEMETRY = Deno.env.get("OTEL_DENO") === "true"
-  ? import.meta.resolve("@opentelemetry/api")
-  : null;
 const MAIN_URL = new URL("../host/main.ts", import.meta.url).href;
 const PROGRAM = `import { main } from ${JSON.stringify(MAIN_URL)}; await main();`;
 
@@ -82,6 +83,14 @@ export class HostProcess {
   /** Sends one command; commands to a host that is not up are dropped. */
   send(command: HostCommand): void {
     this.#channel?.send(command);
+  }
+
+  /** Ends the process, after it has exported its spans if it is traced. `down` follows. */
+  stop(): void {
+    if (!hostsAreTraced() || this.#channel === null || this.#killed) return this.kill();
+    this.send({ kind: "exit" });
+    const timer = this.#clock.after(EXIT_MS_MAX, () => this.kill());
+    void this.#child?.status.then(() => timer.cancel());
   }
 
   /** Ends the process at once. `down` follows. Idempotent. */
@@ -119,7 +128,6 @@ export class HostProcess {
         socketPath: path,
         limits,
         workingDir: Deno.cwd(),
-        telemetry: TELEMETRY,
       }, { project, output: this.#output === undefined ? "null" : "piped" });
       const endOutput = this.#readOutput(this.#child);
       if (this.#killed) this.kill();
@@ -205,12 +213,9 @@ function spawn(
     readonly output: "piped" | "null";
   },
 ): Deno.ChildProcess {
-  const env = {
-    OTEL_BSP_SCHEDULE_DELAY: SPANS_EXPORTED_EVERY_MS,
-    ...Object.fromEntries(
-      Object.entries(Deno.env.toObject()).filter(([name]) => !name.startsWith("ORRERY_")),
-    ),
-  };
+  const env = Object.fromEntries(
+    Object.entries(Deno.env.toObject()).filter(([name]) => !name.startsWith("ORRERY_")),
+  );
   const child = new Deno.Command(Deno.execPath(), {
     args: [
       "run",
@@ -226,7 +231,7 @@ function spawn(
       JSON.stringify(settings),
     ],
     ...(dir !== "" && { cwd: dir }),
-    env,
+    env: withHostTelemetry(env),
     clearEnv: true,
     stdin: "piped",
     stdout: output,

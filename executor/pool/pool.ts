@@ -150,7 +150,7 @@ export class Pool {
       case "stop":
         this.#delayed.get(effect.host)?.cancel();
         this.#delayed.delete(effect.host);
-        return this.#processes.get(effect.host)?.kill();
+        return this.#processes.get(effect.host)?.stop();
       case "claimed":
         return;
       case "decided":

@@ -114,7 +114,9 @@ export type HostCommand =
     readonly alone: boolean;
     readonly cap: PermissionSet | null;
   }
-  | { readonly kind: "ping" };
+  | { readonly kind: "ping" }
+  /** Exit now. Deno exports the remaining spans when it exits, but not when it is killed. */
+  | { readonly kind: "exit" };
 
 /** Host → node. */
 export type HostEvent =

@@ -19,6 +19,7 @@ import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./sandbox.ts";
+import { codeSpans } from "./spans.ts";
 
 const MIB = 1024 * 1024;
 
@@ -27,8 +28,6 @@ export interface BootMessage {
   readonly port: MessagePort;
   readonly memory: SharedArrayBuffer;
   readonly lastLines: SharedArrayBuffer;
-  /** URL of OpenTelemetry's API; null: handlers are not traced. */
-  readonly telemetry: string | null;
   /** The text of the handlers' modules by URL. */
   readonly texts: HandlerCode["texts"];
   /** See {@link ModuleOptions}. */
@@ -60,15 +59,12 @@ interface DedicatedScope {
 }
 
 async function start(message: BootMessage, files: readonly HandlerFile[]) {
-  const { port, memory, lastLines, telemetry, texts, modules, variables } = message;
+  const { port, memory, lastLines, texts, modules, variables } = message;
   const { setImmediate } = globalThis;
   const handlers = new Map<string, LoadedHandler>();
   const table = new ClaimTable(memory);
   const outbox = new ReportBuffer((flush) => setImmediate(flush), new LastLines(lastLines));
-  const spans = telemetry === null
-    ? undefined
-    : (await import("./spans.ts")).codeSpansOf(await import(telemetry));
-  const runner = new Runner({ table, handlers, reports: outbox, spans });
+  const runner = new Runner({ table, handlers, reports: outbox, spans: codeSpans() });
   const isBusy = () => runner.load > 0;
   const serve = hostPort(port, { runner, outbox, wake: heartbeat(table, isBusy) });
   redirectOutput({

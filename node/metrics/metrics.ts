@@ -13,7 +13,6 @@ import { type ExposedMetrics, Exposition } from "../../runtime/telemetry/exposit
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import type { Metric } from "../../runtime/telemetry/meters.ts";
 import { exportToOtel } from "../../runtime/telemetry/otel_metrics.ts";
-import { otelIsOn } from "../../runtime/telemetry/tracer.ts";
 import { VERSION } from "../../version.ts";
 import { AttemptMetrics } from "./attempt_metrics.ts";
 import { JobMetrics } from "./job_metrics.ts";
@@ -85,7 +84,7 @@ export class Metrics {
     this.#laneOf = (token) => slots.laneOf(token);
     const all = this.#all(parts);
     this.#exposition = new Exposition(all);
-    if (otelIsOn(Deno.env.get("OTEL_DENO"))) this.#end = exportToOtel(all, this.#options);
+    if (Deno.env.get("OTEL_DENO") === "true") this.#end = exportToOtel(all, this.#options);
   }
 
   /** The text that Prometheus scrapes. */

@@ -20,19 +20,17 @@ import type {
   AttemptTrace,
   Executor,
 } from "../../actors/executor/port.ts";
-import { codeSpansOf } from "../../executor/worker/spans.ts";
+import { codeSpans } from "../../executor/worker/spans.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/trace/job_trace.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { context, ROOT_CONTEXT, SpanStatusCode, trace } from "../../deps.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import { SpanExporter } from "../../runtime/telemetry/otlp/exporter.ts";
-import { recordingTracer } from "../../runtime/telemetry/otlp/recording_tracer.ts";
-import { exportSettingsOf, type Variables } from "../../runtime/telemetry/otlp/settings.ts";
+import type { Tracing } from "../../runtime/telemetry/traces/sdk.ts";
+import { startTracing } from "../../runtime/telemetry/traces/tracing.ts";
 import {
   type Attributes,
-  nativeTracer,
+  otelTracer,
   type Span,
   type SpanError,
   type Tracer,
@@ -56,18 +54,21 @@ export interface SpanFacts {
 
 export class NodeTraces {
   readonly tracer: Tracer;
+  readonly tracing: Tracing;
   readonly clock: Pick<Clock, "wallMs">;
   readonly #node: string;
 
   /** `node` is this node's name. */
   constructor(
-    { tracer, node, clock }: {
+    { tracer, tracing, node, clock }: {
       readonly tracer: Tracer;
+      readonly tracing: Tracing;
       readonly node: string;
       readonly clock: Pick<Clock, "wallMs">;
     },
   ) {
     this.tracer = tracer;
+    this.tracing = tracing;
     this.clock = clock;
     this.#node = node;
   }
@@ -99,7 +100,7 @@ export class NodeTraces {
     return attempts.executor(
       make(
         attempts.reports(reports),
-        codeSpansOf({ context, ROOT_CONTEXT, SpanStatusCode, trace }),
+        codeSpans(),
       ),
     );
   }
@@ -154,7 +155,7 @@ export class NodeTraces {
       .end(state === "failed" ? error ?? FAILED : undefined);
   }
 
-  /** For the spans of the gateway's requests, which the platform begins. */
+  /** For the spans of the gateway's requests. */
   readonly requests = {
     /** Names the request's span after its route. */
     routed: (method: string, route: string): void => {
@@ -169,13 +170,14 @@ export class NodeTraces {
   };
 }
 
-/** The traces of the node of that name; undefined unless the variable OTEL_DENO enables them. */
-export function tracesOf(env: Variables, node: string, log: Log): NodeTraces | undefined {
-  const native = nativeTracer(env.OTEL_DENO);
-  if (native === undefined) return undefined;
-  const settings = exportSettingsOf(env);
-  const tracer = settings ? recordingTracer(native, new SpanExporter(settings, log)) : native;
-  return new NodeTraces({ tracer, node, clock: systemClock });
+/** The traces of a node; undefined unless the `OTEL_*` variables turn them on. */
+export async function tracesOf(
+  service: { readonly version: string; readonly node: string },
+  log: Log,
+): Promise<NodeTraces | undefined> {
+  const tracing = await startTracing(service, log);
+  const { node } = service;
+  return tracing && new NodeTraces({ tracer: otelTracer(), tracing, node, clock: systemClock });
 }
 
 const FAILED: SpanError = { name: "JobFailed", message: "the job failed" };

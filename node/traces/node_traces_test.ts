@@ -4,6 +4,7 @@ import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/
 import { jobEventOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import type { JobService, SubmitOutcome } from "../../services/jobs/service.ts";
 import type { ActiveSpan, SpanError, SpanOptions, Tracer } from "../../runtime/telemetry/tracer.ts";
+import type { Tracing } from "../../runtime/telemetry/traces/sdk.ts";
 import { NodeTraces } from "./node_traces.ts";
 import type { Traceable } from "./traced_services.ts";
 
@@ -40,7 +41,9 @@ function setup({ active = null as { readonly sampled: boolean } | null } = {}) {
     runInSpan: (_traceparent, run) => run(),
   };
   const clock = { wallMs: () => NOW_MS };
-  return { traces: new NodeTraces({ tracer, node: "a", clock }), spans, renamed, traceparent };
+  const tracing: Tracing = { serve: (handler) => handler, close: () => Promise.resolve() };
+  const traces = new NodeTraces({ tracer, tracing, node: "a", clock });
+  return { traces, spans, renamed, traceparent };
 }
 
 const ORDER = orderOf({

@@ -10,6 +10,7 @@
  */
 import {
   context,
+  type OtelSpan,
   ROOT_CONTEXT,
   SpanKind,
   SpanStatusCode,
@@ -64,8 +65,6 @@ export interface Tracer {
   active(): ActiveSpan | undefined;
   /** Calls `run` with the span that `traceparent` names as the active one; undefined: without one. */
   runInSpan<Result>(traceparent: string | undefined, run: () => Result): Result;
-  /** Sends the spans that the platform does not send at the exit. */
-  flush?(): Promise<void>;
 }
 
 const KINDS = {
@@ -75,25 +74,19 @@ const KINDS = {
 } as const;
 const SAMPLED = 1;
 
-/** Tells whether `setting`, of the variable OTEL_DENO, makes the platform export: `true` is the only value that does. */
-export function otelIsOn(setting: string | undefined): boolean {
-  return setting === "true";
-}
-
-/** The tracer of Deno's native exporter; undefined unless `setting` asks for it. */
-export function nativeTracer(setting: string | undefined): Tracer | undefined {
-  if (!otelIsOn(setting)) return undefined;
+/** The tracer of the provider that is registered with OpenTelemetry's API. */
+export function otelTracer(): Tracer {
   const tracer = trace.getTracer("orrery");
   // The jobs of a batch have one parent, and a request asks for its span several times.
   const parentOf = rememberingLast(contextOf);
-  const activeOf = rememberingLast((span: PlatformSpan) => new NativeSpan(span));
+  const activeOf = rememberingLast((span: OtelSpan) => new ApiSpan(span));
   return {
     begin(name, { kind, attributes, parent, link, beganMs }) {
       const options: Parameters<typeof tracer.startSpan>[1] = { kind: KINDS[kind], attributes };
       if (link !== undefined) options.links = [{ context: spanContextOf(link) }];
       if (beganMs !== undefined) options.startTime = beganMs;
       const within = parent === undefined ? context.active() : parentOf(parent ?? undefined);
-      return new NativeSpan(tracer.startSpan(name, options, within));
+      return new ApiSpan(tracer.startSpan(name, options, within));
     },
     active() {
       const span = trace.getActiveSpan();
@@ -102,8 +95,6 @@ export function nativeTracer(setting: string | undefined): Tracer | undefined {
     runInSpan: (traceparent, run) => context.with(contextOf(traceparent), run),
   };
 }
-
-type PlatformSpan = ReturnType<typeof trace.wrapSpanContext>;
 
 function rememberingLast<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
   let last: { readonly key: Key; readonly value: Value } | undefined;
@@ -123,12 +114,12 @@ function spanContextOf(traceparent: string) {
   return { traceId, spanId, traceFlags: parseInt(flags, 16), isRemote: true };
 }
 
-class NativeSpan implements Span, ActiveSpan {
+class ApiSpan implements Span, ActiveSpan {
   readonly traceId: string;
   readonly spanId: string;
   readonly sampled: boolean;
 
-  constructor(private readonly span: PlatformSpan) {
+  constructor(private readonly span: OtelSpan) {
     const { traceId, spanId, traceFlags } = span.spanContext();
     this.traceId = traceId;
     this.spanId = spanId;

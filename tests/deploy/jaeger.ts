@@ -65,12 +65,9 @@ export class Jaeger implements AsyncDisposable {
     return jaeger;
   }
 
-  /** The variables of docs/traces.md for a node. */
-  env(node: string): Record<string, string> {
+  /** The one variable that docs/traces.md sets. */
+  env(): Record<string, string> {
     return {
-      OTEL_DENO: "true",
-      OTEL_SERVICE_NAME: "orrery",
-      OTEL_RESOURCE_ATTRIBUTES: `service.instance.id=${node}`,
       OTEL_EXPORTER_OTLP_ENDPOINT: `http://${this.#otlp}`,
     };
   }

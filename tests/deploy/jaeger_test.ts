@@ -36,7 +36,7 @@ Deno.test("three nodes in Jaeger", longWith("jaeger", "redis-server"), async (te
   await using jaeger = await Jaeger.start();
   await using rig = await ClusterRig.start(NODE_NAMES, {
     ...MOVED_JOB_RIG,
-    envOf: (name) => jaeger.env(name),
+    envOf: () => jaeger.env(),
   });
   const { client } = rig.nodes[0] as RigNode;
   const traces: Record<string, JaegerTrace> = {};

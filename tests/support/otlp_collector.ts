@@ -1,10 +1,11 @@
 /**
- * OtlpCollector: an OTLP/HTTP receiver of traces, which decodes the parts of the protobuf messages that tests need.
+ * OtlpCollector: an OTLP receiver of traces, by HTTP or gRPC, which decodes the parts of the protobuf messages that tests need.
  *
  * It must not run in a process that exports: Deno flushes at its exit and would wait for itself.
  * Source: opentelemetry-proto, trace/v1/trace.proto.
  * @module
  */
+import { gunzipSync } from "node:zlib";
 import { eventually } from "./eventually.ts";
 
 /** One span as it was received; ids are hex. */
@@ -21,6 +22,9 @@ export interface ReceivedSpan {
   readonly attributes: Readonly<Record<string, string | number>>;
   /** Spans of other traces that led to it: trace id and span id. */
   readonly links: readonly { readonly traceId: string; readonly spanId: string }[];
+  /** The names of its events. */
+  readonly events: readonly string[];
+  readonly traceState: string;
   /** The exporting process's own attributes. */
   readonly resource: Readonly<Record<string, string | number>>;
   /** Code 2 is an error; 0: none was set. */
@@ -34,31 +38,45 @@ type Fields = ReadonlyMap<number, readonly (number | Uint8Array)[]>;
 export class OtlpCollector implements AsyncDisposable {
   /** What it received, in order. */
   readonly spans: ReceivedSpan[] = [];
+  /** The requests with spans, also those that it refused. */
+  readonly requests: { readonly path: string; readonly headers: Headers }[] = [];
+  /** If this returns a response, the collector answers with it and keeps nothing. */
+  refuse: () => Response | undefined = () => undefined;
+  readonly url: string;
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
 
-  private constructor() {
-    this.#server = Deno.serve(
-      { hostname: "127.0.0.1", port: 0, onListen() {} },
-      async (request) => {
-        const bytes = new Uint8Array(await request.arrayBuffer());
-        if (new URL(request.url).pathname === "/v1/traces") this.spans.push(...spansIn(bytes));
-        return new Response(new Uint8Array(0));
-      },
-    );
+  private constructor(tls: Deno.TlsCertifiedKeyPem | undefined) {
+    const options = { hostname: "127.0.0.1", port: 0, onListen() {}, ...tls };
+    this.#server = Deno.serve(options, (request) => this.#receive(request));
+    this.url = `${tls ? "https" : "http"}://127.0.0.1:${this.#server.addr.port}`;
   }
 
   /** Listens on a free port of this machine. */
-  static start(): OtlpCollector {
-    return new OtlpCollector();
+  static start(tls?: Deno.TlsCertifiedKeyPem): OtlpCollector {
+    return new OtlpCollector(tls);
+  }
+
+  async #receive(request: Request): Promise<Response> {
+    const headers = new Headers(request.headers);
+    const path = new URL(request.url).pathname;
+    const isGrpc = headers.get("content-type") === "application/grpc";
+    // A gRPC message begins with a flag and its length.
+    const body = (await request.bytes()).subarray(isGrpc ? 5 : 0);
+    if (/trace/i.test(path)) {
+      this.requests.push({ path, headers });
+      const refusal = this.refuse();
+      if (refusal !== undefined) return refusal;
+      const isPacked = (headers.get("content-encoding") ?? headers.get("grpc-encoding")) === "gzip";
+      this.spans.push(...spansIn(isPacked ? new Uint8Array(gunzipSync(body)) : body));
+    }
+    return new Response(null, { headers: isGrpc ? { "grpc-status": "0" } : {} });
   }
 
   /** The environment of a node whose spans come here, with the name `instance`. */
   env(instance: string): Record<string, string> {
     return {
-      OTEL_DENO: "true",
-      OTEL_TRACES_SAMPLER: "parentbased_always_on",
       OTEL_BSP_SCHEDULE_DELAY: "200",
-      OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${this.#server.addr.port}`,
+      OTEL_EXPORTER_OTLP_ENDPOINT: this.url,
       OTEL_SERVICE_NAME: "orrery",
       OTEL_RESOURCE_ATTRIBUTES: `service.instance.id=${instance}`,
     };
@@ -100,6 +118,8 @@ function spanOf(span: Fields, resource: ReceivedSpan["resource"]): ReceivedSpan 
       traceId: bytes(link, 1).toHex(),
       spanId: bytes(link, 2).toHex(),
     })),
+    events: messages(span, 11).map((event) => text(event, 2)),
+    traceState: text(span, 3),
     resource,
     status: {
       code: Number(status?.get(3)?.[0] ?? 0),

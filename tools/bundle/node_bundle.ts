@@ -19,7 +19,6 @@ const BUNDLED = [
   "hono",
   "ioredis",
   "msgpackr",
-  "pbf",
   "zod",
 ];
 /** For packages in CommonJS. */

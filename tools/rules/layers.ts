@@ -42,7 +42,15 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "executor",
     files: ["executor/**"],
-    mayImport: [...SURFACE, LOG, REDACT, "executor/**", "actors/**", DEPS],
+    mayImport: [
+      ...SURFACE,
+      LOG,
+      REDACT,
+      "runtime/telemetry/traces/host_variables.ts",
+      "executor/**",
+      "actors/**",
+      DEPS,
+    ],
   },
   {
     name: "cron",
@@ -150,12 +158,11 @@ export const LAYERS: readonly Layer[] = [
   },
 ];
 
-/** Files that may import third parties by name: the `deps.ts` files, what only traced workers load, and what finds a
+/** Files that may import third parties by name: the `deps.ts` files, a file that imports only types, and what finds a
  * package's files. Other code of hosts and workers runs among the packages of handlers, and imports none. */
 export const THIRD_PARTY_IMPORTERS: readonly string[] = [
   "**/deps.ts",
   "executor/worker/spans.ts",
-  "executor/pool/host_process.ts",
   "runtime/transport/zmq/library.ts",
 ];
 /** What tests may import by name: third parties of their own, and what handlers of users import: Orrery, spans. */

@@ -1,0 +1,175 @@
+/**
+ * Sets up OpenTelemetry's SDK, which samples, batches and exports all spans of a node and of its handlers.
+ *
+ * Invariant: telemetry.OE1. Nothing but `close` waits for the collector. Spans that it doesn't take in time are
+ * dropped, with one warning until it takes some again.
+ * @module
+ */
+import { context, diag, DiagLogLevel, propagation, SpanKind, trace } from "../../../deps.ts";
+import type { Log } from "../log.ts";
+import { contextManager, overrideProviders, redirectDenoSpans } from "./deno_telemetry.ts";
+import {
+  AlwaysOffSampler,
+  AlwaysOnSampler,
+  BasicTracerProvider,
+  BatchSpanProcessor,
+  CompositePropagator,
+  ConsoleSpanExporter,
+  defaultResource,
+  detectResources,
+  envDetector,
+  ExportResultCode,
+  OTLP_EXPORTERS,
+  ParentBasedSampler,
+  resourceFromAttributes,
+  type Sampler,
+  setGlobalErrorHandler,
+  type SpanExporter,
+  TraceIdRatioBasedSampler,
+  W3CBaggagePropagator,
+  W3CTraceContextPropagator,
+} from "./deps.ts";
+import { type Serve, traceOutgoingRequests, traceRequests } from "./http_spans.ts";
+import { relayHostSpans } from "./relay.ts";
+import type { TraceSettings } from "./settings.ts";
+
+/** The SDK's own default of 2,048 would not hold the spans of a few large batches of jobs. */
+const QUEUE_SPANS = 8_192;
+const DELAY_MS = 1_000;
+const PROPAGATORS = {
+  tracecontext: new W3CTraceContextPropagator(),
+  baggage: new W3CBaggagePropagator(),
+};
+
+/** The running SDK. Spans are created through OpenTelemetry's API. */
+export interface Tracing {
+  /** Wraps the handler of an HTTP server, so that each request has a span. */
+  readonly serve: Serve;
+  /** Exports the remaining spans. Never rejects. */
+  close(): Promise<void>;
+}
+
+export async function startSdk(
+  settings: TraceSettings,
+  service: { readonly version: string; readonly node: string },
+  log: Log,
+): Promise<Tracing> {
+  const problems = new ExportProblems(log);
+  overrideProviders(() => diag.setLogger(problems.logger, DiagLogLevel.WARN));
+  setGlobalErrorHandler((error) => problems.dropped(error));
+  const resource = defaultResource()
+    .merge(resourceFromAttributes({
+      "service.name": "orrery",
+      "service.version": service.version,
+      "service.instance.id": service.node,
+      "process.runtime.name": "deno",
+      "process.runtime.version": Deno.version.deno,
+    }))
+    .merge(detectResources({ detectors: [envDetector] }));
+  const exporter = await exporterOf(settings);
+  const processor = new BatchSpanProcessor(problems.watch(exporter), {
+    ...(!Deno.env.get("OTEL_BSP_MAX_QUEUE_SIZE") && { maxQueueSize: QUEUE_SPANS }),
+    ...(!Deno.env.get("OTEL_BSP_SCHEDULE_DELAY") && { scheduledDelayMillis: DELAY_MS }),
+  });
+  const sampler = samplerOf(settings);
+  const provider = new BasicTracerProvider({ resource, sampler, spanProcessors: [processor] });
+  overrideProviders(() => {
+    context.setGlobalContextManager(contextManager);
+    trace.setGlobalTracerProvider(provider);
+    propagation.setGlobalPropagator(propagatorOf(Deno.env.get("OTEL_PROPAGATORS")));
+  });
+  const tracer = provider.getTracer("orrery");
+  const denoTracesHttp = redirectDenoSpans(tracer);
+  if (!denoTracesHttp) traceOutgoingRequests(tracer);
+  const relay = relayHostSpans(settings, resource, (span) => processor.onEnd(span));
+  return {
+    serve: denoTracesHttp ? (handler) => handler : traceRequests(tracer),
+    async close() {
+      await relay.shutdown();
+      await provider.shutdown().catch((error) => problems.dropped(error));
+    },
+  };
+}
+
+async function exporterOf({ protocol }: TraceSettings): Promise<SpanExporter> {
+  if (protocol === "console") return new ConsoleSpanExporter();
+  // The launchers move the compression to this variable, because Deno exits at its start if it sees one.
+  const compression = Deno.env.get("OTEL_ORRERY_COMPRESSION");
+  const { OTLPTraceExporter } = await OTLP_EXPORTERS[protocol]();
+  // The option's type is an enum of a package that is not our own dependency.
+  return new OTLPTraceExporter(compression === "gzip" ? { compression: compression as never } : {});
+}
+
+/** The configured sampler decides where a trace begins or a request arrives. All other spans follow their parent. */
+function samplerOf({ sampler, ratio, parentBased }: TraceSettings): Sampler {
+  const root = {
+    always_on: new AlwaysOnSampler(),
+    always_off: new AlwaysOffSampler(),
+    traceidratio: new TraceIdRatioBasedSampler(ratio),
+  }[sampler];
+  const byParent: Sampler = new ParentBasedSampler({ root });
+  if (parentBased) return byParent;
+  return {
+    shouldSample: (...span) =>
+      (span[3] === SpanKind.SERVER ? root as Sampler : byParent).shouldSample(...span),
+    toString: () => root.toString(),
+  };
+}
+
+function propagatorOf(names: string | undefined): CompositePropagator {
+  const propagators = Object.entries(PROPAGATORS)
+    .filter(([name]) => !names || names.includes(name))
+    .map(([, propagator]) => propagator);
+  return new CompositePropagator({ propagators });
+}
+
+/** Logs what the SDK reports, without repeating itself for every batch (telemetry.OE1). */
+class ExportProblems {
+  /** The events that were logged since the collector last took a batch without a complaint. */
+  readonly #logged = new Set<string>();
+  #reports = 0;
+
+  constructor(private readonly log: Log) {}
+
+  /** For the SDK's own messages: a variable that it can't read, a full queue, spans that the collector rejected. */
+  readonly logger = {
+    error: (...parts: unknown[]) => this.#said(parts.join(" ")),
+    warn: (...parts: unknown[]) => this.#said(parts.join(" ")),
+    info() {},
+    debug() {},
+    verbose() {},
+  };
+
+  dropped(error: unknown): void {
+    const { message, code } = Object(error) as { message?: string; code?: unknown };
+    const why = [code, message].filter(Boolean).join(" ") || String(error);
+    this.#warn("traces.dropped", `spans were dropped: check the OpenTelemetry collector (${why})`);
+  }
+
+  /** Wraps `exporter`, to notice when the collector is well again. */
+  watch(exporter: SpanExporter): SpanExporter {
+    return {
+      export: (spans, done) => {
+        const before = this.#reports;
+        exporter.export(spans, (result) => {
+          const isWell = result.code === ExportResultCode.SUCCESS && this.#reports === before;
+          if (isWell) this.#logged.clear();
+          done(result);
+        });
+      },
+      shutdown: () => exporter.shutdown(),
+    };
+  }
+
+  #said(message: string): void {
+    if (/^Dropped \d+ spans|"rejectedSpans":"?[1-9]/.test(message)) this.dropped({ message });
+    else this.#warn("traces.warning", `OpenTelemetry: ${message}`);
+  }
+
+  #warn(event: string, message: string): void {
+    this.#reports++;
+    if (this.#logged.has(event)) return;
+    this.#logged.add(event);
+    this.log("warn", message, { event });
+  }
+}
