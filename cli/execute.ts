@@ -52,6 +52,10 @@ export async function execute(
 async function send(plan: RequestPlan, world: World): Promise<ExitCode> {
   const { response, text } = await exchange(plan, world);
   if (!response.ok) throw new RefusedError(problemOf(response, text));
+  if (response.status === 204) {
+    world.print(plan.json ? "{}" : "deleted a record that could not be read");
+    return EXIT.done;
+  }
   const answer = readAnswer(text, plan.url);
   const shown = plan.json ? text.trimEnd() : plan.show(answer);
   if (shown !== "") world.print(shown);

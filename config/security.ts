@@ -8,7 +8,7 @@ import { isSecureTransport } from "./endpoint.ts";
 import { rateLimit, scope } from "./security/grants.ts";
 import { oidc } from "./security/oidc.ts";
 import { namespace } from "./teams/namespace.ts";
-import { duration, field, instant, name } from "./values.ts";
+import { duration, field, instant, name, secretVariable } from "./values.ts";
 
 const key = z.strictObject({
   name: field(name(), {
@@ -77,6 +77,28 @@ const jwt = z.strictObject({
   rate: rateLimit("each subject"),
 }).transform(({ leeway, ...rest }) => ({ ...rest, leewayMs: leeway }));
 
+const encryption = z.strictObject({
+  keyFile: field(z.string().min(1).optional(), {
+    description:
+      "File with one key on each line, of 32 characters or more. The first encrypts, and all decrypt. Changes apply within a second.",
+  }),
+  keyEnv: field(secretVariable().optional(), {
+    description:
+      "Instead of the file: an environment variable `ORRERY_…`, with spaces between keys.",
+  }),
+  decrypt: field(z.boolean().default(false), {
+    description: "Decrypt what is stored, and encrypt nothing more: to go back to version 0.2.0.",
+  }),
+}).refine(({ keyFile, keyEnv }) => (keyFile === undefined) !== (keyEnv === undefined), {
+  path: ["keyFile"],
+  message: "give one of keyFile and keyEnv",
+}).transform(({ keyFile, keyEnv = "", decrypt }) => ({
+  source: keyFile === undefined
+    ? { kind: "env" as const, name: keyEnv }
+    : { kind: "file" as const, path: keyFile },
+  decrypt,
+}));
+
 export const security = z.strictObject({
   keys: field(z.array(key).max(1_000).prefault([]), {
     description:
@@ -103,6 +125,11 @@ export const security = z.strictObject({
       .nullable().default(null),
     { description: "Keys for links between nodes; null: none." },
   ),
+  encryption: field(encryption.nullable().prefault(null), {
+    description:
+      "Encrypt the addresses and secrets of webhooks and alert channels in the store; null: don't.",
+    relation: "The same keys on all nodes.",
+  }),
   insecure: field(z.boolean().default(false), {
     description: "Let anyone who can reach `node.http` do anything.",
     relation: "Needed to listen beyond this machine without keys.",

@@ -23,6 +23,7 @@ import type { Lifecycle } from "./http/lifecycle.ts";
 import type { Route } from "./http/route.ts";
 import type { GatewayOptions, GatewayServices } from "./gateway.ts";
 import { GatewayLimits } from "./limits.ts";
+import { unreadableRoute, withRepair } from "./records/unreadable_routes.ts";
 import { backupRoute } from "./routes/backup.ts";
 import { calendarRoutes } from "./calendars/calendar_routes.ts";
 import { dashboardFileRoutes, dashboardRoute, dashboardSettingsRoute } from "./routes/dashboard.ts";
@@ -74,10 +75,11 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...fileRoutes(clock),
     ...operationRoutes(services.node),
     backupRoute(services.node),
+    unreadableRoute(services.records),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
     graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch }),
-  ];
+  ].map((route) => withRepair(route, services.records));
   if (parts.pages === false) return api;
   const routes = [
     ...api,

@@ -22,6 +22,7 @@ import { apiRoutes } from "./api.ts";
 import type { CalendarService } from "../services/calendars/service.ts";
 import type { Audit } from "./audit/audit.ts";
 import { Guard, type Security } from "./auth/guard.ts";
+import type { RecordService } from "../services/records/record_service.ts";
 import type { KeyService } from "../services/keys/key_service.ts";
 import { EventStreams } from "./events/event_streams.ts";
 import { BodyReader } from "./http/body.ts";
@@ -93,6 +94,8 @@ export interface GatewayServices {
   readonly alerts: AlertService;
   readonly webhooks: WebhookService;
   readonly keys: KeyService;
+  /** Absent: unreadable records can't be deleted. */
+  readonly records?: RecordService;
 }
 
 /** A gateway, not yet listening. */

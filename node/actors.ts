@@ -38,6 +38,7 @@ import {
   type UniqueKeyEffect,
 } from "../actors/unique/behaviour.ts";
 import { performUniqueKeys } from "../actors/unique/unique_key_driver.ts";
+import { STORED_KINDS } from "../actors/stored_kinds.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
@@ -130,6 +131,7 @@ export function hostActors(options: ActorsOptions): {
       ...alerts.admissions,
       ...webhooks.admissions,
     }),
+    kinds: STORED_KINDS,
     remoteNodes: cluster?.cluster,
     actorQuarantined: (id, error) => alerts.actorQuarantined(id, error),
     storeHealth: (fault) => alerts.storeHealth(fault),

@@ -20,6 +20,7 @@ import { type AlertRule, concerns } from "../actors/alert/rule.ts";
 import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
+import type { Encryption } from "../services/secrets/encryption.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
 import type { InlineRun } from "../executor/inline.ts";
@@ -68,6 +69,7 @@ export interface NodeAlertsOptions {
   readonly boot: InstanceId;
   readonly cluster: NodeCluster | undefined;
   readonly log: Log;
+  readonly sealing: Pick<Encryption, "sealer" | "open" | "start">;
   /** The runtime, which is created with parts of this object. */
   readonly system: () => NodeSystem;
 }
@@ -92,6 +94,7 @@ export class NodeAlerts {
       clustered: options.cluster !== undefined,
       checkRule: async ({ on }) => {
         const versions = options.cluster?.versions ?? OPEN_GATE;
+        await requireFeature({ versions, clock }, "alert-rules");
         if (on.includes("schedule.failing")) {
           await requireFeature({ versions, clock }, "failing-alert");
         }
@@ -216,6 +219,7 @@ export class NodeAlerts {
   start(): void {
     this.#watch.start();
     this.#resend.start();
+    this.#options.sealing.start(() => this.#settings.openChannels());
     void this.#checkSecrets();
   }
 

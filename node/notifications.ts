@@ -3,9 +3,12 @@
  * @module
  */
 import { HistoryDriver } from "../actors/history/history_driver.ts";
+import { Keyring } from "../actors/secret/keyring_driver.ts";
+import { OPEN_GATE } from "../actors/versions/version_gate.ts";
 import type { Config } from "../config/schema.ts";
 import { BufferedFeed, type WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
+import { Encryption } from "../services/secrets/encryption.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
 import type { Store } from "../runtime/store/port.ts";
@@ -19,7 +22,7 @@ export function notificationsOf(
     & { readonly config: Config; readonly store: Store }
     & Omit<
       NodeAlertsOptions,
-      "rules" | "channels" | "node" | "publicUrl" | "allowPrivate" | "egress"
+      "rules" | "channels" | "node" | "publicUrl" | "allowPrivate" | "egress" | "sealing"
     >,
 ): {
   readonly watch: NodeAlerts;
@@ -29,6 +32,15 @@ export function notificationsOf(
   const { clock, system } = parts;
   const { id: node, hosts: { publicUrl } } = config.node;
   const { egress, webhooks: { allowPrivate } } = config;
+  const { encryption } = config.security;
+  const sealing = new Encryption({
+    clock,
+    system,
+    log: parts.log,
+    keyring: new Keyring(encryption?.source ?? null),
+    mode: encryption === null ? "none" : encryption.decrypt ? "decrypt" : "encrypt",
+    versions: parts.cluster?.versions ?? OPEN_GATE,
+  });
   const watch = new NodeAlerts({
     ...config.alerts,
     ...parts,
@@ -36,6 +48,7 @@ export function notificationsOf(
     publicUrl,
     allowPrivate,
     egress,
+    sealing,
   });
   return {
     watch,
@@ -43,6 +56,7 @@ export function notificationsOf(
     webhooks: new NodeWebhooks({
       settings: config.webhooks,
       egress,
+      sealing,
       clock,
       report: (event, context) => watch.report([event], context),
       system,

@@ -21,6 +21,7 @@ import { createJobService, type JobServiceDeps } from "../services/jobs/job_serv
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
+import { createRecordService } from "../services/records/record_service.ts";
 import { decorate } from "../services/decorate.ts";
 import { requireFeature, withVersionGate } from "../services/versions/gated_services.ts";
 import type { Clock } from "../runtime/clock.ts";
@@ -56,7 +57,8 @@ export interface ServicesOptions {
 }
 
 export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "node"> {
-  const services = ungatedServices(options);
+  const plain = ungatedServices(options);
+  const services = { ...plain, records: createRecordService(options.system, () => refresh(plain)) };
   if (options.others === undefined) return services;
   const gate = { versions: options.others.versions, clock: options.clock };
   const { keys } = services;
@@ -70,6 +72,17 @@ export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "nod
       },
     }),
   };
+}
+
+/** Each of these calls fills a cache of the node from the store. */
+function refresh({ jobs, calendars, webhooks, keys, alerts }: Omit<GatewayServices, "node">) {
+  return Promise.all([
+    jobs.queueSettings(),
+    calendars.list(),
+    webhooks.list(),
+    keys.list(),
+    alerts.settings.read(),
+  ]);
 }
 
 function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"> {

@@ -68,9 +68,10 @@ const JOBS: readonly (Kept & { readonly body: string; readonly state: string })[
   },
   { id: "order-2", state: "pending", wakeMs: 0, head: '{"s":1}', body: '[4,null,{"n":"echo"}]' },
   {
+    // It waits for its handler, which it now does in a lane of that handler's own.
     id: "order-3",
     state: "pending",
-    wakeMs: null,
+    wakeMs: 0,
     head: '{"s":1,"h":1}',
     body: '[7,{"n":4},{"n":"nobody"}]',
   },
@@ -199,13 +200,15 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
       id: "order-6@report-3",
       wakeMs: 0,
       head: "null",
-      body: '[{"id":"order-6/3/job.failed/firing","kind":"job.failed","status":"firing"}]',
+      body:
+        '[{"id":"order-6/3/job.failed/firing","kind":"job.failed","status":"firing","labels":{}}]',
     }, rewritten(ALERT_OUTBOX)],
     ["news", {
       id: "order-6@news-mybmq800-4",
       wakeMs: null,
       head: String(at(90)),
-      body: '{"news":{"id":"order-6@news-mybmq800-4"},"to":["hook"],"after":null}',
+      body: '{"news":{"id":"order-6@news-mybmq800-4","atMs":1,' +
+        '"job":{"id":"order-6","state":"failed","runAtMs":1}},"to":["hook"],"after":null}',
     }, rewritten(WEBHOOK_OUTBOX)],
     ["queue", {
       id: "queue~slow",

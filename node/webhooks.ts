@@ -9,7 +9,7 @@ import { OutboxDriver } from "../actors/outbox/outbox_driver.ts";
 import { WebhookDeliveryDriver } from "../actors/webhook/delivery/delivery_driver.ts";
 import { webhookBehaviour, type WebhookOptions } from "../actors/webhook/behaviour.ts";
 import { laneOfWebhook, WEBHOOK_KIND } from "../actors/webhook/codec.ts";
-import { webhookEventId } from "../actors/webhook/ids.ts";
+import { webhookEventId, webhookNameOf } from "../actors/webhook/ids.ts";
 import { type WebhookEvent, webhookEventOf } from "../actors/webhook/event.ts";
 import {
   draftOfWebhookEvent,
@@ -19,10 +19,10 @@ import {
 } from "../actors/webhook/outbox.ts";
 import type { Config } from "../config/schema.ts";
 import { WEBHOOKS_REREAD_MS } from "../services/limits.ts";
+import type { Sealing } from "../services/secrets/encryption.ts";
 import { Webhooks, type WebhookService } from "../services/webhooks/webhook_service.ts";
 import { WebhookCache } from "../services/webhooks/webhook_cache.ts";
 import type { Clock } from "../runtime/clock.ts";
-import type { ActorId } from "../runtime/ids.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
 import type { WakeAdmission } from "../runtime/wakeups/wake_admission.ts";
 import { WorkAdmission } from "../runtime/wakeups/admission_by_kind.ts";
@@ -41,6 +41,7 @@ export interface NodeWebhooksOptions {
   readonly settings: Config["webhooks"];
   readonly egress: Config["egress"];
   readonly clock: Clock;
+  readonly sealing: Sealing;
   readonly report: WebhookOptions["report"];
   /** True: there are no other nodes. */
   readonly alone: boolean;
@@ -62,7 +63,7 @@ export class NodeWebhooks {
     const admission = new WorkAdmission(NEWS_AWAKE_MAX, () => system().capacityFreed());
     const receivers = new WorkAdmission(
       RECEIVERS_MAX,
-      (id) => system().capacityFreed(laneOfWebhook(nameOf(id))),
+      (id) => system().capacityFreed(laneOfWebhook(webhookNameOf(id))),
     );
     this.admissions = { [WEBHOOK_OUTBOX.kind]: admission, [WEBHOOK_KIND]: receivers };
     this.#outbox = new OutboxDriver(WEBHOOK_ROUTE, { clock, admission, system });
@@ -70,6 +71,7 @@ export class NodeWebhooks {
       clock,
       secrets: secretsIn(settings.secretsDir),
       admission: receivers,
+      open: options.sealing.open,
       allowPrivate: settings.allowPrivate,
       egress: options.egress,
       maySend: (id) => system().ownsShardOf(id) && system().hasValidLease,
@@ -125,6 +127,7 @@ export class NodeWebhooks {
       system: system(),
       clock,
       cache: this.#cache,
+      sealing: this.#options.sealing,
       makeSecret: () => {
         const bytes = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
         return `whsec_${btoa(String.fromCharCode(...bytes))}`;
@@ -132,10 +135,6 @@ export class NodeWebhooks {
       test: (spec) => this.#delivery.test(spec),
     });
   }
-}
-
-function nameOf(id: ActorId): string {
-  return id.slice(0, id.lastIndexOf("@"));
 }
 
 /** Webhooks name files in one folder, and variables; where there is no folder there are no files. */

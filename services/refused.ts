@@ -16,6 +16,8 @@ export type RefusalReason =
   | "storage-full"
   /** A node of the cluster is too old for a feature that the request uses. */
   | "older-nodes"
+  /** The key that secrets are encrypted with can't be read. */
+  | "no-key"
   /** It takes no messages now: nothing happened. */
   | "busy";
 
@@ -38,10 +40,16 @@ export type Unanswered =
   | { readonly kind: "missing" }
   /** Full or draining: nothing happened. */
   | { readonly kind: "busy" }
+  /** Its record can't be read: nothing happened. */
+  | { readonly kind: "unreadable-record"; readonly actor: string }
   /** No answer in time: it may still happen. */
   | { readonly kind: "unknown" };
 
 /** The outcome of an `ask` without a reply. A crashed actor is restarted, and may get the message again. */
-export function unanswered({ kind }: AskOutcome<unknown>): Unanswered {
+export function unanswered(outcome: AskOutcome<unknown>): Unanswered {
+  const { kind } = outcome;
+  if (kind === "crashed" && outcome.unreadable !== undefined) {
+    return { kind: "unreadable-record", actor: outcome.unreadable };
+  }
   return { kind: kind === "missing" || kind === "busy" ? kind : "unknown" };
 }

@@ -1,5 +1,5 @@
 /**
- * Stores of the first version with data of every kind: all of it is found unchanged, and goes on.
+ * Stores of earlier releases with data of every kind: all of it is found unchanged, and goes on.
  * `tests/stored/make.ts` created them.
  */
 import assert from "node:assert/strict";
@@ -9,17 +9,21 @@ import { DatabaseSync } from "node:sqlite";
 import { Redis } from "../runtime/deps.ts";
 import { isInstalled } from "../tools/programs.ts";
 import type { StoredWorld } from "./stored/make.ts";
+import { assertGoesOnSince02, MAKER_HANDLER, READ_SINCE_0_2 } from "./stored/since_0_2.ts";
 import { configOf, readAll, SIGNING_SECRET, tellHook } from "./stored/world.ts";
-import type { Client } from "./support/client.ts";
+import { Client } from "./support/client.ts";
 import { eventually } from "./support/eventually.ts";
+import { type Release, RELEASES } from "./support/previous_release.ts";
 import { Receiver } from "./support/receiver.ts";
 import { RedisProcess } from "./support/redis_process.ts";
 import { Workspace } from "./support/workspace.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-async function worldOf(kind: string): Promise<StoredWorld> {
-  return JSON.parse(await Deno.readTextFile(new URL(`stored/${kind}.json`, import.meta.url)));
+async function worldOf(version: Release, kind: string): Promise<StoredWorld> {
+  return JSON.parse(
+    await Deno.readTextFile(new URL(`stored/${version}/${kind}.json`, import.meta.url)),
+  );
 }
 
 /** Fails unless `now` has everything of `then`; it may have more, other words in `detail`, and another `version`. */
@@ -58,7 +62,7 @@ async function ask(client: Client, request: string, json?: unknown, status = 200
   return answer.body;
 }
 
-/** The work that the first version had accepted is done. */
+/** The work that the earlier version had accepted is done. */
 async function assertGoesOn(client: Client): Promise<void> {
   const again = await client.post(
     { name: "echo", payload: "once" },
@@ -92,7 +96,7 @@ async function assertGoesOn(client: Client): Promise<void> {
   }
 }
 
-/** Receivers get messages in the form of the first version. */
+/** Receivers get messages in the form of the earlier version. */
 async function assertTells(
   client: Client,
   { receiver, then }: { readonly receiver: Receiver; readonly then: StoredWorld["told"] },
@@ -116,16 +120,32 @@ async function assertTells(
   assert.equal(headers.get("webhook-signature"), `v1,${signature.digest("base64")}`);
 }
 
+/** A job that waited for its handler runs when that comes. */
+async function assertFindsHandler(client: Client, workspace: Workspace): Promise<void> {
+  await workspace.writeHandler(
+    "nobody",
+    `export default { name: "nobody", isolation: "inline", run() {} };`,
+  );
+  await ask(client, "POST /handlers/reload");
+  await become(client, "/job/unknown", { state: "completed" });
+}
+
 async function assertOpens(
-  { answers, told }: StoredWorld,
+  { answers, told, key }: StoredWorld,
   workspace: Workspace,
   { receiver, store }: { readonly receiver: Receiver; readonly store?: string },
 ): Promise<void> {
-  const { client } = await workspace.serve(store === undefined ? {} : { store });
-  const now = await readAll(client);
+  const isFirst = key === undefined;
+  if (!isFirst) await workspace.writeHandler("maker", MAKER_HANDLER);
+  const node = await workspace.start(store === undefined ? {} : { store });
+  const client = new Client(() => node.url, key);
+  const now = await readAll(client, isFirst ? [] : READ_SINCE_0_2);
   for (const [path, then] of Object.entries(answers)) assertKept(now[path], then, path);
   await assertGoesOn(client);
+  if (!isFirst) await assertGoesOnSince02(client);
+  await assertFindsHandler(client, workspace);
   await assertTells(client, { receiver, then: told });
+  assert.deepEqual(node.lines.filter(({ event }) => /^(record|actor)\./.test(`${event}`)), []);
 }
 
 function workspaceFor(receiver: Receiver): Promise<Workspace> {
@@ -133,29 +153,33 @@ function workspaceFor(receiver: Receiver): Promise<Workspace> {
   return Workspace.create({ handlers, config: configOf(receiver.url) });
 }
 
-Deno.test("a file of the first version opens completely, and its work goes on", async () => {
-  const world = await worldOf("sqlite");
-  await using receiver = Receiver.start();
-  await using workspace = await workspaceFor(receiver);
-  const database = new DatabaseSync(workspace.path("orrery.db"));
-  database.exec(world.texts.join(";\n"));
-  database.close();
-  await assertOpens(world, workspace, { receiver });
-});
-
-Deno.test(
-  "a Redis of the first version, layout 3, opens completely, and its work goes on",
-  { ignore: !isInstalled("redis-server") },
-  async () => {
-    const world = await worldOf("redis");
+for (const version of RELEASES) {
+  Deno.test(`a file of ${version} opens completely, and its work goes on`, async () => {
+    const world = await worldOf(version, "sqlite");
     await using receiver = Receiver.start();
-    await using redis = await RedisProcess.start();
     await using workspace = await workspaceFor(receiver);
-    const link = new Redis(redis.url);
-    for (const [command, ...values] of world.texts as readonly (readonly [string, ...string[]])[]) {
-      await link.call(command, values.map((value) => Buffer.from(value, "latin1")));
-    }
-    link.disconnect();
-    await assertOpens(world, workspace, { receiver, store: redis.url });
-  },
-);
+    const database = new DatabaseSync(workspace.path("orrery.db"));
+    database.exec(world.texts.join(";\n"));
+    database.close();
+    await assertOpens(world, workspace, { receiver });
+  });
+
+  Deno.test(
+    `a Redis of ${version} opens completely, and its work goes on`,
+    { ignore: !isInstalled("redis-server") },
+    async () => {
+      const world = await worldOf(version, "redis");
+      await using receiver = Receiver.start();
+      await using redis = await RedisProcess.start();
+      await using workspace = await workspaceFor(receiver);
+      const link = new Redis(redis.url);
+      for (
+        const [command, ...values] of world.texts as readonly (readonly [string, ...string[]])[]
+      ) {
+        await link.call(command, values.map((value) => Buffer.from(value, "latin1")));
+      }
+      link.disconnect();
+      await assertOpens(world, workspace, { receiver, store: redis.url });
+    },
+  );
+}

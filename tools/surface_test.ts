@@ -1,13 +1,14 @@
 /**
- * Checks that this version has everything of the first one that users' programs rely on. When a version is released,
+ * Checks that this version has everything of the earlier releases that users' programs rely on. When a version is released,
  * `deno run -A tests/surface/surface.ts` records its additions.
  */
 import assert from "node:assert/strict";
 import { readKept } from "../tests/surface/kept.ts";
 import { lost, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
+import { RELEASES } from "../tests/support/previous_release.ts";
 
-/** Accepted changes, with the reason why no program of the first version breaks. */
+/** Accepted changes, with the reason why no program of an earlier release breaks. */
 const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
   routes: [
     // Schedules that start flows, which the first version could not create, have no job.
@@ -21,6 +22,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     // Only the description changed: the same text is sent as before.
     / › \(query \w+\): was (string|"true"|"false").*, is (integer|boolean)/,
     /^GET \/openapi.json › 200 › application\/json: (was string, is|may now be) object$/,
+    // Only the description changed: without it, the provider is not asked for another account.
+    /^GET \/sign-in › \(query afresh\) › =: is gone$/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.
@@ -33,7 +36,9 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
 for (const [kind, read] of Object.entries(SURFACE)) {
   Deno.test(`nothing is gone of what users hold on to: ${kind}`, async () => {
     const changed = CHANGED[kind] ?? [];
-    const lines = lost(await readKept(kind), await read());
+    const now = await read();
+    const kept = await Promise.all(RELEASES.map((version) => readKept(version, kind)));
+    const lines = kept.flatMap((then) => lost(then, now));
     assert.deepEqual(lines.filter((line) => !changed.some((one) => one.test(line))), []);
     for (const one of changed) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
   });

@@ -7,7 +7,11 @@
 import type { SecretSource } from "../secret/source.ts";
 
 /** An address: many are secrets themselves. */
-export type AddressSource = { readonly kind: "plain"; readonly url: string } | SecretSource;
+export type AddressSource =
+  | { readonly kind: "plain"; readonly url: string }
+  /** It is stored encrypted, and can't be decrypted. */
+  | { readonly kind: "locked"; readonly problem: string }
+  | SecretSource;
 
 /** The place of a secret; channels that were set through the API have the secret itself. */
 export type ChannelSecret = SecretSource | { readonly kind: "given"; readonly text: string };

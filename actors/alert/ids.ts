@@ -82,3 +82,6 @@ function cyrb53(text: string, seed: number): number {
   two = Math.imul(two ^ (two >>> 16), 2246822507) ^ Math.imul(one ^ (one >>> 13), 3266489909);
   return 4294967296 * (0xfffff & two) + (one >>> 0);
 }
+
+/** `Snapshot.kind` of the record with the installation's name. */
+export const INSTALLATION_KIND = "installation";

@@ -9,10 +9,9 @@ import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { passiveIndexing } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { ALERT_ID_PREFIX } from "./ids.ts";
+import { ALERT_ID_PREFIX, INSTALLATION_KIND } from "./ids.ts";
 
 const ID = actorId(`${ALERT_ID_PREFIX}installation`);
-const KIND = "installation";
 
 /** The installation's name; `fresh`, 1 to 40 of `a-z0-9`, if it has none yet. Rejects with a `Fault`. */
 export async function installationOf(
@@ -21,8 +20,15 @@ export async function installationOf(
 ): Promise<string> {
   const known = await system.read(ID);
   if (known !== undefined) return known.body;
-  const index = passiveIndexing(KIND);
-  const draft = { id: ID, kind: KIND, createdAtMs: nowMs, head: "", body: fresh, index };
+  const index = passiveIndexing(INSTALLATION_KIND);
+  const draft = {
+    id: ID,
+    kind: INSTALLATION_KIND,
+    createdAtMs: nowMs,
+    head: "",
+    body: fresh,
+    index,
+  };
   const made = await system.create(draft);
   if (made.kind === "created") return fresh;
   const other = await system.read(ID);

@@ -8,13 +8,22 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
+import { withFields } from "../../runtime/unreadable.ts";
 import { draftOfEntry, type Outbox } from "../outbox/outbox.ts";
 import { AT_ONCE } from "../outbox/timing.ts";
 import type { AlertEvent } from "./event.ts";
 import { alertOutboxId } from "./ids.ts";
 
 /** How events on their way are stored. */
-export const ALERT_OUTBOX: Outbox = { kind: "report", title: "a report", timing: AT_ONCE };
+export const ALERT_OUTBOX: Outbox = {
+  kind: "report",
+  title: "a report",
+  timing: AT_ONCE,
+  check: (events) =>
+    (events as AlertEvent[]).forEach((event) =>
+      withFields(event, { kind: "string", labels: "object" })
+    ),
+};
 
 /** What an actor's transition carries that `events` tell of. */
 export function draftOfAlertEvents(

@@ -7,7 +7,6 @@
  * @module
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import {
   type Draft,
@@ -15,6 +14,7 @@ import {
   passiveIndexing,
   type Snapshot,
 } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 
 /** A key's permissions, in the gateway's terms. */
 export interface ApiKeyTerms {
@@ -107,17 +107,25 @@ export function draftOfApiKey(
 
 /** Reads a key's snapshot; throws a `corrupt` fault. */
 export function decodeApiKey({ id, head, body }: Snapshot): ApiKeyState {
-  try {
+  return decoded(id, "a key", () => {
     const { name, terms, by } = JSON.parse(body);
     const { revokedAtMs } = JSON.parse(head);
+    withFields(terms, TERMS_FIELDS);
+    // A key that has lost the field must not be taken for one with all namespaces.
     const sound = typeof name === "string" && /^[0-9a-f]{64}$/.test(terms.sha256) &&
-      Array.isArray(terms.scopes) && (revokedAtMs === null || typeof revokedAtMs === "number");
-    if (sound) return { name, terms, by, revokedAtMs };
-  } catch {
-    // Reported below, like all invalid data.
-  }
-  throw new Fault("key.decode", "corrupt", { message: `${id} does not hold a key` });
+      terms.namespaces !== undefined && (revokedAtMs === null || typeof revokedAtMs === "number");
+    if (!sound) throw new TypeError("a field is missing");
+    return { name, terms, by, revokedAtMs };
+  });
 }
+
+const TERMS_FIELDS = {
+  scopes: "array",
+  namespaces: "array?",
+  expiresMs: "number?",
+  rate: "object?",
+  handlers: "array?",
+} as const;
 
 function answer(
   state: ApiKeyState,

@@ -5,7 +5,6 @@
  * @module
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import {
   type Draft,
@@ -13,12 +12,13 @@ import {
   passiveIndexing,
   type Snapshot,
 } from "../../runtime/snapshot.ts";
+import { type Content, decoded, withFields } from "../../runtime/unreadable.ts";
 import {
   type CalendarMessage,
   type CalendarReply,
   type CalendarState,
+  existsInAnyYear,
   inOrder,
-  isDate,
 } from "./state.ts";
 
 /** `Snapshot.kind` of a calendar. */
@@ -66,16 +66,25 @@ export function draftOfCalendar(
 
 /** Reads a calendar's snapshot; throws a `corrupt` fault. */
 export function decodeCalendar({ id, head, body }: Snapshot): CalendarState {
-  try {
-    const { name, dates } = JSON.parse(body);
+  return decoded(id, "a calendar", () => {
+    const { name, dates } = withFields(JSON.parse(body), { name: "string", dates: "array" });
     const { deletedAtMs } = JSON.parse(head);
-    const sound = typeof name === "string" && Array.isArray(dates) && dates.every(isDate) &&
-      (deletedAtMs === null || typeof deletedAtMs === "number");
-    if (sound) return { name, dates, deletedAtMs };
-  } catch {
-    // Reported below, like all invalid data.
-  }
-  throw new Fault("calendar.decode", "corrupt", { message: `${id} does not hold a calendar` });
+    // Earlier versions accepted years below 100.
+    if (!dates.every(existsInAnyYear)) throw new RangeError("a date does not exist");
+    if (deletedAtMs !== null && typeof deletedAtMs !== "number") throw new TypeError("no time");
+    return { name, dates, deletedAtMs };
+  });
+}
+
+/** The name of the calendar with this id. */
+export function calendarNameOf(id: ActorId): string {
+  return id.slice(0, -CALENDAR_ID_SUFFIX.length);
+}
+
+/** The record of a calendar that is deleted at `nowMs`. */
+export function deletedCalendar({ id }: Pick<Snapshot, "id">, nowMs: number): Content {
+  const state = { name: calendarNameOf(id), dates: [], deletedAtMs: nowMs };
+  return { head: encodeHead(state), body: encodeBody(state), index: indexingOf(state) };
 }
 
 function changed(

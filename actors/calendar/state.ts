@@ -25,14 +25,16 @@ export type CalendarReply = { readonly kind: "done" };
 /** Dates of one calendar: more than ten years of weekends and holidays, some 60 KB. */
 export const CALENDAR_DATES_MAX = 5_000;
 
-const PATTERN = /^(\d{4})-(\d{2})-(\d{2})$/;
-
-/** Tells whether `text` is a date that exists, like `2027-12-25`. */
+/** Tells whether `text` is a date that exists, like `2027-12-25`. A year below 100 counts as a typing error. */
 export function isDate(text: string): boolean {
-  const [, year, month, day] = PATTERN.exec(text) ?? [];
-  if (year === undefined) return false;
-  const date = new Date(Date.UTC(Number(year), Number(month) - 1, Number(day)));
-  return date.toISOString().startsWith(`${text}T`);
+  return existsInAnyYear(text) && !text.startsWith("00");
+}
+
+/** The same for the years 0000 to 9999. */
+export function existsInAnyYear(text: unknown): boolean {
+  if (typeof text !== "string" || !/^\d{4}-\d{2}-\d{2}$/.test(text)) return false;
+  const ms = Date.parse(text);
+  return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(text);
 }
 
 /** The dates in order, each once. */

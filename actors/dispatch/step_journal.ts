@@ -3,6 +3,7 @@
  * name's use from the second on, or by that number and the step's effects. Version 0.2.0 skips the effects.
  * @module
  */
+import { Fault } from "../../runtime/fault.ts";
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import type { KeptStep, StepEffects } from "../executor/port.ts";
 
@@ -28,10 +29,20 @@ export function encodeStep(
   return `[${fields.join(",")}]`;
 }
 
-/** The step, its result as JSON text; throws for a line that `encodeStep` did not write. */
+/** The step, its result as JSON text; throws a `corrupt` fault for a line that `encodeStep` did not write. */
 export function decodeStep(line: string): KeptStep {
-  const [name, result, turn, effects] = parseAsWritten(line) as StoredStep;
+  const [name, result, turn, effects] = parseLine(line);
   const text = JSON.stringify(result);
   if (turn === undefined) return [name, text];
   return effects === undefined ? [name, text, turn] : [name, text, turn, effects];
+}
+
+function parseLine(line: string): StoredStep {
+  try {
+    const step = parseAsWritten(line) as StoredStep;
+    if (Array.isArray(step) && typeof step[0] === "string" && step.length > 1) return step;
+  } catch {
+    // Reported below, without the line: it holds a result.
+  }
+  throw new Fault("step.decode", "corrupt", { message: "a stored step can't be read" });
 }

@@ -9,8 +9,8 @@
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { label, queueOfTally, tallyOf } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { decodeBody, encodeBody } from "../job/stored/body.ts";
@@ -100,14 +100,13 @@ export function firstJobOf(
 
 /** Reads a flow's snapshot; throws a `corrupt` fault. */
 export function decodeFlow(snapshot: Snapshot): FlowState {
-  try {
+  return decoded(snapshot.id, "a flow", () => {
     const spec = decodeFlowBody(snapshot.body);
     const head = JSON.parse(snapshot.head) as Head;
+    withFields(head, { state: "string", nodes: "string", run: "number", endedAtMs: "number?" });
     if (head.nodes.length !== spec.nodes.length) throw new Error("a status for each node");
     return { spec, graph: new Graph(spec.nodes), createdAtMs: snapshot.createdAtMs, ...head };
-  } catch {
-    throw new Fault("flow.decode", "corrupt", { message: `${snapshot.id} does not hold a flow` });
-  }
+  });
 }
 
 /** Writes the part of a flow that changes with every step. */

@@ -18,8 +18,9 @@ import {
   type Snapshot,
 } from "../../runtime/snapshot.ts";
 import type { FindQuery } from "../../runtime/store/port.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { type RangeName, stepExpiryMs, stepStartMs } from "./ranges.ts";
-import { SeriesTable } from "./series_table.ts";
+import { readSeries, SeriesTable } from "./series_table.ts";
 
 /** `Snapshot.kind` of records and deltas. */
 export const HISTORY_KIND = "history";
@@ -94,13 +95,30 @@ export function draftOfDelta({ table, ...head }: Delta, createdAtMs: number): Om
 }
 
 /** Reads what {@link DELTAS} found. */
-export function decodeDelta({ head, body }: Snapshot): Delta {
-  return { ...JSON.parse(head), table: body };
+export function decodeDelta({ id, head, body }: Snapshot): Delta {
+  return decoded(id, "a part of the history", () => {
+    const fields = { boot: "string", sequence: "number", minuteMs: "number" } as const;
+    return { ...withFields(JSON.parse(head), fields), table: checkedTable(body) };
+  });
 }
 
 /** Reads a record. */
-export function decodeRecord({ head, body, index }: Snapshot): HistoryRecord {
-  return { sequences: JSON.parse(head).sequences ?? {}, table: body, expireAtMs: index.expireAtMs };
+export function decodeRecord({ id, head, body, index }: Snapshot): HistoryRecord {
+  return decoded(id, "a part of the history", () => {
+    const { sequences = {} } = withFields(JSON.parse(head), { sequences: "object?" });
+    return { sequences, table: checkedTable(body), expireAtMs: index.expireAtMs };
+  });
+}
+
+/** Reads a delta or a record. */
+export function decodeHistory(snapshot: Snapshot): Delta | HistoryRecord {
+  const isDelta = snapshot.index.labels.includes(LABEL_DELTA);
+  return isDelta ? decodeDelta(snapshot) : decodeRecord(snapshot);
+}
+
+function checkedTable(table: string): string {
+  readSeries(table, () => {});
+  return table;
 }
 
 /** Tells whether `delta` is not part of `record` yet (history.H2). */

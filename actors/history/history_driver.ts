@@ -37,8 +37,8 @@ const WAITING_MAX = 30;
 export interface HistoryDriverOptions {
   readonly boot: string;
   readonly clock: Clock;
-  readonly store: Pick<Store, "apply" | "load" | "find">;
-  readonly system: () => Pick<ActorSystem, "ref" | "shardOf"> & {
+  readonly store: Pick<Store, "apply" | "load">;
+  readonly system: () => Pick<ActorSystem, "ref" | "shardOf" | "find"> & {
     ownsShardOf(id: ActorId): boolean;
   };
 }
@@ -83,9 +83,9 @@ export class HistoryDriver {
 
   /** Adds the deltas that wait to their records and deletes them, if this node owns them. */
   async compact(): Promise<void> {
-    const { store, system } = this.options;
+    const { system } = this.options;
     while (system().ownsShardOf(recordId("hour", 0))) {
-      const { snapshots, cursor } = await store.find(DELTAS);
+      const { snapshots, cursor } = await system().find(DELTAS);
       await this.#addToRecords(snapshots.map(decodeDelta));
       await Promise.all(snapshots.map(({ id }) => this.#ask(id, { kind: "delete" })));
       if (cursor === null || snapshots.length === 0) return;

@@ -8,6 +8,7 @@ import type { Stored } from "../../runtime/actor/behaviour.ts";
 import { invariant } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { decoded } from "../../runtime/unreadable.ts";
 import { decodeBody, encodeBody } from "./stored/body.ts";
 import { decodeHead, encodeHead } from "./stored/head.ts";
 import { isDismissed } from "./failure/group.ts";
@@ -35,10 +36,11 @@ export const JOB_KIND = "job";
 /** Reads a job's snapshot; throws a `corrupt` fault that names the field. */
 export function decodeJob(snapshot: Snapshot): JobState {
   const { createdAtMs } = snapshot;
-  const job = decodeHead(snapshot.head, {
-    spec: decodeBody(snapshot.body, createdAtMs),
-    createdAtMs,
-  });
+  const job = decoded(
+    snapshot.id,
+    "a job",
+    () => decodeHead(snapshot.head, { spec: decodeBody(snapshot.body, createdAtMs), createdAtMs }),
+  );
   const dismissed = job.state === "failed" && isDismissed(failureIn(snapshot.index) ?? "");
   return dismissed ? { ...job, dismissed } : job;
 }

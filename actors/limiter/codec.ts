@@ -5,9 +5,9 @@
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../../runtime/ids.ts";
 import { type Draft, passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { type KeyLimits, type RunLimits, UNLIMITED } from "./limits.ts";
 import type { Starts } from "./rate_window.ts";
 import type { LimiterState, PermitHolder } from "./state.ts";
@@ -31,9 +31,11 @@ interface Head {
 
 /** Reads a limiter's snapshot; throws a `corrupt` fault. */
 export function decodeLimiter({ id, head, body }: Snapshot): LimiterState {
-  try {
-    const { v, l, k, t, g } = JSON.parse(head) as Head;
-    const { queue } = JSON.parse(body) as { readonly queue: string };
+  return decoded(id, "a limiter", () => {
+    const { v, l, k, t, g } = withFields(JSON.parse(head) as Head, { v: "number", l: "object" });
+    const { queue } = withFields(JSON.parse(body) as { readonly queue: string }, {
+      queue: "string",
+    });
     const gates = g.map(([key, holders, starts, evenMs]) =>
       [key, { holders: holders.map(holderOf), window: { starts, evenMs } }] as const
     );
@@ -45,9 +47,7 @@ export function decodeLimiter({ id, head, body }: Snapshot): LimiterState {
       turns: new Map(t),
       gates: new Map(gates),
     };
-  } catch {
-    throw new Fault("limiter.decode", "corrupt", { message: `${id} does not hold a limiter` });
-  }
+  });
 }
 
 /** Writes the part of a limiter that changes. */

@@ -18,13 +18,17 @@
  * @module
  */
 import type { Behaviour, Stored } from "../../runtime/actor/behaviour.ts";
-import { Fault, unreachable } from "../../runtime/fault.ts";
+import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 import type { OutboxTimes, OutboxTiming } from "./timing.ts";
 
 /** How long after a moment, and after the entry's creation, its recipient may still come, ms: longer than any insert. */
 export const ORPHAN_AFTER_MS = 10_000;
+
+/** Items of one message to a recipient. */
+export const ITEMS_PER_MESSAGE_MAX = 50;
 
 /** How entries of one kind are stored. `Content` is JSON, and never changes. */
 export interface Outbox {
@@ -33,6 +37,8 @@ export interface Outbox {
   /** What an entry is called when it cannot be read. */
   readonly title: string;
   readonly timing: OutboxTiming;
+  /** Throws if what an entry holds is not of its type. */
+  readonly check?: (content: unknown) => void;
 }
 
 /** An entry: what is to be told, and when. */
@@ -168,14 +174,14 @@ function encode({ kind, timing }: Outbox, times: OutboxTimes): Stored {
 }
 
 function decode<Content>(
-  { kind, title, timing }: Outbox,
+  { title, timing, check }: Outbox,
   snapshot: Snapshot,
 ): OutboxEntry<Content> {
-  try {
+  return decoded(snapshot.id, title, () => {
     const { body, createdAtMs } = snapshot;
-    return { ...timing.read(snapshot), createdAtMs, content: JSON.parse(body) as Content };
-  } catch {
-    const message = `${snapshot.id} does not hold ${title}`;
-    throw new Fault(`${kind}.decode`, "corrupt", { message });
-  }
+    const times = withFields(timing.read(snapshot), { overAtMs: "number?" });
+    const content = JSON.parse(body);
+    check?.(content);
+    return { ...times, createdAtMs, content };
+  });
 }

@@ -16,19 +16,20 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import {
   isTold,
+  ITEMS_PER_MESSAGE_MAX,
   type OutboxEffect,
   type OutboxItem,
   type OutboxMessage,
   type OutboxRoute,
 } from "./outbox.ts";
 
-/** Items of one message to a recipient. */
-export const ITEMS_PER_MESSAGE_MAX = 50;
 /** How often an entry looks for the end of the one before it that is at work nowhere here, ms, and how many times. */
 const LOOK_EVERY_MS = 50;
 const LOOKS_MAX = 20;
 
-type OnOutcome = (settled: Pick<MessageOutcome<unknown>, "kind">) => void;
+type OnOutcome = (
+  settled: Pick<MessageOutcome<unknown>, "kind"> & { readonly unreadable?: ActorId },
+) => void;
 interface Address {
   readonly kind: string;
   readonly id: ActorId;
@@ -166,7 +167,8 @@ export function tellOrMake(
   const send = (next: OnOutcome) => system.router.send(to, { lane: "user", message }, next);
   const settle: OnOutcome = ({ kind }) => onTold(kind === "handled" ? "committed" : "failed");
   send((settled) => {
-    if (settled.kind !== "missing") return settle(settled);
+    // An unreadable recipient counts as missing, or the entry would be retried for ever.
+    if (settled.kind !== "missing" && settled.unreadable === undefined) return settle(settled);
     if (make === undefined) return onTold("missing");
     const draft = make();
     if (draft === null) return onTold("committed");

@@ -9,8 +9,14 @@ import { draftOfJob } from "../job/codec.ts";
 import { NOW_MS, specOf } from "../job/testing/samples.ts";
 import { WEBHOOK_ROUTE } from "../webhook/outbox.ts";
 import { webhookEventSample } from "../webhook/testing/samples.ts";
-import { draftOfEntry, type Outbox, outboxBehaviour, type OutboxRoute } from "./outbox.ts";
-import { ITEMS_PER_MESSAGE_MAX, OutboxDriver } from "./outbox_driver.ts";
+import {
+  draftOfEntry,
+  ITEMS_PER_MESSAGE_MAX,
+  type Outbox,
+  outboxBehaviour,
+  type OutboxRoute,
+} from "./outbox.ts";
+import { OutboxDriver } from "./outbox_driver.ts";
 import { AT_ONCE } from "./timing.ts";
 
 /** `text` for each of `to`, after the entry `after`. */

@@ -24,8 +24,8 @@ function stored(draft: Omit<Draft, "shard">): Snapshot {
   return { ...draft, shard: 0 as ShardId, version: 1 };
 }
 
-/** An entry with these moments after now, and what messages make of it. */
-function begin(outbox: Outbox, moments = [0]) {
+/** An entry with these moments after now, and what messages make of it. Its content is not checked. */
+function begin({ check: _, ...outbox }: Outbox, moments = [0]) {
   const behaviour = outboxBehaviour<typeof CONTENT>(outbox);
   const momentsMs = moments.map((ms) => NOW_MS + ms);
   const draft = draftOfEntry(outbox, { id, content: CONTENT, nowMs: NOW_MS, momentsMs });
@@ -74,6 +74,9 @@ for (const outbox of [DEADLINES, ALERT_OUTBOX, WEBHOOK_OUTBOX]) {
       message: new RegExp(`order-7@entry does not hold ${outbox.title}`),
     });
     assert.equal(isTold(outbox, broken), true);
+    if (outbox.check) {
+      assert.throws(() => outboxBehaviour(outbox).decode(stored(draft)), { code: "corrupt" });
+    }
   });
 }
 

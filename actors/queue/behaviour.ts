@@ -5,7 +5,6 @@
  * @module
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import {
   type Draft,
@@ -13,7 +12,14 @@ import {
   passiveIndexing,
   type Snapshot,
 } from "../../runtime/snapshot.ts";
-import { type KeyLimits, type RunLimits, sameKeyLimits, sameLimits } from "../limiter/limits.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
+import {
+  type KeyLimits,
+  type RunLimits,
+  sameKeyLimits,
+  sameLimits,
+  UNLIMITED,
+} from "../limiter/limits.ts";
 import { type QueueMessage, type QueueReply, type QueueState, updatedQueue } from "./state.ts";
 
 /** `Snapshot.kind` of a queue's settings. */
@@ -60,15 +66,25 @@ export function draftOfQueue(state: QueueState, nowMs: number): Omit<Draft, "sha
 }
 
 /** Reads a queue's snapshot; throws a `corrupt` fault. */
-export function decodeQueue(snapshot: Snapshot): QueueState {
-  const { name } = parse(snapshot.body);
-  const { paused, concurrency, rate, perKey, keys } = parse(snapshot.head);
-  const limits = { concurrency, rate };
-  const sound = typeof name === "string" && typeof paused === "boolean";
-  if (!sound || !areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
-    throw corrupt(`${snapshot.id} does not hold a queue's settings`);
-  }
-  return { name, paused, ...limits, perKey, ...(keys && { keys }) };
+export function decodeQueue({ id, head, body }: Snapshot): QueueState {
+  return decoded(id, "a queue's settings", () => {
+    const { name } = withFields(JSON.parse(body), { name: "string" });
+    const { paused, concurrency, rate, perKey, keys } = withFields(JSON.parse(head), {
+      paused: "boolean",
+    });
+    const limits = { concurrency, rate };
+    if (!areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
+      throw new TypeError("its limits are not valid");
+    }
+    return { name, paused, ...limits, perKey, ...(keys && { keys }) };
+  });
+}
+
+/** The settings that count for the queue with this id when its own can't be read: no job starts. */
+export function pausedQueue(id: ActorId): QueueState {
+  const name = id.slice(QUEUE_ID_PREFIX.length)
+    .replace(/=([0-9a-f]+)=/g, (_, code) => String.fromCodePoint(parseInt(code, 16)));
+  return { name, paused: true, ...UNLIMITED, perKey: UNLIMITED };
 }
 
 function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueReply, never> {
@@ -103,21 +119,6 @@ function indexingOf({ name }: QueueState): Indexing {
   return passiveIndexing(QUEUE_KIND, { labels: [LABEL_SETTINGS, `queue=${name}`] });
 }
 
-function parse(text: string): Record<string, unknown> {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw corrupt("is not JSON");
-  }
-  if (!isObject(value)) throw corrupt("is not an object");
-  return value;
-}
-
 function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
-}
-
-function corrupt(message: string): Fault {
-  return new Fault("queue.decode", "corrupt", { message });
 }

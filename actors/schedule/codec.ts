@@ -6,8 +6,8 @@
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import { decoded, type FieldTypes, withFields } from "../../runtime/unreadable.ts";
 import { label, queueOfTally, tallyOf } from "../job/codec.ts";
 import type { OnBehalfOf } from "../ownership/ownership.ts";
 import { scheduleActorId } from "./ids.ts";
@@ -41,16 +41,45 @@ export const LABEL_KEPT = "kept=yes";
 
 /** Reads a schedule's snapshot; throws a `corrupt` fault. */
 export function decodeSchedule(snapshot: Snapshot): ScheduleState {
-  try {
-    const { dstAsked, ...stored } = JSON.parse(snapshot.body) as Body;
+  return decoded(snapshot.id, "a schedule", () => {
+    const { dstAsked, ...stored } = withFields(JSON.parse(snapshot.body) as Body, BODY_FIELDS);
+    withFields(stored.rule, { kind: "string" });
+    withFields(stored.exclude, { dates: "array", calendars: "array" });
+    withFields(stored.job, JOB_FIELDS);
     const spec = dstAsked === undefined ? stored : { ...stored, dst: dstAsked };
-    const head = JSON.parse(snapshot.head) as Head;
+    const head = withFields(JSON.parse(snapshot.head) as Head, HEAD_FIELDS);
     return { spec, ...head };
-  } catch {
-    const message = `${snapshot.id} does not hold a schedule`;
-    throw new Fault("schedule.decode", "corrupt", { message });
-  }
+  });
 }
+
+const BODY_FIELDS: FieldTypes = {
+  timezone: "string",
+  startAtMs: "number?",
+  endAtMs: "number?",
+  jitterMs: "number",
+  overlap: "string",
+  misfire: "object",
+  dst: "object",
+  flow: "object?",
+};
+const JOB_FIELDS: FieldTypes = {
+  name: "string",
+  queue: "string",
+  payload: "string",
+  retry: "object",
+  sla: "object",
+  tags: "array",
+  retention: "object",
+};
+const HEAD_FIELDS: FieldTypes = {
+  createdAtMs: "number",
+  state: "string",
+  decidedToMs: "number",
+  fired: "number",
+  last: "object?",
+  open: "array",
+  waiting: "array",
+};
 
 /** Writes the part of a schedule that changes with every fire. */
 export function encodeSchedule(schedule: ScheduleState): Stored {

@@ -86,6 +86,7 @@ export class Secrets {
   }
 
   async #addressText(source: AddressSource): Promise<string> {
+    if (source.kind === "locked") throw new SecretMissingError(source.problem);
     return source.kind === "plain" ? this.keep(source.url) : await this.read(source);
   }
 
@@ -131,6 +132,7 @@ function placeOf(source: AddressSource): string {
     case "file":
       return `the file ${source.path}`;
     case "plain":
+    case "locked":
       return "the address";
   }
 }

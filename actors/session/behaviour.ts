@@ -14,7 +14,6 @@
  * @module
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import {
   type Draft,
@@ -22,6 +21,7 @@ import {
   passiveIndexing,
   type Snapshot,
 } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 
 /** The provider's information about a user. */
 export interface SessionFacts {
@@ -119,18 +119,18 @@ export function draftOfSession(
 
 /** Reads a session's snapshot; throws a `corrupt` fault. */
 export function decodeSession({ id, head, body }: Snapshot): SessionState {
-  try {
-    const { endsAtMs, confirmedAtMs, checkAtMs, checkingUntilMs } = JSON.parse(head);
-    const { subject, name, groups, sealed } = JSON.parse(body);
-    const sound = [subject, name, sealed].every((one) => typeof one === "string") &&
-      [endsAtMs, confirmedAtMs, checkAtMs].every((one) => typeof one === "number") &&
-      Array.isArray(groups);
+  return decoded(id, "a session", () => {
+    const { endsAtMs, confirmedAtMs, checkAtMs, checkingUntilMs } = withFields(
+      JSON.parse(head),
+      { endsAtMs: "number", confirmedAtMs: "number", checkAtMs: "number" },
+    );
+    const { subject, name, groups, sealed } = withFields(
+      JSON.parse(body),
+      { subject: "string", name: "string", groups: "array", sealed: "string" },
+    );
     const facts = { subject, name, groups, sealed };
-    if (sound) return { facts, endsAtMs, confirmedAtMs, checkAtMs, checkingUntilMs };
-  } catch {
-    // Reported below, like all invalid data.
-  }
-  throw new Fault("session.decode", "corrupt", { message: `${id} does not hold a session` });
+    return { facts, endsAtMs, confirmedAtMs, checkAtMs, checkingUntilMs };
+  });
 }
 
 function answer(

@@ -15,9 +15,10 @@
  * @module
  */
 import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
-import { Fault, unreachable } from "../../runtime/fault.ts";
+import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { KeyHolder } from "./dedup_rule.ts";
@@ -118,11 +119,12 @@ export function draftOfUniqueKey(id: ActorId, nowMs: number): Omit<Draft, "shard
 
 /** Reads a unique key's snapshot; throws a `corrupt` fault. */
 export function decodeUniqueKey({ id, head }: Snapshot): UniqueKeyState {
-  try {
-    return JSON.parse(head) as UniqueKeyState;
-  } catch {
-    throw new Fault("unique.decode", "corrupt", { message: `${id} does not hold a unique key` });
-  }
+  return decoded(id, "a unique key", () => {
+    const state = JSON.parse(head) as UniqueKeyState;
+    withFields(state, { lookAtMs: "number?", forgottenAtMs: "number?" });
+    if (state.holder !== null) withFields(state.holder, { jobId: "string", dueAtMs: "number" });
+    return state;
+  });
 }
 
 function receive(

@@ -9,6 +9,8 @@
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeSettings, SETTINGS_KIND } from "../alert/settings/behaviour.ts";
 import { API_KEY_KIND, decodeApiKey } from "../api_key/behaviour.ts";
+import { CALENDAR_KIND, decodeCalendar } from "../calendar/behaviour.ts";
+import { isDate } from "../calendar/state.ts";
 import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
@@ -18,6 +20,8 @@ import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { recurrenceOf, type RecurrenceSpec } from "../schedule/recurrence/recurrence.ts";
 import { jobsOf } from "../schedule/run/run.ts";
 import type { ScheduleSpec } from "../schedule/spec.ts";
+import { keyIdOf, keyIdsOfWebhook } from "../secret/sealed.ts";
+import { decodeWebhook, WEBHOOK_KIND } from "../webhook/codec.ts";
 
 /** One row of the table. Each test tells whether its argument uses the feature. */
 export interface Feature {
@@ -133,6 +137,23 @@ const TABLE = {
     since: "0.3.0",
     title: "a startAt or endAt in an hour that the clock skips",
     schedule: ({ startLocalMs, endLocalMs }) => (startLocalMs ?? endLocalMs) !== undefined,
+  },
+  "early-years": {
+    since: "0.3.0",
+    title: "a calendar with a year below 100, which keeps that version from starting",
+    stored: { [CALENDAR_KIND]: (snapshot) => !decodeCalendar(snapshot).dates.every(isDate) },
+  },
+  "encryption": {
+    since: "0.3.0",
+    title: "encrypted secrets, which security.encryption.decrypt turns back",
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).channels.some(({ url }) => keyIdOf(url) !== null),
+      [WEBHOOK_KIND]: (snapshot) => {
+        const { spec, deletedAtMs } = decodeWebhook(snapshot);
+        return deletedAtMs === null && keyIdsOfWebhook(spec).some((id) => id !== null);
+      },
+    },
   },
 } as const satisfies Record<string, Feature>;
 

@@ -54,6 +54,7 @@ export function webhookBehaviour(
     decode: decodeWebhook,
     encode: encodeWebhook,
     receive: (state, message, context) => {
+      if (message.kind === "reseal") return resealed(state, message);
       if (state.deletedAtMs !== null) return revived(state, message, context);
       const step = receive(state, message, { context, pauseAfterMs: options.pauseAfterMs });
       const event = alertOf({ before: state, after: step.state }, context);
@@ -67,7 +68,7 @@ export function webhookBehaviour(
 
 function receive(
   state: WebhookState,
-  message: WebhookMessage,
+  message: Exclude<WebhookMessage, { readonly kind: "reseal" }>,
   { context, pauseAfterMs }: {
     readonly context: ReducerContext;
     readonly pauseAfterMs: number;
@@ -134,6 +135,15 @@ function put(state: WebhookState, { secret, ...terms }: WebhookTerms, nowMs: num
   // Another address may be well: it need not wait for what the last one did.
   const changes = { spec, tries: 0, failingSinceMs: null };
   return { ...done(turned(state, changes, nowMs)), carries: { body } };
+}
+
+/** Also of a deleted webhook, which keeps its secret until it is swept. Sending is not disturbed. */
+function resealed(
+  state: WebhookState,
+  { from, to }: Extract<WebhookMessage, { readonly kind: "reseal" }>,
+): WebhookStep {
+  if (encodeSpec(from) !== encodeSpec(state.spec)) return { state, reply: MISSING, effects: [] };
+  return { ...done({ ...state, spec: to }), carries: { body: encodeSpec(to) } };
 }
 
 /** What is under way counts no more (webhook.WH3); with `nowMs`, what waits is sent at once. */

@@ -5,17 +5,17 @@
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
-import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { type Draft, passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
-import { keptEventId, webhookActorId } from "./ids.ts";
+import { type Content, decoded, withFields } from "../../runtime/unreadable.ts";
+import { keptEventId, webhookActorId, webhookNameOf } from "./ids.ts";
 import type { WebhookEvent } from "./event.ts";
 import { EVENTS_KEPT_MS, WEBHOOK_KEPT_MS, type WebhookSpec, type WebhookState } from "./state.ts";
 
 /** `Snapshot.kind` of a webhook. */
 export const WEBHOOK_KIND = "webhook";
 /** `Snapshot.kind` of an event that one keeps. */
-const KEPT_EVENT_KIND = "webhook-event";
+export const KEPT_EVENT_KIND = "webhook-event";
 /** The label of every webhook, deleted ones included: nodes find them by it. */
 export const LABEL_WEBHOOK = "kept=webhook";
 
@@ -78,16 +78,30 @@ export function encodeSpec(spec: WebhookSpec): string {
 
 /** Reads a webhook's snapshot; throws a `corrupt` fault. */
 export function decodeWebhook({ id, head, body, createdAtMs }: Snapshot): WebhookState {
-  try {
+  return decoded(id, "a webhook", () => {
     const spec = JSON.parse(body) as WebhookSpec;
+    withFields(spec, { name: "string", url: "string", batch: "number", secret: "object" });
+    withFields(spec.filter, { states: "array", queues: "array", names: "array", tags: "array" });
     const rest = JSON.parse(head) as Omit<WebhookState, "spec" | "createdAtMs">;
-    if (typeof spec.url === "string" && Number.isInteger(rest.cursor)) {
-      return { ...rest, spec, createdAtMs };
-    }
-  } catch {
-    // Told below, as whatever else it may be.
-  }
-  throw new Fault("webhook.decode", "corrupt", { message: `${id} does not hold a webhook` });
+    withFields(rest, { next: "number", cursor: "number", ahead: "array", turn: "number" });
+    return { ...rest, spec, createdAtMs };
+  });
+}
+
+/** The record of a webhook that is deleted at `nowMs`; a new one of its name numbers its events from `next`. */
+export function deletedWebhook(
+  id: ActorId,
+  { next, nowMs }: { readonly next: number; readonly nowMs: number },
+): Content {
+  const spec: WebhookSpec = {
+    name: webhookNameOf(id),
+    url: "",
+    description: null,
+    filter: { states: [], queues: [], names: [], tags: [], progress: false },
+    batch: 1,
+    secret: { kind: "text", text: "" },
+  };
+  return draftOfWebhook({ ...newWebhook(spec, nowMs), next, cursor: next, deletedAtMs: nowMs });
 }
 
 /** What is inserted for `event`, which `webhook` counts as `sequence`. */
@@ -111,9 +125,12 @@ export function draftOfEvent(
 
 /** The event that a snapshot holds; throws a `corrupt` fault. */
 export function decodeEvent({ id, body }: Snapshot): WebhookEvent {
-  try {
-    return JSON.parse(body) as WebhookEvent;
-  } catch {
-    throw new Fault("webhook.event", "corrupt", { message: `${id} does not hold an event` });
-  }
+  return decoded(id, "an event", () => checkedEvent(JSON.parse(body)));
+}
+
+/** Returns `event`; throws if it is none. */
+export function checkedEvent(event: WebhookEvent): WebhookEvent {
+  withFields(event, { id: "string", atMs: "number" });
+  withFields(event.job, { id: "string", state: "string", runAtMs: "number" });
+  return event;
 }

@@ -34,3 +34,8 @@ export function webhookEventId(
 export function isWebhookId(id: string): boolean {
   return id.includes(EVENT_MARK) || WEBHOOK_ID.test(id);
 }
+
+/** The name of the webhook with this id. */
+export function webhookNameOf(id: ActorId): string {
+  return id.slice(0, -WEBHOOK_SUFFIX.length);
+}

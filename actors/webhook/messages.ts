@@ -36,6 +36,8 @@ export type WebhookMessage =
   | DeliveryResult
   /** Other settings; a secret of null: it stays. */
   | { readonly kind: "put"; readonly spec: WebhookTerms }
+  /** The same settings with their secrets in another form, if it still has those of `from`. */
+  | { readonly kind: "reseal"; readonly from: WebhookSpec; readonly to: WebhookSpec }
   | { readonly kind: "pause" }
   | { readonly kind: "resume" }
   /** Goes on with the event of this number, back or ahead. */
@@ -50,7 +52,7 @@ export type WebhookTerms = Omit<WebhookSpec, "name" | "secret"> & {
 /** What it answers. */
 export type WebhookReply =
   | { readonly kind: "done" }
-  /** It was deleted. */
+  /** It was deleted, or has other settings than a `reseal` names. */
   | { readonly kind: "missing" };
 
 /** What it asks of the world: send these events, then answer with `sent`. */

@@ -8,15 +8,22 @@
  */
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
+import { withFields } from "../../runtime/unreadable.ts";
 import { draftOfEntry, type Outbox, type OutboxRoute } from "../outbox/outbox.ts";
 import { AT_ONCE } from "../outbox/timing.ts";
-import { WEBHOOK_KIND } from "./codec.ts";
+import { checkedEvent, WEBHOOK_KIND } from "./codec.ts";
 import type { WebhookEvent } from "./event.ts";
 import { webhookActorId } from "./ids.ts";
 import type { WebhookMessage } from "./messages.ts";
 
 /** How events on their way are stored. */
-export const WEBHOOK_OUTBOX: Outbox = { kind: "news", title: "news", timing: AT_ONCE };
+export const WEBHOOK_OUTBOX: Outbox = {
+  kind: "news",
+  title: "news",
+  timing: AT_ONCE,
+  check: (entry) =>
+    checkedEvent(withFields(entry as WebhookOutboxEntry, { to: "array", after: "string?" }).news),
+};
 
 /** What is to be told to whom. */
 export interface WebhookOutboxEntry {

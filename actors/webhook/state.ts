@@ -6,7 +6,10 @@ import type { SecretSource } from "../secret/source.ts";
 import type { WebhookFilter } from "./filter.ts";
 
 /** What deliveries are signed with: where it is to be had, or the text itself. */
-export type WebhookSecret = SecretSource | { readonly kind: "text"; readonly text: string };
+export type WebhookSecret = SecretSource | {
+  readonly kind: "text" | "sealed";
+  readonly text: string;
+};
 
 /** What users set. */
 export interface WebhookSpec {

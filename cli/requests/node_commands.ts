@@ -45,6 +45,16 @@ export const NODE_COMMANDS: Commands = {
       show: ({ id, state }) => `${id}  ${state}`,
     }),
   },
+  "delete-unreadable": {
+    takes: "ID",
+    summary: "delete a stored record that can't be read, as the doctor or the log names it",
+    examples: ["delete-unreadable holidays@calendar"],
+    request: ([id = ""]) => ({
+      method: "DELETE",
+      path: `/unreadable/${encodeURIComponent(id)}`,
+      show: () => "",
+    }),
+  },
   "handlers": {
     summary: "list the handlers that the asked node has loaded, and what is wrong with its files",
     examples: ["handlers"],

@@ -8,6 +8,7 @@
 import { type AlertChannel, secretOfChannel } from "../../actors/alert/channel.ts";
 import type { StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { mailbox, PAGERDUTY_URL } from "../../config/alerts/channels.ts";
+import { keyIdOf } from "../../actors/secret/sealed.ts";
 import { z } from "../../deps.ts";
 import type { FailedDelivery } from "../../services/alerts/delivery_errors.ts";
 import { iso } from "../schemas/moment.ts";
@@ -67,6 +68,9 @@ export function channelToStore(
 ): Checked<StoredChannel> {
   const { type } = asked;
   const kept = before?.type === type ? before : undefined;
+  if (kept !== undefined && asked.url === undefined && keyIdOf(kept.url) !== null) {
+    return refused("url", "must be given again: this node has no key to decrypt the stored one");
+  }
   const url = asked.url ?? kept?.url ?? (type === "pagerduty" ? PAGERDUTY_URL : undefined);
   if (url === undefined) return refused("url", "is required");
   const wrong = (type === "alertmanager" ? url.split(/\s+/) : [url])

@@ -62,6 +62,9 @@ export class InternalClient {
       const text = await response.text();
       if (response.status === 404 && orNull) return null;
       if (!response.ok) throw refused(text);
+      if (response.status === 204) {
+        throw documentError("its record could not be read, and was deleted");
+      }
       this.#readBytes += text.length + scanJson(text).values * VALUE_BYTES;
       // A change that was made is always reported.
       if (ask.method === "GET") this.#checkReadBytes();

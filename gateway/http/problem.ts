@@ -32,6 +32,7 @@ export const PROBLEM_KINDS = {
   "too-many-waiting": [429, "Too many jobs wait"],
   "storage-full": [429, "The namespace's storage is full"],
   "internal": [500, "An unexpected error occurred"],
+  "unreadable-record": [500, "A stored record can't be read"],
   "overloaded": [503, "Too much is under way"],
   "unavailable": [503, "The store cannot take this now"],
   "no-issuer-keys": [503, "Tokens cannot be checked now"],

@@ -7,6 +7,7 @@
 import { type RefusalReason, Refused, type Unanswered } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
+import { UnreadableRecord } from "../../runtime/unreadable.ts";
 import { faultProblem, Problem, type ProblemKind } from "./problem.ts";
 
 /** Told of failures that nobody expected. */
@@ -16,6 +17,7 @@ const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted">, ProblemKin
   "too-many-waiting": "too-many-waiting",
   "storage-full": "storage-full",
   "older-nodes": "conflict",
+  "no-key": "conflict",
   "busy": "overloaded",
 };
 
@@ -25,6 +27,10 @@ export function failureProblem(
   { where, unexpected }: { readonly where: string; readonly unexpected: Unexpected },
 ): Problem {
   if (error instanceof Refused) return refusedProblem(error);
+  if (error instanceof UnreadableRecord) {
+    unexpected(error, where);
+    return unreadableProblem(error.id);
+  }
   if (error instanceof Fault) {
     if (!error.retryable) unexpected(error, where);
     return faultProblem(error);
@@ -54,11 +60,20 @@ export function unmetProblem(outcome: Unmet, thing: string, id: string): Problem
       const { why, state } = outcome;
       return new Problem("conflict", why, state === undefined ? {} : { members: { state } });
     }
+    case "unreadable-record":
+      return unreadableProblem(outcome.actor);
     case "busy":
       return new Problem("overloaded", `the ${thing} takes no messages now; nothing happened`);
     case "unknown":
       return new Problem("unknown-outcome", `unknown: it may still happen; look at the ${thing}`);
   }
+}
+
+function unreadableProblem(record: string): Problem {
+  const detail =
+    `the stored record ${record} can't be read: it is damaged, or of a newer version. ` +
+    `Replace it, or delete it with DELETE /unreadable/${encodeURIComponent(record)}`;
+  return new Problem("unreadable-record", detail, { members: { record } });
 }
 
 /** The refusal of an id that no `thing` has. */

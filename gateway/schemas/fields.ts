@@ -7,6 +7,7 @@
  */
 import type { Expiry } from "../../actors/job/spec.ts";
 import { JOB_STATES } from "../../actors/job/messages.ts";
+import { isDate } from "../../actors/calendar/state.ts";
 import { z } from "../../deps.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import { ID_CHARS_MAX, isActorId } from "../../runtime/ids.ts";
@@ -53,8 +54,13 @@ export const instant = z.string(INSTANT_RULE).transform((text, context) => {
   return z.NEVER;
 }).meta({ id: "Instant", format: "date-time", description: "ISO 8601 with a zone, 1970 to 2199." });
 
+const DATE_RULE = "must be an existing date like 2027-12-25";
+
 /** A day: 2027-12-25. */
-export const localDate = z.iso.date("must be an existing date like 2027-12-25");
+export const localDate = z.iso.date(DATE_RULE).refine(isDate, {
+  message: DATE_RULE,
+  when: ({ issues }) => issues.length === 0,
+});
 
 /** A span of time from `minMs` to `maxMs`: a number or text in, ms out; `about`: what it is, for people. */
 export function duration({ minMs = 0, maxMs = DURATION_MS_MAX, about = "" } = {}) {

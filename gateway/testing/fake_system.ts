@@ -59,6 +59,11 @@ export class FakeSystem implements ActorSystem {
     this.nowMs = nowMs;
   }
 
+  /** All its records count as readable. */
+  repair(id: ActorId): Promise<"readable" | "missing"> {
+    return Promise.resolve(this.#snapshots.has(id) ? "readable" : "missing");
+  }
+
   /** The system's time; whoever waits lets it pass at once. */
   get clock(): Pick<Clock, "wallMs" | "after"> {
     return {

@@ -81,6 +81,7 @@ export function webhookView(state: WebhookState): z.input<typeof webhookResponse
 function placeOf(secret: WebhookSecret): string {
   switch (secret.kind) {
     case "text":
+    case "sealed":
       return "stored";
     case "env":
       return `env:${secret.name}`;

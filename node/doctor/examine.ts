@@ -4,12 +4,16 @@
  */
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
 import { platformProblem } from "../platform.ts";
+import type { Config } from "../../config/schema.ts";
+import { openConfiguredStore } from "../store_retry.ts";
 import { checkCredentials } from "./credentials.ts";
 import { checkDisk } from "./disk.ts";
 import { checkEgress } from "./egress.ts";
-import { about, error, type Finding, NO_STORE, ok, warning } from "./finding.ts";
+import { checkEncryptionKeys, checkStoredSecrets } from "./encryption.ts";
+import { about, error, type Finding, type Findings, NO_STORE, ok, warning } from "./finding.ts";
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
+import { checkRecords } from "./records.ts";
 import { checkRedis } from "./redis.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
@@ -40,6 +44,7 @@ export async function* examine(
   );
   yield* store;
   yield* about("security", checkCredentials(config, env));
+  yield* about("security.encryption", checkEncryptionKeys(config, env));
   yield* about("node.http", checkApi(config));
   yield* about("security.curve", checkPeer(config));
   const { publicUrl } = config.node.hosts;
@@ -47,12 +52,35 @@ export async function* examine(
   yield* about("machine", checkLimits(config, limits));
   yield* about("machine", checkEnvironment(config, env));
   yield* about("egress", checkEgress(config, env));
-  if (rollback === false) return;
   const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);
-  if (version === undefined) {
-    return yield error("rollback", `the version must be ${EARLIER_VERSIONS.join(" or ")}`);
+  if (rollback !== false && version === undefined) {
+    yield error("rollback", `the version must be ${EARLIER_VERSIONS.join(" or ")}`);
   }
   // Opening a store that doesn't exist would create it.
-  if (store.includes(NO_STORE)) yield error("rollback", "there is no store: is store.url right?");
-  else yield* about("rollback", checkRollback(config, version));
+  if (store.includes(NO_STORE)) {
+    if (rollback) yield error("rollback", "there is no store: is store.url right?");
+  } else if (version !== undefined) yield* about("rollback", checkContent(config, env, version));
+  else if (canOpen(store)) yield* about("records", checkContent(config, env));
+}
+
+/** By the findings about a store: it is intact, fits the configuration, and no node holds its file. */
+function canOpen(findings: readonly Finding[]): boolean {
+  return findings.some(({ level, subject }) => level === "ok" && subject === "store") &&
+    findings.every(({ level }) => level !== "error");
+}
+
+/** Reads the store's records; with a `version`, also for what stands in the way back to it. */
+async function* checkContent(
+  config: Config,
+  env: ConfigSources["env"],
+  version?: string,
+): Findings {
+  const store = await openConfiguredStore({ config, log: () => {} }, undefined);
+  try {
+    yield* checkRecords(store);
+    yield* checkStoredSecrets(store, config, env);
+    if (version !== undefined) yield* checkRollback(store, version);
+  } finally {
+    await store.close();
+  }
 }

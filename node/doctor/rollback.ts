@@ -9,11 +9,12 @@ import { JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import { STORED_KINDS } from "../../actors/stored_kinds.ts";
 import { type Feature, FEATURES, scheduleUses } from "../../actors/versions/features.ts";
 import { isOlder } from "../../actors/versions/version_gate.ts";
-import type { Config } from "../../config/schema.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import { openConfiguredStore } from "../store_retry.ts";
+import type { Store } from "../../runtime/store/port.ts";
+import { faultOf } from "../../runtime/unreadable.ts";
 import { everyActor } from "./every_actor.ts";
 import { error, type Findings, ok } from "./finding.ts";
 
@@ -28,33 +29,29 @@ const ADVICE: Readonly<Record<string, string>> = {
   [FLOW_KIND]: "let these flows end, or cancel them",
   [SCHEDULE_KIND]: "replace or delete these schedules",
   [QUEUE_KIND]: "remove that setting from these queues",
-  [SETTINGS_KIND]: "move these alert settings to cluster.json",
+  [SETTINGS_KIND]: "change or delete those alert rules and channels",
   [API_KEY_KIND]: "move these keys to security.keys, without which that version is open to all",
 };
 
 /** Reads the whole store, which must exist. */
-export async function* checkRollback(config: Config, version: string): Findings {
+export async function* checkRollback(store: Store, version: string): Findings {
   const features = Object.values(FEATURES).filter(({ since }) => isOlder(version, since));
   const kinds = features.flatMap(({ stored = {} }) => Object.keys(stored));
-  const store = await openConfiguredStore({ config, log: () => {} }, undefined);
-  try {
-    for (const kind of new Set([JOB_KIND, FLOW_KIND, SCHEDULE_KIND, QUEUE_KIND, ...kinds])) {
-      const [shown, titles] = [[] as string[], new Set<string>()];
-      let [all, found] = [0, 0];
-      for await (const snapshot of everyActor(store, kind)) {
-        all++;
-        const used = featuresIn(snapshot, features);
-        for (const { title } of used) titles.add(title);
-        if (used.length > 0 && ++found <= IDS_SHOWN) shown.push(snapshot.id);
-      }
-      const advice = ADVICE[kind] ?? `replace or delete each ${kind}`;
-      const problem = `${version} does not know ${[...titles].join(", nor ")}`;
-      if (found > 0) {
-        yield error("rollback", `${problem}; ${advice} (${found}): ${shown.join(", ")}`);
-      } else yield ok("rollback", `no ${kind} of ${all} is in the way of ${version}`);
+  for (const kind of new Set([JOB_KIND, FLOW_KIND, SCHEDULE_KIND, QUEUE_KIND, ...kinds])) {
+    const [shown, titles] = [[] as string[], new Set<string>()];
+    let [all, found] = [0, 0];
+    for await (const snapshot of everyActor(store, kind)) {
+      all++;
+      // What can't be read is named by another check.
+      const used = faultOf(STORED_KINDS, snapshot) === null ? featuresIn(snapshot, features) : [];
+      for (const { title } of used) titles.add(title);
+      if (used.length > 0 && ++found <= IDS_SHOWN) shown.push(snapshot.id);
     }
-  } finally {
-    await store.close();
+    const advice = ADVICE[kind] ?? `replace or delete each ${kind}`;
+    const problem = `${version} does not know ${[...titles].join(", nor ")}`;
+    if (found > 0) {
+      yield error("rollback", `${problem}; ${advice} (${found}): ${shown.join(", ")}`);
+    } else yield ok("rollback", `no ${kind} of ${all} is in the way of ${version}`);
   }
 }
 

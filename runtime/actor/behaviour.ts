@@ -84,7 +84,7 @@ export interface Reindexing<Message> {
 export interface Behaviour<State, Message, Reply, Effect> {
   /** As stored in `Snapshot.kind`. */
   readonly kind: string;
-  /** Reads a snapshot; throws when it cannot be read (supervision quarantines the actor). */
+  /** Reads a snapshot; throws an `UnreadableRecord` when it cannot be read. */
   decode(snapshot: Snapshot): State;
   /** Writes a state. */
   encode(state: State): Stored;
@@ -122,8 +122,8 @@ export type AskOutcome<Reply> =
   | { readonly kind: "busy" }
   /** No certain answer in time: the message may have been, or may still be handled. */
   | { readonly kind: "deadline" }
-  /** The actor crashed on the message; supervision has it. */
-  | { readonly kind: "crashed" };
+  /** The actor crashed on the message; supervision has it. `unreadable`: the actor, if its record can't be read. */
+  | { readonly kind: "crashed"; readonly unreadable?: ActorId };
 
 /** A typed handle on one actor, wherever it lives. */
 export interface ActorRef<Message, Reply> {

@@ -2,6 +2,7 @@
  * Envelope: a message on its way to one actor, and the callback for its outcome.
  * @module
  */
+import type { ActorId } from "../ids.ts";
 import type { Snapshot } from "../snapshot.ts";
 import type { MessagePriority } from "./mailbox.ts";
 
@@ -14,7 +15,8 @@ export type MessageOutcome<Reply> =
   | { readonly kind: "busy" }
   /** The shard was lost during the commit: the message may have been handled, but its effects were not performed. */
   | { readonly kind: "unknown" }
-  | { readonly kind: "crashed" };
+  /** `unreadable`: the actor, if its record can't be read; then nothing happened. */
+  | { readonly kind: "crashed"; readonly unreadable?: ActorId };
 
 /** A message with its priority and the callback for its outcome. */
 export interface Envelope<Message, Reply> {

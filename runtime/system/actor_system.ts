@@ -7,7 +7,8 @@
 import type { ActorRef } from "../actor/behaviour.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { ReadOptions, Store } from "../store/port.ts";
+import type { FindQuery, ReadOptions, Store } from "../store/port.ts";
+import type { Content, ReadablePage } from "../unreadable.ts";
 
 /** The outcome of a creation. */
 export type CreateOutcome =
@@ -29,8 +30,11 @@ export interface ShardView {
 }
 
 /** See the module's header. Methods that reach the store reject with `Fault` (see its codes). */
-export interface ActorSystem
-  extends Pick<Store, "find" | "tallies" | "labelCounts" | "journal" | "sweep"> {
+export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "journal" | "sweep"> {
+  /** One page of a search. Unless it is `indexOnly`, records that can't be read are listed apart. */
+  find(query: FindQuery): Promise<ReadablePage>;
+  /** Replaces a record that can't be read by `content`, or deletes it. Returns what was committed, or why nothing was. */
+  repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing">;
   /** Inserts an actor; once that is durable, it is woken at its time. */
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome>;
   /** A handle on an actor of `kind`; nothing is loaded yet. */

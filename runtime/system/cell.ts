@@ -71,11 +71,24 @@ export class Cell<State, Message, Reply, Effect> {
     try {
       this.#state = state as State ?? this.behaviour.decode(snapshot);
     } catch (error) {
+      if (error instanceof Fault && error.code === "corrupt") {
+        return this.#unreadable(snapshot, error);
+      }
       return this.#crashed(undefined, error);
     }
     this.#snapshot = snapshot;
     this.#status = "ready";
     this.#run();
+  }
+
+  /** Reading it again would not help. It is not quarantined, so that a replacement is used at once. */
+  #unreadable(snapshot: Snapshot, error: Fault): void {
+    this.#status = "resting";
+    this.host.unreadable(snapshot, error, (deleted) => {
+      if (this.#status !== "resting") return;
+      if (deleted) this.#reload();
+      else this.#dismiss({ kind: "crashed", unreadable: this.id }, null);
+    });
   }
 
   /** There is no such actor; but messages that came during the read may follow an insert that it was too early to see. */
@@ -165,6 +178,12 @@ export class Cell<State, Message, Reply, Effect> {
     let stored: Stored;
     try {
       stored = this.behaviour.encode(step.state);
+      const before = this.#snapshot as Snapshot;
+      const body = step.carries?.body;
+      // Decoding a cached kind is expensive, and its body is the large part.
+      if (body !== undefined || !this.behaviour.cached) {
+        this.host.assertReadable(before, stored, body);
+      }
     } catch (error) {
       return this.#crashed(envelope, error);
     }

@@ -2,7 +2,7 @@
  * CellHost: what a {@link Cell} needs of its node.
  * @module
  */
-import type { ReducerContext } from "../actor/behaviour.ts";
+import type { ReducerContext, Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { Fault } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
@@ -53,6 +53,10 @@ export interface CellHost<Effect> {
   ): void;
   /** The actor crashed, and supervision decided. */
   crashed(id: ActorId, crash: { directive: Directive; error: unknown }): void;
+  /** The actor's record can't be read. `done` is called once, later, and told whether the record was deleted. */
+  unreadable(snapshot: Snapshot, error: unknown, done: (deleted: boolean) => void): void;
+  /** Throws if `before` could not be read back with these changes. */
+  assertReadable(before: Snapshot, stored: Stored, body: string | undefined): void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `commitOwed` when a provisional step must be committed (actor.B4). */

@@ -32,6 +32,7 @@ import type { DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import { Cell } from "./cell.ts";
 import type { CellHost, HostedCell } from "./cell_host.ts";
+import type { UnreadableRecords } from "./unreadable_records.ts";
 import { DeferredActions } from "../deferred_actions.ts";
 import { SnapshotLoader } from "./activation/snapshot_loader.ts";
 
@@ -43,6 +44,7 @@ export interface DirectoryOptions {
   readonly claimant: Claimant;
   readonly ownership: ShardOwnership;
   readonly deadLetters: DeadLetters;
+  readonly unreadable: Pick<UnreadableRecords, "setAside" | "assertReadable">;
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
@@ -162,7 +164,7 @@ export class Directory {
   }
 
   #host<Effect>(perform: Perform<Effect>): CellHost<Effect> {
-    const { clock, ownership, commits, moved, inserted } = this.#options;
+    const { clock, ownership, commits, moved, inserted, unreadable } = this.#options;
     return {
       clock,
       epochOf: (shard) => ownership.epochOf(shard),
@@ -176,6 +178,8 @@ export class Directory {
       perform,
       deadLetter: (id, letter) => this.#deadLetter(id, letter),
       crashed: (id, crash) => this.#crashed(id, crash),
+      unreadable: (snapshot, error, done) => void unreadable.setAside(snapshot, error).then(done),
+      assertReadable: (before, stored, body) => unreadable.assertReadable(before, stored, body),
       left: (cell, idle) => {
         if (idle) this.loader.idle.keep(idle);
         this.#left(cell);

@@ -40,6 +40,7 @@ async function setup() {
     claimant: claimantOf("a1"),
     ownership,
     deadLetters,
+    unreadable: { setAside: () => Promise.resolve(false), assertReadable: () => {} },
     chance: () => 0.25,
     isAlive: () => false,
     mayBeProvisional: () => true,

@@ -30,6 +30,8 @@ import { Inserter } from "./activation/inserter.ts";
 import { MessageRouter } from "./message_router.ts";
 import type { ActorSystem, CreateOutcome, Readiness, ShardView } from "./actor_system.ts";
 import { StoreHealth } from "./store_health.ts";
+import type { Content, ReadablePage, StoredKinds } from "../unreadable.ts";
+import { UnreadableRecords } from "./unreadable_records.ts";
 import { Sweeper } from "./sweeper.ts";
 import { WakeMessages } from "../wakeups/wake_messages.ts";
 
@@ -46,7 +48,9 @@ export interface SystemOptions {
   readonly remoteNodes?: RemoteNodes | undefined;
   /** How many wake-ups are held in memory; by default as in limits.ts. */
   readonly window?: WindowBounds | undefined;
-  /** Supervision has stopped an actor for a while. */
+  /** How records are read outside their actors; absent: searches and commits don't check them. */
+  readonly kinds?: StoredKinds;
+  /** Supervision has stopped an actor for a while, or its record can't be read. */
   readonly actorQuarantined?: ((id: ActorId, error: unknown) => void) | undefined;
   /** The store's present fault; null: none any more. */
   readonly storeHealth?: ((fault: Fault | null) => void) | undefined;
@@ -72,6 +76,7 @@ export class NodeSystem implements ActorSystem {
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
   readonly #adopter: Adopter;
+  readonly #unreadable: UnreadableRecords;
   #notices = 0;
   readonly #wakeMessages: WakeMessages;
   #draining = false;
@@ -84,6 +89,12 @@ export class NodeSystem implements ActorSystem {
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
     this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault));
     this.#ownership = this.#makeOwnership();
+    this.#unreadable = new UnreadableRecords({
+      clock,
+      store,
+      kinds: options.kinds ?? {},
+      report: (snapshot, error) => this.#reportUnreadable(snapshot, error),
+    });
     this.#directory = new Directory({
       clock,
       store,
@@ -91,6 +102,7 @@ export class NodeSystem implements ActorSystem {
       commits: this.#commits,
       ownership: this.#ownership,
       deadLetters: this.deadLetters,
+      unreadable: this.#unreadable,
       chance: options.chance,
       // A node that is alone is the only one that can have run anything since its session began.
       isAlive: (boot) => boot === claimant.boot || elsewhere?.isAlive(boot) === true,
@@ -205,7 +217,17 @@ export class NodeSystem implements ActorSystem {
   }
 
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {
-    return this.#inserter.insert(draft, this.shardOf(draft.id));
+    const shard = this.shardOf(draft.id);
+    try {
+      this.#unreadable.assertInsertable(draft, shard);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    return this.#inserter.insert(draft, shard);
+  }
+
+  repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {
+    return this.#unreadable.repair(id, content);
   }
 
   ref<Message, Reply>(kind: string, id: ActorId): ActorRef<Message, Reply> {
@@ -232,8 +254,9 @@ export class NodeSystem implements ActorSystem {
     return this.#options.store.load(ids, options);
   }
 
-  find(query: FindQuery) {
-    return this.#options.store.find(query);
+  async find(query: FindQuery): Promise<ReadablePage> {
+    const page = await this.#options.store.find(query);
+    return query.indexOnly ? page : this.#unreadable.sorted(page);
   }
 
   readonly labelCounts = (query: LabelsQuery) => this.#options.store.labelCounts(query);
@@ -407,6 +430,15 @@ export class NodeSystem implements ActorSystem {
     const { log, actorQuarantined } = this.#options;
     log("error", "actor crashed", { event: "actor.crashed", actor: id, directive, error });
     if (directive === "stop" || directive === "escalate") actorQuarantined?.(id, error);
+  }
+
+  #reportUnreadable({ id, kind }: Snapshot, error: unknown): void {
+    const { log, actorQuarantined, kinds } = this.#options;
+    const message = kinds?.[kind]?.disposable
+      ? "a stored record can't be read, and is deleted; the node makes a new one"
+      : "a stored record can't be read; replace it, or delete it with orrery delete-unreadable";
+    log("error", message, { event: "record.unreadable", actor: id, kind, error });
+    actorQuarantined?.(id, error);
   }
 
   #logHealth(fault: Fault | null): void {

@@ -62,6 +62,8 @@ export function setup() {
     },
     deadLetter: (_id, { reason }) => void events.push(`letter ${reason}`),
     crashed: (_id, { directive }) => void events.push(directive.kind),
+    unreadable: (_snapshot, _error, done) => done(false),
+    assertReadable: () => {},
     left: () => void events.push("left"),
     commitLater: (cell) => void deferred.push(() => cell.commitOwed()),
     retryLater: (act) => void clock.after(50, act),

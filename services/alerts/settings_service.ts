@@ -24,10 +24,16 @@ import {
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
 import { delay } from "../../runtime/async.ts";
+import { openChannel, sealChannel } from "../../actors/secret/sealed.ts";
+import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import { isNewer, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { type Unanswered, unanswered } from "../refused.ts";
+import type { Sealing } from "../secrets/encryption.ts";
 
 /** How often a node of a cluster reads the settings, and how long all take to know of a change, ms. */
 const REREAD_MS = 1_000;
@@ -45,15 +51,16 @@ export interface AlertSettingsDeps {
   readonly clustered?: boolean;
   /** Reads what notifications need, before stored settings are used. */
   readonly prepare?: () => Promise<void>;
+  /** Absent: secrets are stored as they are. */
+  readonly sealing?: Sealing;
+  readonly log?: Log;
   readonly changed?: () => void;
   /** Rejects for a rule that some node of the cluster is too old for. */
   readonly checkRule?: (rule: AlertRule) => Promise<void>;
 }
 
 /** What became of a change. */
-export type SettingsOutcome = SettingsReply | { readonly kind: "busy" } | {
-  readonly kind: "unknown";
-};
+export type SettingsOutcome = SettingsReply | Unanswered;
 
 const IN_THE_FILE = {
   kind: "refused",
@@ -64,6 +71,7 @@ const IN_THE_FILE = {
 export class AlertSettingsService {
   #stored = NO_SETTINGS;
   #known = { createdAtMs: 0, version: 0 };
+  #unreadableVersion = 0;
   #rules: readonly AlertRule[];
   #channels: Readonly<Record<string, AlertChannel>>;
 
@@ -85,9 +93,10 @@ export class AlertSettingsService {
       : Object.hasOwn(channels, name);
   }
 
-  /** A channel as it was set, with its secrets. */
+  /** A channel as it was set, with its secrets. They are still encrypted if their key is missing. */
   storedChannel(name: string): StoredChannel | undefined {
-    return this.#stored.channels.find((channel) => channel.name === name);
+    const stored = this.#stored.channels.find((channel) => channel.name === name);
+    return stored && this.#opened(stored).channel;
   }
 
   /** The silence of a failure group, while it lasts. */
@@ -101,7 +110,17 @@ export class AlertSettingsService {
     const snapshot = await this.deps.system().read(SETTINGS_ID);
     if (snapshot === undefined) return;
     await this.deps.prepare?.();
-    this.apply(snapshot);
+    if (ifReadable(() => decodeSettings(snapshot))) return this.apply(snapshot);
+    // The rules and channels of the file, and those that were read before, stay in use.
+    if (this.#unreadableVersion === snapshot.version) return;
+    this.#unreadableVersion = snapshot.version;
+    const message = "the stored alert rules and channels can't be read; delete them with " +
+      "orrery delete-unreadable, and set them again";
+    this.deps.log?.("error", message, {
+      event: "record.unreadable",
+      actor: SETTINGS_ID,
+      kind: SETTINGS_KIND,
+    });
   }
 
   /** The same, and in a cluster again and again. */
@@ -115,14 +134,31 @@ export class AlertSettingsService {
   apply(snapshot: Snapshot): void {
     const { createdAtMs, version } = snapshot;
     if (!isNewer(snapshot, this.#known)) return;
-    const { rules, channels } = this.#stored = decodeSettings(snapshot);
+    const { rules } = this.#stored = decodeSettings(snapshot);
     this.#known = { createdAtMs, version };
     this.#rules = [...this.deps.rules, ...rules.filter(({ name }) => !this.isInFile("rule", name))];
-    const usable = channels.map((
-      one,
-    ) => [one.name, channelOfStored(one, this.deps.allowPrivate ?? false)]);
+    this.openChannels();
+  }
+
+  /** Decrypts the stored channels again, as after a change of the keys. */
+  openChannels(): void {
+    const usable = this.#stored.channels.map((stored) => {
+      const { channel, problem } = this.#opened(stored);
+      const usable = channelOfStored(channel, this.deps.allowPrivate ?? false);
+      return [stored.name, problem ? { ...usable, url: { kind: "locked", problem } } : usable];
+    });
     this.#channels = { ...Object.fromEntries(usable), ...this.deps.channels };
     this.deps.changed?.();
+  }
+
+  #opened(stored: StoredChannel): { readonly channel: StoredChannel; readonly problem?: string } {
+    const { sealing } = this.deps;
+    try {
+      return { channel: sealing ? openChannel(stored, sealing.open) : stored };
+    } catch (error) {
+      if (!(error instanceof SecretMissingError)) throw error;
+      return { channel: stored, problem: error.message };
+    }
   }
 
   async putRule(rule: AlertRule): Promise<SettingsOutcome> {
@@ -137,7 +173,11 @@ export class AlertSettingsService {
 
   async putChannel(channel: StoredChannel): Promise<SettingsOutcome> {
     if (this.isInFile("channel", channel.name)) return IN_THE_FILE;
-    return await this.#ask({ kind: "put-channel", channel });
+    const seal = this.deps.sealing?.sealer();
+    return await this.#ask({
+      kind: "put-channel",
+      channel: seal ? sealChannel(channel, seal) : channel,
+    });
   }
 
   async remove(what: "rule" | "channel", name: string): Promise<SettingsOutcome> {
@@ -160,7 +200,9 @@ export class AlertSettingsService {
       await system().create(draftOfSettings(clock.wallMs()));
       outcome = await ref.ask(message);
     }
-    if (outcome.kind !== "replied") return { kind: outcome.kind === "busy" ? "busy" : "unknown" };
+    if (outcome.kind !== "replied") {
+      return outcome.kind === "missing" ? { kind: "unknown" } : unanswered(outcome);
+    }
     this.apply(outcome.snapshot);
     if (clustered && outcome.reply.kind === "done") {
       await delay(SPREAD_MS, { clock });

@@ -7,10 +7,17 @@
  *
  * Invariants: calendars.K1. An update that is older than what is known changes nothing, whatever way it took.
  * calendars.K2. A calendar from a file comes before a stored one of the same name.
+ * calendars.K3. A calendar that can't be read never counts as one that excludes nothing.
  * Bound: `CALENDARS_MAX` stored calendars, about, deleted ones included, and those of the configuration.
  * @module
  */
-import { CALENDAR_KIND, decodeCalendar, LABEL_CALENDAR } from "../../actors/calendar/behaviour.ts";
+import {
+  CALENDAR_KIND,
+  calendarNameOf,
+  decodeCalendar,
+  LABEL_CALENDAR,
+} from "../../actors/calendar/behaviour.ts";
+import { InvalidRuleError } from "../../actors/schedule/recurrence/occurrence.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import { isNewer, type Revision, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -25,6 +32,8 @@ export interface CalendarUpdate extends Revision {
 
 interface Stored extends Omit<CalendarUpdate, "dates"> {
   readonly dates: ReadonlySet<string>;
+  /** Its record can't be read, so its dates are not known. */
+  readonly unreadable?: true;
 }
 
 /** What a commit of a calendar tells. Throws a `corrupt` fault. */
@@ -51,6 +60,11 @@ export class CalendarCache {
       if (!this.#used.has(name)) this.#used.set(name, null);
       return dates.has(date);
     }
+    if (this.#stored.get(name)?.unreadable) { // (calendars.K3)
+      const message = `the calendar ${name} can't be read, so the schedule does not fire ` +
+        "until the calendar is replaced or deleted";
+      throw new InvalidRuleError("exclude.calendars", message);
+    }
     if (!this.#missing.has(name)) this.onMissing(name);
     this.#missing.add(name);
     return false;
@@ -61,9 +75,9 @@ export class CalendarCache {
     return this.#stored.size;
   }
 
-  /** Whether a schedule can go by it. */
+  /** Whether it exists, even if it can't be read. */
   has(name: string): boolean {
-    return this.#datesOf(name) !== undefined;
+    return this.#files.has(name) || this.#stored.get(name)?.deleted === false;
   }
 
   /** Its last date; null: it has none; undefined: there is no such calendar. */
@@ -102,7 +116,8 @@ export class CalendarCache {
 
   /** Takes in what was committed (calendars.K1). */
   apply(update: CalendarUpdate): void {
-    if (!isNewer(update, this.#stored.get(update.name))) return;
+    const known = this.#stored.get(update.name);
+    if (known?.unreadable ? isNewer(known, update) : !isNewer(update, known)) return;
     this.#stored.set(update.name, { ...update, dates: new Set(update.dates) });
     if (!update.deleted) this.#missing.delete(update.name);
   }
@@ -110,13 +125,24 @@ export class CalendarCache {
   /** Reads every calendar from the store, and forgets those that were deleted and are swept. */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
     const gone = new Set(this.#deleted());
-    for await (const page of findPages(system, { kind: CALENDAR_KIND, labels: [LABEL_CALENDAR] })) {
+    const search = { kind: CALENDAR_KIND, labels: [LABEL_CALENDAR] };
+    for await (const page of findPages(system, search, (one) => this.#markUnreadable(one))) {
       for (const update of page.map(calendarUpdateOf)) {
         this.apply(update);
         gone.delete(update.name);
       }
     }
     for (const name of this.#deleted()) if (gone.has(name)) this.#stored.delete(name);
+  }
+
+  #markUnreadable({ id, createdAtMs, version, index }: Snapshot): void {
+    const name = calendarNameOf(id);
+    const known = this.#stored.get(name);
+    if (known !== undefined && isNewer(known, { createdAtMs, version })) return;
+    // Only deleted calendars expire.
+    const deleted = index.expireAtMs !== null;
+    const stored = { name, dates: new Set<string>(), deleted, createdAtMs, version };
+    this.#stored.set(name, deleted ? stored : { ...stored, unreadable: true });
   }
 
   #deleted(): readonly string[] {
@@ -127,6 +153,6 @@ export class CalendarCache {
     const file = this.#files.get(name);
     if (file !== undefined) return file;
     const stored = this.#stored.get(name);
-    return stored?.deleted === false ? stored.dates : undefined;
+    return stored?.deleted === false && !stored.unreadable ? stored.dates : undefined;
   }
 }

@@ -21,7 +21,7 @@ import type { CalendarOutcome, CalendarService, CalendarView } from "./service.t
 
 /** What the service needs of the node. */
 export interface CalendarServiceDeps {
-  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find">;
+  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find" | "repair">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: CalendarCache;
   /** Tells the other nodes. */
@@ -51,14 +51,20 @@ class Calendars implements CalendarService {
 
   async put(name: string, dates: readonly string[]): Promise<CalendarOutcome> {
     const { cache, system, clock } = this.deps;
-    if (isFile(await this.get(name))) return KEPT_IN_A_FILE;
+    if (isFile(cache.get(name))) return KEPT_IN_A_FILE;
     const set = { kind: "set", dates } as const;
     const outcome = await this.#ask(name, set);
+    const draft = draftOfCalendar({ name, dates }, clock.wallMs());
+    if (outcome.kind === "unreadable-record") {
+      // In one commit, so that no schedule finds the calendar missing.
+      const repaired = await system.repair(draft.id, draft);
+      return typeof repaired === "string" ? await this.#ask(name, set) : this.#done(repaired);
+    }
     if (outcome.kind !== "missing") return outcome;
     if (cache.storedCount >= CALENDARS_MAX) {
       return { kind: "refused", why: `there are ${CALENDARS_MAX} calendars: delete one first` };
     }
-    const made = await system.create(draftOfCalendar({ name, dates }, clock.wallMs()));
+    const made = await system.create(draft);
     // Someone else was first: theirs is there to be set now.
     if (made.kind === "exists") return await this.#ask(name, set);
     return this.#done(made.snapshot);

@@ -19,6 +19,7 @@ import { type RangeName, RANGES, stepStartMs } from "../../actors/history/ranges
 import { OTHER, readSeries, type Series } from "../../actors/history/series_table.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { groupBy } from "../../runtime/group_by.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { assertQueueAccess, covers } from "../access/permissions.ts";
 
@@ -78,7 +79,7 @@ export class HistoryService {
       const steps = unread.splice(0, RECORDS_PER_READ);
       const ids = steps.map((step) => recordId(range, history.fromMs + step * history.stepMs));
       for (const [at, snapshot] of (await this.deps.system.readAll(ids)).entries()) {
-        const record = snapshot && decodeRecord(snapshot);
+        const record = snapshot && ifReadable(() => decodeRecord(snapshot));
         const more = deltas.get(ids[at]!)?.filter((delta) => lacks(record, delta)) ?? [];
         const count = counterOf(history, { query, step: steps[at]! });
         for (const { table } of record ? [record, ...more] : more) readSeries(table, count);

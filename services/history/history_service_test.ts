@@ -36,12 +36,12 @@ async function setup() {
       clock,
       system: () => ({
         ref: (kind, id) => system.ref(kind, id),
+        find: (query) => system.find(query),
         shardOf: (id) => system.shardOf(id),
         ownsShardOf: () => boot === "a",
       }),
       store: {
         load: (ids) => store.load(ids),
-        find: (query) => store.find(query),
         apply: async (batch) => {
           const outcomes = await store.apply(batch);
           if (faults.answersLeft-- === 0) {

@@ -27,6 +27,7 @@ import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import { unanswered } from "../refused.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -217,7 +218,11 @@ class Jobs implements JobService {
       limit: JOURNAL_LINES_MAX,
       ...range,
     });
-    return lines.map(({ text }) => decodeStep(text)).map(([name, result]) => ({ name, result }));
+    return lines.map(({ text }) => {
+      // It keeps its place, because pages are counted in steps.
+      const [name, result] = ifReadable(() => decodeStep(text)) ?? ["(unreadable)", "null"];
+      return { name, result };
+    });
   }
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {

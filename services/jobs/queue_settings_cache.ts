@@ -12,6 +12,7 @@
 import {
   decodeQueue,
   LABEL_SETTINGS,
+  pausedQueue,
   QUEUE_KIND,
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
@@ -19,6 +20,7 @@ import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { QueueSettings } from "./service.ts";
 
@@ -41,6 +43,7 @@ export class QueueSettingsCache {
   readonly #settings = new Map<string, QueueSettings>();
   readonly #versions = new Map<string, number>();
   readonly #pausedPatterns = new Set<string>();
+  readonly #unreadable = new Set<string>();
   readonly #listeners = new Set<Listener>();
 
   constructor(
@@ -75,11 +78,17 @@ export class QueueSettingsCache {
     return this.#pausedPatterns.size === 0 ? undefined : patternOver(this.#pausedPatterns, name);
   }
 
+  /** Whether the queue is paused because its stored settings can't be read. */
+  isUnreadable(name: string): boolean {
+    return this.#unreadable.has(name);
+  }
+
   /** Takes in committed settings, unless newer ones are known; listeners hear of them if they are news. */
   apply(settings: QueueSettings, version = 0): void {
     const { name } = settings;
     if (version < (this.#versions.get(name) ?? 0)) return;
     const known = this.settings(name);
+    this.#unreadable.delete(name);
     this.#settings.set(name, settings);
     this.#versions.set(name, version);
     if (sameSettings(known, settings)) return;
@@ -100,8 +109,16 @@ export class QueueSettingsCache {
    * a change was not heard of.
    */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
-    for await (const page of findPages(system, { kind: QUEUE_KIND, labels: [LABEL_SETTINGS] })) {
+    const search = { kind: QUEUE_KIND, labels: [LABEL_SETTINGS] };
+    for await (const page of findPages(system, search, (one) => this.#pause(one))) {
       for (const one of page) this.apply(decodeQueue(one), one.version);
     }
+  }
+
+  /** A queue whose settings can't be read may have been paused or limited, so none of its jobs start. */
+  #pause({ id, version }: Snapshot): void {
+    const settings = pausedQueue(id);
+    this.apply(settings, version);
+    if (this.settings(settings.name) === settings) this.#unreadable.add(settings.name);
   }
 }

@@ -7,6 +7,7 @@ import { decodeLimiter } from "../../actors/limiter/codec.ts";
 import { limiterId } from "../../actors/limiter/ids.ts";
 import { startsWithin } from "../../actors/limiter/rate_window.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import type { QueueSettings, QueueUse } from "./service.ts";
 
 /** Reads it. Cost: O(tallies). */
@@ -20,6 +21,6 @@ export async function readQueueUse(
   const running = (await system.tallies(JOB_KIND)).get(tallyOf(name, "running")) ?? 0;
   if (rate === null) return { running, starts: null };
   const snapshot = await system.read(limiterId(name, null));
-  const gate = snapshot && decodeLimiter(snapshot).gates.get("");
+  const gate = snapshot && ifReadable(() => decodeLimiter(snapshot))?.gates.get("");
   return { running, starts: gate === undefined ? 0 : startsWithin(gate.window, rate, nowMs) };
 }

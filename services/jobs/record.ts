@@ -65,6 +65,10 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   }
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
   if (!waits || job.runAtMs > nowMs) return null;
+  if (queues.isUnreadable(queue)) {
+    const detail = `queue "${queue}" is paused, because its stored settings can't be read`;
+    return { reason: "queue-paused", detail };
+  }
   if (queues.isPaused(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }

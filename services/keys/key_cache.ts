@@ -62,6 +62,11 @@ export class KeyCache {
     return this.#asked;
   }
 
+  /** Asks for keys from now on, because the store has one that can't be read (keys.B4). */
+  requireKeys(): void {
+    this.#asked = true;
+  }
+
   /** The key's holder, also of an expired key; undefined when `token` is no key. */
   find(token: string): Principal | undefined {
     const found = this.#ring.find(token);

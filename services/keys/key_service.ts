@@ -92,7 +92,10 @@ export async function loadKeyCache(
 ): Promise<void> {
   const { known } = cache;
   const all: KeyUpdate[] = [];
-  for await (const page of findPages(system, { kind: API_KEY_KIND, labels: [LABEL_API_KEY] })) {
+  // An unreadable key is not accepted, but must not leave the node open to all. Only revoked keys expire.
+  const unreadable = ({ index }: Snapshot) => index.expireAtMs === null && cache.requireKeys();
+  const search = { kind: API_KEY_KIND, labels: [LABEL_API_KEY] };
+  for await (const page of findPages(system, search, unreadable)) {
     all.push(...page.map(keyUpdateOf));
   }
   cache.applyAll(all, known);

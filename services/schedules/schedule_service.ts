@@ -21,7 +21,11 @@ import { isScheduleId, scheduleActorId, scheduleIdOf } from "../../actors/schedu
 import { type Decision, decodeEntry, LEDGER_STREAM } from "../../actors/schedule/ledger.ts";
 import type { ScheduleCommand } from "../../actors/schedule/messages.ts";
 import { nextFire } from "../../actors/schedule/recurrence/next_fire.ts";
-import { InvalidRuleError, type Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
+import {
+  InvalidRuleError,
+  type Occurrence,
+  type Recurrence,
+} from "../../actors/schedule/recurrence/occurrence.ts";
 import type { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { jobsOf, runId } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
@@ -32,6 +36,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX, JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import { reserveQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { FIRES_CHECKED_MAX } from "../limits.ts";
@@ -58,7 +63,8 @@ const NOTHING_LEFT =
 
 /** Why nothing can be said of the times of a rule that another version or other time zones understood. */
 const UNREADABLE =
-  "its rule can't be read by this node, and names no times here: PUT another one, or delete it";
+  "its rule or one of its calendars can't be read by this node, so its times are not known: " +
+  "replace or delete that";
 
 /** Decisions with a job. */
 const HAD_JOB: readonly Decision[] = ["fired", "backfilled"];
@@ -266,7 +272,9 @@ class Schedules implements ScheduleService {
     if (await this.#read(id) === undefined) return undefined;
     const query = { id: scheduleActorId(id), stream: LEDGER_STREAM, after, limit };
     const lines = await this.deps.system.journal(query);
-    return lines.map(({ n, text }) => ({ n, entry: decodeEntry(text) }));
+    return lines.flatMap(({ n, text }) =>
+      ifReadable(() => ({ n, entry: decodeEntry(text) })) ?? []
+    );
   }
 
   #preview(spec: ScheduleSpec, wanted: WantedOccurrences): Preview {
@@ -320,8 +328,13 @@ class Schedules implements ScheduleService {
 
   #warnings(spec: ScheduleSpec, id: string, anchorMs: number): Pick<ScheduleRecord, "warnings"> {
     const { recurrences, clock, calendars, alertRules } = this.deps;
-    const recurrence = recurrences.ifReadable(spec, anchorMs);
-    if (recurrence === null) return {};
+    let recurrence: Recurrence;
+    try {
+      recurrence = recurrences.of(spec, anchorMs);
+    } catch (error) {
+      if (!(error instanceof InvalidRuleError)) throw error;
+      return { warnings: [`${error.field}: ${error.message}`] };
+    }
     const warnings = scheduleWarnings(spec, {
       id,
       recurrence,

@@ -11,6 +11,7 @@
  */
 import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { WebhookState } from "../../actors/webhook/state.ts";
+import { webhookNameOf } from "../../actors/webhook/ids.ts";
 import { matchesFilter } from "../../actors/webhook/filter.ts";
 import type { WebhookEvent } from "../../actors/webhook/event.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
@@ -52,7 +53,9 @@ export class WebhookCache {
   /** Reads every webhook. Rejects with a `Fault`, and knows what it knew then. */
   async load(system: Pick<ActorSystem, "find">): Promise<void> {
     const gone = new Set(this.#known.keys());
-    for await (const page of findPages(system, { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] })) {
+    const search = { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] };
+    const forget = ({ id }: Snapshot) => void this.#known.delete(webhookNameOf(id));
+    for await (const page of findPages(system, search, forget)) {
       for (const snapshot of page) gone.delete(this.#take(snapshot));
     }
     // Only what was deleted is ever swept.

@@ -13,10 +13,13 @@ import {
 import type { WebhookMessage, WebhookReply, WebhookTerms } from "../../actors/webhook/messages.ts";
 import { BACKLOG_MAX, type WebhookSpec, type WebhookState } from "../../actors/webhook/state.ts";
 import { keptEventId, webhookActorId } from "../../actors/webhook/ids.ts";
+import { keyIdOf, openWebhook, sealWebhook } from "../../actors/secret/sealed.ts";
+import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { WEBHOOKS_MAX } from "../limits.ts";
 import { type Unanswered, unanswered } from "../refused.ts";
+import type { Sealing } from "../secrets/encryption.ts";
 import type { WebhookCache } from "./webhook_cache.ts";
 
 /** What became of a request to one webhook. */
@@ -46,6 +49,8 @@ export interface WebhookServiceDeps {
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: WebhookCache;
+  /** Absent: secrets are stored as they are. */
+  readonly sealing?: Sealing;
   /** A secret that nobody can guess. */
   readonly makeSecret: () => string;
   /** Sends one event that is none; null: it was taken, else why not. */
@@ -63,10 +68,15 @@ export class Webhooks {
   async list(): Promise<readonly WebhookState[]> {
     const { cache, system } = this.deps;
     await cache.load(system);
-    return cache.list();
+    return cache.list().map((state) => this.#shown(state));
   }
 
   async get(name: string): Promise<WebhookState | undefined> {
+    const state = await this.#read(name);
+    return state && this.#shown(state);
+  }
+
+  async #read(name: string): Promise<WebhookState | undefined> {
     const snapshot = await this.deps.system.read(webhookActorId(name));
     if (snapshot?.kind !== WEBHOOK_KIND) return undefined;
     const state = decodeWebhook(snapshot);
@@ -80,7 +90,9 @@ export class Webhooks {
     const made = terms.secret === null ? makeSecret() : null;
     const secret = terms.secret ?? { kind: "text" as const, text: made ?? "" };
     const state = newWebhook({ ...terms, name, secret }, clock.wallMs());
-    const outcome = await system.create(draftOfWebhook(state));
+    const outcome = await system.create(
+      draftOfWebhook({ ...state, spec: this.#sealed(name, state.spec) }),
+    );
     if (outcome.kind === "created") {
       cache.apply(outcome.snapshot);
       return { kind: "created", webhook: state, secret: made };
@@ -93,8 +105,8 @@ export class Webhooks {
   }
 
   /** Gives it other settings; a secret of null stays. */
-  put(name: string, spec: WebhookTerms): Promise<WebhookOutcome> {
-    return this.#ask(name, { kind: "put", spec });
+  async put(name: string, spec: WebhookTerms): Promise<WebhookOutcome> {
+    return await this.#ask(name, { kind: "put", spec: this.#sealed(name, spec) });
   }
 
   pause(name: string): Promise<WebhookOutcome> {
@@ -121,7 +133,7 @@ export class Webhooks {
 
   /** Sends its receiver one event that is none, and waits for what comes of it. */
   async test(name: string): Promise<WebhookTest> {
-    const webhook = await this.get(name);
+    const webhook = await this.#read(name);
     if (webhook === undefined) return { kind: "missing" };
     const failure = await this.deps.test(webhook.spec);
     return { kind: "tried", why: failure?.message ?? null };
@@ -149,6 +161,28 @@ export class Webhooks {
     this.deps.cache.apply(outcome.snapshot);
     return outcome.reply.kind === "missing"
       ? { kind: "missing" }
-      : { kind: "done", webhook: decodeWebhook(outcome.snapshot) };
+      : { kind: "done", webhook: this.#shown(decodeWebhook(outcome.snapshot)) };
+  }
+
+  #sealed<Spec extends WebhookTerms>(name: string, spec: Spec): Spec {
+    const seal = this.deps.sealing?.sealer();
+    return seal ? sealWebhook(name, spec, seal) : spec;
+  }
+
+  /** With its address decrypted; if that fails, with the reason as its last error. */
+  #shown(state: WebhookState): WebhookState {
+    const { sealing, clock } = this.deps;
+    if (sealing === undefined) return state;
+    try {
+      return { ...state, spec: openWebhook(state.spec.name, state.spec, sealing.open) };
+    } catch (error) {
+      if (!(error instanceof SecretMissingError)) throw error;
+      const { url } = state.spec;
+      return {
+        ...state,
+        spec: { ...state.spec, url: keyIdOf(url) === null ? url : "(encrypted)" },
+        lastError: { message: error.message, atMs: clock.wallMs() },
+      };
+    }
   }
 }

@@ -16,11 +16,13 @@ import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.t
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
-import { PREVIOUS_VERSION, previousRelease } from "../support/previous_release.ts";
+import { folderOfRelease, type Release, RELEASES } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { ask, DECLINED_HANDLER, mixedTraffic, reach } from "./mixed_traffic.ts";
 
 export interface UpgradeOptions {
+  /** Absent: the latest release. */
+  readonly from?: Release;
   readonly names: readonly string[];
   /** The nodes that begin with this version. */
   readonly upgraded: readonly string[];
@@ -37,11 +39,18 @@ const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
 const MISUNDERSTOOD =
   /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
 
+/** For each release, a request that uses a later feature, and a part of that feature's title. */
+const NEW_SINCE: Readonly<Record<Release, { request: [string, unknown]; title: string }>> = {
+  "0.1.0": { request: ["POST /job", { name: "echo", expires: "1h" }], title: "expiry" },
+  "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
+};
+
 /** Runs it on a cluster of its own; rejects when a promise is broken. */
 export async function upgrade(
   options: UpgradeOptions,
 ): Promise<DeliveryReport & { readonly seconds: number }> {
-  const [previous, upgraded] = [await previousRelease(), new Set(options.upgraded)];
+  const { from = RELEASES[0]! } = options;
+  const [previous, upgraded] = [await folderOfRelease(from), new Set(options.upgraded)];
   await using receiver = Receiver.start();
   await using rig = await ClusterRig.start([], {
     handlers: ["ledger"],
@@ -49,7 +58,7 @@ export async function upgrade(
     key: ADMIN_KEY,
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
   });
-  // The previous release doesn't know `grace`.
+  // Version 0.1.0 doesn't know `grace`.
   const ledger = await Deno.readTextFile(rig.workspace.path("handlers/ledger.ts"));
   await rig.workspace.writeHandler("ledger", ledger.replace(/grace: .*/, ""));
   await rig.workspace.writeHandler("declined", DECLINED_HANDLER);
@@ -68,7 +77,10 @@ export async function upgrade(
     const pair = [true, false].flatMap((isNew) =>
       rig.nodes.find((node) => upgraded.has(node.name) === isNew) ?? []
     );
-    if (pair.length === 2) await cross(pair, { rig, receiver, turn });
+    if (pair.length === 2) {
+      await assertGateRefuses(pair, from);
+      await cross(pair, { rig, receiver, turn, version: from });
+    }
     const node = rig.nodes.find((one) => one.name === name) as RigNode;
     const changeLargeJobs = await largeJobs(rig, node, `large${turn}`);
     assert.equal((await node.process.end()).code, 0);
@@ -87,8 +99,13 @@ export async function upgrade(
   const report = await assertDelivered(rig, load);
   const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
   const sources = { args, env: {}, readFile: () => undefined };
-  const findings = await Array.fromAsync(examine(sources, { rollback: PREVIOUS_VERSION }));
+  const findings = await Array.fromAsync(examine(sources, { rollback: from }));
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
+  if (upgraded.size === options.names.length) {
+    await ask(rig.nodes[0]!.client, ...NEW_SINCE[from].request);
+    const after = await Array.fromAsync(examine(sources, { rollback: from }));
+    assert.ok(after.some(({ message }) => message.includes(NEW_SINCE[from].title)));
+  }
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
   assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);
@@ -118,10 +135,28 @@ function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
   };
 }
 
+/** The new node refuses a feature that the old one can't read, and names both. */
+async function assertGateRefuses(
+  [fresh, old]: readonly RigNode[],
+  version: Release,
+): Promise<void> {
+  const { request: [line, json], title } = NEW_SINCE[version];
+  const [method = "", path = ""] = line.split(" ");
+  const { status, body } = await eventually(async () => {
+    const answer = await fresh!.client.send<{ detail: string }>(path, { method, json });
+    return answer.status === 503 ? undefined : answer;
+  }, { what: line });
+  assert.equal(status, 409, JSON.stringify(body));
+  for (const part of [title, `${old!.name} (${version})`]) {
+    assert.ok(body.detail.includes(part), body.detail);
+  }
+}
+
 /** Mixed traffic between a new node and an old one, in both directions; then what only the new one lists. */
 async function cross(
   pair: readonly RigNode[],
-  { rig, receiver, turn }: {
+  { rig, receiver, turn, version }: {
+    readonly version: Release;
     readonly rig: ClusterRig;
     readonly receiver: Receiver;
     readonly turn: number;
@@ -144,7 +179,7 @@ async function cross(
   const versions = pair.map(({ name }) =>
     nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
   );
-  assert.deepEqual(versions, [VERSION, PREVIOUS_VERSION]);
+  assert.deepEqual(versions, [VERSION, version]);
 }
 
 /** Large jobs of `node`, which the versions count under different tallies. Returns what changes them. */

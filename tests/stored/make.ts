@@ -1,6 +1,6 @@
 /**
- * Creates a store's texts: `deno run -A tests/stored/make.ts sqlite|redis`, in the tree of the program that should
- * write them.
+ * Creates a store's texts: `deno run -A tests/stored/make.ts VERSION sqlite|redis`. That release's own code, from git,
+ * writes them.
  *
  * A node gets data and is killed, so that the store has a running job. The texts restore the same data in an empty
  * store: statements of SQLite, or commands of Redis.
@@ -9,9 +9,11 @@
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { Redis } from "../../runtime/deps.ts";
+import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { Workspace } from "../support/workspace.ts";
+import { fillSince02, finishSince02, MAKER_HANDLER, READ_SINCE_0_2 } from "./since_0_2.ts";
 import { type Answers, configOf, fill, type Message, readAll, tellHook } from "./world.ts";
 
 /** A store as text, and the API's answers of the program that wrote it. */
@@ -21,6 +23,8 @@ export interface StoredWorld {
   readonly answers: Answers;
   /** The messages to receivers, by their path. */
   readonly told: Readonly<Record<string, Message>>;
+  /** An API key that is in the store; absent: there is none. */
+  readonly key?: string;
 }
 
 /** Every table and row of a file. */
@@ -77,26 +81,31 @@ async function commandsOf(url: string): Promise<string[][]> {
   return commands;
 }
 
-async function make(kind: string): Promise<StoredWorld> {
+async function make(version: Release, kind: string): Promise<StoredWorld> {
   await using receiver = Receiver.start();
   await using redis = kind === "redis" ? await RedisProcess.start() : undefined;
   await using workspace = await Workspace.create({
     handlers: ["flaky", "stepwise", "talkative"],
     config: configOf(receiver.url),
   });
-  const { node, client } = await workspace.serve(redis && { store: redis.url });
+  const isFirst = version === "0.1.0";
+  if (!isFirst) await workspace.writeHandler("maker", MAKER_HANDLER);
+  const source = await folderOfRelease(version);
+  const { node, client } = await workspace.serve({ source, ...(redis && { store: redis.url }) });
   await fill(client);
+  if (!isFirst) await fillSince02(client);
   const told = await tellHook(client, receiver);
-  const answers = await readAll(client);
+  const answers = await readAll(client, isFirst ? [] : READ_SINCE_0_2);
+  const key = isFirst ? undefined : await finishSince02(client);
   await node.end("SIGKILL");
   const texts = redis === undefined
     ? statementsOf(workspace.path("orrery.db"))
     : await commandsOf(redis.url);
-  return { texts, answers, told };
+  return { texts, answers, told, ...(key && { key }) };
 }
 
 if (import.meta.main) {
-  const [kind = "sqlite"] = Deno.args;
-  const path = new URL(`${kind}.json`, import.meta.url);
-  await Deno.writeTextFile(path, `${JSON.stringify(await make(kind), null, 2)}\n`);
+  const [version, kind] = Deno.args as [Release, string];
+  const path = new URL(`${version}/${kind}.json`, import.meta.url);
+  await Deno.writeTextFile(path, `${JSON.stringify(await make(version, kind), null, 2)}\n`);
 }

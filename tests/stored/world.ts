@@ -147,10 +147,12 @@ const READ_ALSO = [
 /** Answers by request. */
 export type Answers = Readonly<Record<string, unknown>>;
 
-/** Reads everything that stays the same. */
-export async function readAll(client: Client): Promise<Answers> {
+/** Reads everything that stays the same, and `more` paths. */
+export async function readAll(client: Client, more: readonly string[]): Promise<Answers> {
   const answers: Record<string, unknown> = {};
-  for (const path of [...READ, ...READ_ALSO]) answers[path] = (await client.request(path)).body;
+  for (const path of [...READ, ...READ_ALSO, ...more]) {
+    answers[path] = (await client.request(path)).body;
+  }
   return answers;
 }
 

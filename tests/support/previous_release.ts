@@ -1,26 +1,34 @@
 /**
- * PreviousRelease: the source of the release before this one, from git, with its packages.
+ * PreviousRelease: the sources of earlier releases, from git, with their packages.
  * @module
  */
 import { fileURLToPath } from "node:url";
 
-/** Its version, and the commit of that. */
-export const PREVIOUS_VERSION = "0.1.0";
-const COMMIT = "09baf3a";
+/** The commit of each released version, the latest first. */
+const COMMITS = { "0.2.0": "9041338e", "0.1.0": "09baf3a" } as const;
+
+export type Release = keyof typeof COMMITS;
+
+export const RELEASES = Object.keys(COMMITS) as Release[];
+
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** False in a shallow clone, and without git. */
-export function hasPreviousRelease(): Promise<boolean> {
-  return run("git", ["cat-file", "-e", `${COMMIT}^{commit}`], ROOT).then(() => true, () => false);
+export function hasRelease(version: Release): Promise<boolean> {
+  return run("git", ["cat-file", "-e", `${COMMITS[version]}^{commit}`], ROOT).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Its folder, with a slash at the end. Unpacked and installed once. */
-export async function previousRelease(): Promise<string> {
-  const folder = `${ROOT}.cache/releases/${COMMIT}/`;
+export async function folderOfRelease(version: Release): Promise<string> {
+  const commit = COMMITS[version];
+  const folder = `${ROOT}.cache/releases/${commit}/`;
   const installed = `${folder}installed`;
   if (await Deno.stat(installed).catch(() => false)) return folder;
   await Deno.mkdir(folder, { recursive: true });
-  await run("git", ["archive", `--output=${folder}source.tar`, COMMIT], ROOT);
+  await run("git", ["archive", `--output=${folder}source.tar`, commit], ROOT);
   await run("tar", ["-xf", "source.tar", "--exclude=*_test.ts", "--exclude=*.md"], folder);
   await run(Deno.execPath(), ["install", "--quiet", "--frozen"], folder);
   await Deno.writeTextFile(installed, "");

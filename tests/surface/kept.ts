@@ -14,12 +14,12 @@ interface Kept {
   readonly shared: readonly Shape[];
 }
 
-function fileOf(kind: string): URL {
-  return new URL(`kept/${kind}.json`, import.meta.url);
+function fileOf(version: string, kind: string): URL {
+  return new URL(`kept/${version}/${kind}.json`, import.meta.url);
 }
 
 /** Writes the shape of a kind. */
-export async function keep(kind: string, shape: Shape): Promise<void> {
+export async function keep(version: string, kind: string, shape: Shape): Promise<void> {
   const counts = new Map<string, number>();
   const count = (one: Shape): void => {
     const text = JSON.stringify(one);
@@ -43,12 +43,12 @@ export async function keep(kind: string, shape: Shape): Promise<void> {
     return numbers.get(text)!;
   };
   const kept: Kept = { shape: write(shape), shared };
-  await Deno.writeTextFile(fileOf(kind), `${JSON.stringify(kept, null, 2)}\n`);
+  await Deno.writeTextFile(fileOf(version, kind), `${JSON.stringify(kept, null, 2)}\n`);
 }
 
 /** Reads the shape of a kind. */
-export async function readKept(kind: string): Promise<Shape> {
-  const { shape, shared }: Kept = JSON.parse(await Deno.readTextFile(fileOf(kind)));
+export async function readKept(version: string, kind: string): Promise<Shape> {
+  const { shape, shared }: Kept = JSON.parse(await Deno.readTextFile(fileOf(version, kind)));
   const read: Shape[] = [];
   const whole = (one: Shape): Shape => {
     if (typeof one === "string") return /^#\d+$/.test(one) ? read[+one.slice(1)] as Shape : one;

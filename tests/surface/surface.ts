@@ -1,9 +1,10 @@
 /**
  * Surface: everything that users' programs rely on, read from this file's tree.
  *
- * `deno run -A tests/surface/surface.ts` writes it to `kept/`: later trees must still have it.
+ * `deno run -A tests/surface/surface.ts` writes it to `kept/VERSION/`: later trees must still have it.
  * @module
  */
+import { VERSION } from "../../version.ts";
 import { readImports, readNames } from "./code.ts";
 import { keep } from "./kept.ts";
 import { readGraph, readProblems, readRoutes } from "./served.ts";
@@ -24,5 +25,6 @@ export const SURFACE: Readonly<Record<string, () => Shape | Promise<Shape>>> = {
 };
 
 if (import.meta.main) {
-  for (const [kind, read] of Object.entries(SURFACE)) await keep(kind, await read());
+  await Deno.mkdir(new URL(`kept/${VERSION}`, import.meta.url), { recursive: true });
+  for (const [kind, read] of Object.entries(SURFACE)) await keep(VERSION, kind, await read());
 }

@@ -101,6 +101,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/job/deadlines/*.ts",
       "actors/job/failure/group.ts",
       "actors/alert/settings/*.ts",
+      "actors/secret/sealed.ts",
       "config/alerts/*.ts",
       "config/event_filter.ts",
       "actors/limiter/*.ts",

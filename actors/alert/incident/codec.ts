@@ -5,8 +5,8 @@
  * @module
  */
 import type { Stored } from "../../../runtime/actor/behaviour.ts";
-import { Fault } from "../../../runtime/fault.ts";
 import type { Draft, Indexing, Snapshot } from "../../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../../runtime/unreadable.ts";
 import { incidentId, type IncidentSubject } from "../ids.ts";
 import { INCIDENT_KEPT_MS, type IncidentState } from "./state.ts";
 
@@ -28,14 +28,24 @@ export function statusLabel(status: IncidentState["status"]): string {
 
 /** Reads an incident's snapshot; throws a `corrupt` fault. */
 export function decodeIncident({ id, head, body, createdAtMs }: Snapshot): IncidentState {
-  try {
+  return decoded(id, "an incident", () => {
     const subject = JSON.parse(body) as IncidentSubject;
-    return { subject, bornAtMs: createdAtMs, ...JSON.parse(head) as Head };
-  } catch {
-    const message = `${id} does not hold an incident`;
-    throw new Fault("incident.decode", "corrupt", { message });
-  }
+    withFields(subject, { rule: "string", kind: "string", labels: "object" });
+    return { subject, bornAtMs: createdAtMs, ...withFields(JSON.parse(head) as Head, HEAD_FIELDS) };
+  });
 }
+
+const HEAD_FIELDS = {
+  status: "string",
+  episode: "number",
+  openedAtMs: "number",
+  lastAtMs: "number",
+  open: "array",
+  seen: "array",
+  recent: "array",
+  rate: "array",
+  channels: "object",
+} as const;
 
 /** Writes what changes of an incident. */
 export function encodeIncident(state: IncidentState): Stored {

@@ -7,9 +7,9 @@
  * @module
  */
 import type { Behaviour } from "../../../runtime/actor/behaviour.ts";
-import { Fault } from "../../../runtime/fault.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import { type Draft, passiveIndexing, type Snapshot } from "../../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../../runtime/unreadable.ts";
 import { ALERT_ID_PREFIX } from "../ids.ts";
 import type { AlertRule } from "../rule.ts";
 import type { StoredChannel } from "./stored_channel.ts";
@@ -45,6 +45,8 @@ export type SettingsMessage =
     readonly fileChannels: readonly string[];
   }
   | { readonly kind: "put-channel"; readonly channel: StoredChannel }
+  /** The same channel with its secrets in another form; `missing` if it has changed meanwhile. */
+  | { readonly kind: "reseal"; readonly from: StoredChannel; readonly to: StoredChannel }
   | { readonly kind: "delete-rule" | "delete-channel"; readonly name: string }
   | { readonly kind: "silence"; readonly silence: FailureSilence };
 
@@ -71,7 +73,10 @@ export const settingsBehaviour: Behaviour<
     index: passiveIndexing(SETTINGS_KIND),
   }),
   receive: (state, message, { nowMs }) => {
-    const next = bounded(changed(state, message, nowMs));
+    const unbounded = changed(state, message, nowMs);
+    // Encryption makes channels longer, and must not keep anybody from deleting one.
+    const mayGrow = message.kind.startsWith("put-") || message.kind === "silence";
+    const next = mayGrow ? bounded(unbounded) : unbounded;
     return "kind" in next
       ? { state, reply: next, effects: [] }
       : { state: next, reply: { kind: "done" }, effects: ["changed"] };
@@ -86,14 +91,25 @@ export function draftOfSettings(createdAtMs: number): Omit<Draft, "shard"> {
 
 /** Reads the settings' snapshot; throws a `corrupt` fault, which quotes nothing of it. */
 export function decodeSettings({ id, head }: Snapshot): AlertSettings {
-  try {
-    return JSON.parse(head) as AlertSettings;
-  } catch {
-    throw new Fault("alert-settings.decode", "corrupt", {
-      message: `${id} does not hold settings`,
-    });
-  }
+  return decoded(id, "alert settings", () => {
+    const settings = JSON.parse(head) as AlertSettings;
+    for (const rule of settings.rules) withFields(rule, RULE_FIELDS);
+    for (const one of settings.channels) {
+      withFields(one, { name: "string", type: "string", url: "string" });
+    }
+    for (const one of settings.silences) withFields(one, { name: "string", untilMs: "number" });
+    return settings;
+  });
 }
+
+const RULE_FIELDS = {
+  name: "string",
+  on: "array",
+  match: "object",
+  threshold: "object",
+  channels: "array",
+  silence: "array",
+} as const;
 
 function changed(
   state: AlertSettings,
@@ -110,6 +126,11 @@ function changed(
     }
     case "put-channel":
       return { ...state, channels: put(channels, message.channel) };
+    case "reseal": {
+      const { from, to } = message;
+      const isSame = channels.some((one) => JSON.stringify(one) === JSON.stringify(from));
+      return isSame ? { ...state, channels: put(channels, to) } : { kind: "missing" };
+    }
     case "delete-rule": {
       const left = without(rules, message.name);
       return left.length === rules.length ? { kind: "missing" } : { ...state, rules: left };

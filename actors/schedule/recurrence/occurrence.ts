@@ -42,7 +42,7 @@ export interface RuleTimes {
 }
 
 /** The invalid field of a spec. */
-export type InvalidField = "cron" | "rrule" | "timezone";
+export type InvalidField = "cron" | "rrule" | "timezone" | "exclude.calendars";
 
 /** Raised for an invalid rule or zone; the message is for its author. */
 export class InvalidRuleError extends Error {

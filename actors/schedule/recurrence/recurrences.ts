@@ -11,7 +11,7 @@ import { recurrenceOf } from "./recurrence.ts";
 /** Cached recurrences; the least recently used are dropped first. */
 export const RECURRENCES_KEPT_MAX = 5_000;
 
-/** Tells whether a calendar excludes a local date (`2027-12-25`). */
+/** Tells whether a calendar excludes a local date (`2027-12-25`). Throws `InvalidRuleError` if it can't be read. */
 export type IsExcluded = (calendar: string, localDate: string) => boolean;
 
 /** At most `RECURRENCES_KEPT_MAX`; the least recently used go first. */
@@ -22,6 +22,8 @@ export class Recurrences {
 
   /** The recurrence of `spec`, of a schedule created at `anchorMs`. Throws `InvalidRuleError`. */
   of(spec: ScheduleSpec, anchorMs: number): Recurrence {
+    // Without one of its calendars, no time of the schedule is known.
+    for (const name of spec.exclude.calendars) this.isExcluded(name, "");
     const key = keyOf(spec, anchorMs);
     const recurrence = this.#kept.get(key) ?? this.#read(spec, anchorMs);
     this.#kept.delete(key);

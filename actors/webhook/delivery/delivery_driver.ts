@@ -12,6 +12,8 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
+import { type Convert, openWebhook } from "../../secret/sealed.ts";
 import { Secrets, type SecretStore } from "../../secret/secrets_driver.ts";
 import { standardHeaders } from "../../alert/delivery/signature_driver.ts";
 import { isPublicAddress } from "../../../runtime/http/addresses.ts";
@@ -51,6 +53,8 @@ const GONE = 410;
 export interface WebhookDeliveryOptions {
   readonly clock: Clock;
   readonly secrets: SecretStore;
+  /** Decrypts stored secrets. */
+  readonly open: Convert;
   /** Lets receivers be on private and loopback addresses. */
   readonly allowPrivate: boolean;
   /** Whether requests go through a proxy; absent: the defaults. */
@@ -96,8 +100,10 @@ export class WebhookDeliveryDriver {
     const done: number[] = [];
     for (const [at, sequence] of sequences.entries()) {
       const snapshot = found[at];
-      if (snapshot === undefined) done.push(sequence);
-      else events.push({ sequence, event: decodeEvent(snapshot) });
+      // One that can't be read counts as lost, like one that has expired.
+      const event = snapshot && ifReadable(() => decodeEvent(snapshot));
+      if (event === undefined) done.push(sequence);
+      else events.push({ sequence, event });
     }
     const expired = done.length;
     const chains = spec.batch > 1 ? [events.slice(0, spec.batch)] : chainsOf(events);
@@ -151,7 +157,7 @@ export class WebhookDeliveryDriver {
     return failure;
   }
 
-  async #send(message: WebhookMessageBody, spec: WebhookSpec): Promise<Outcome> {
+  async #send(message: WebhookMessageBody, stored: WebhookSpec): Promise<Outcome> {
     const { clock, allowPrivate, egress } = this.options;
     const secrets = new Secrets(this.options.secrets);
     const overdue = new AbortController();
@@ -160,8 +166,9 @@ export class WebhookDeliveryDriver {
       () => overdue.abort(new Error(`the receiver took longer than ${REQUEST_MS} ms`)),
     );
     try {
+      const spec = openWebhook(stored.name, stored, this.options.open);
       const url = await secrets.address({ kind: "plain", url: spec.url });
-      const secret = spec.secret.kind === "text"
+      const secret = "text" in spec.secret
         ? secrets.keep(spec.secret.text)
         : await secrets.read(spec.secret);
       const { id, body, contentType } = message;

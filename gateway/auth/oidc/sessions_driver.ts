@@ -23,6 +23,7 @@ import {
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { Peers } from "../../../services/events/peers.ts";
 import type { GatewayLog } from "../../gateway.ts";
@@ -129,7 +130,7 @@ export class Sessions {
     const id = idOf(token);
     for (;;) {
       const snapshot = await system.read(id);
-      const state = snapshot && decodeSession(snapshot);
+      const state = snapshot && ifReadable(() => decodeSession(snapshot));
       const nowMs = clock.wallMs();
       if (state === undefined || nowMs >= state.endsAtMs) return OVER;
       if (nowMs < state.checkAtMs) {
@@ -247,7 +248,7 @@ export class Sessions {
 
   async #read(id: ActorId): Promise<SessionState | undefined> {
     const snapshot = await this.deps.system.read(id);
-    const state = snapshot && decodeSession(snapshot);
+    const state = snapshot && ifReadable(() => decodeSession(snapshot));
     return state !== undefined && this.deps.clock.wallMs() < state.endsAtMs ? state : undefined;
   }
 

@@ -96,7 +96,18 @@ class WriteList {
       case "append": {
         const { id, shard, epoch, stream, lines } = write;
         this.ids.push(id);
-        return void this.fields.push(3, shard, epoch, stream, lines, JOURNAL_LINES_MAX, 0, 0, 0, 0);
+        return void this.fields.push(
+          3,
+          shard,
+          epoch,
+          stream,
+          asUtf8(lines),
+          JOURNAL_LINES_MAX,
+          0,
+          0,
+          0,
+          0,
+        );
       }
       default:
         return unreachable(write);
@@ -118,9 +129,14 @@ class WriteList {
   #carried({ body, inserts = [], lines }: TransitionWrites, serial: number): unknown[] {
     const list = new WriteList(this.shapes);
     for (const draft of inserts) list.#insert(draft, serial);
-    const journal = [lines?.stream ?? false, lines?.texts ?? [], JOURNAL_LINES_MAX];
+    const journal = [lines?.stream ?? false, asUtf8(lines?.texts ?? []), JOURNAL_LINES_MAX];
     return [body ?? false, list.ids, list.fields, ...journal];
   }
+}
+
+/** The packer would write a lone surrogate as three invalid bytes; other stores keep one replacement character. */
+function asUtf8(lines: readonly string[]): string[] {
+  return lines.map((line) => line.toWellFormed());
 }
 
 const APPLIED: WriteOutcome = { kind: "applied" };

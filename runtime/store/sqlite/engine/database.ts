@@ -202,6 +202,8 @@ function configure(db: DatabaseSync, options: DatabaseOptions): void {
     `wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
     `journal_size_limit = ${LOG_BYTES_KEPT}`,
     "temp_store = MEMORY",
+    // Clears replaced rows within pages that are written anyway, such as a secret that is now encrypted.
+    "secure_delete = FAST",
   ];
   if (options.pagesMax !== undefined) settings.push(`max_page_count = ${options.pagesMax}`);
   for (const setting of settings) db.prepare(`PRAGMA ${setting}`).all();

@@ -1,0 +1,27 @@
+/**
+ * RecordService: deletes stored records that can't be read, of any kind.
+ * @module
+ */
+import { isActorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+
+/** Methods reject with `Fault` when the store is out of reach. */
+export interface RecordService {
+  /** A record that can be read is left alone. */
+  deleteUnreadable(id: string): Promise<"deleted" | "readable" | "missing">;
+}
+
+/** `refresh` reads this node's caches again; other nodes do so by themselves within seconds. */
+export function createRecordService(
+  system: Pick<ActorSystem, "repair">,
+  refresh: () => Promise<unknown>,
+): RecordService {
+  return {
+    async deleteUnreadable(id) {
+      const outcome = isActorId(id) ? await system.repair(id) : "missing";
+      if (typeof outcome === "string") return outcome;
+      await refresh();
+      return "deleted";
+    },
+  };
+}

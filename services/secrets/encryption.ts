@@ -1,0 +1,173 @@
+/**
+ * Encryption: decides how the secrets of alert channels and webhooks are stored, and brings stored ones into that form.
+ *
+ * Invariants:
+ *   encryption.EN1. With a key in the configuration, no new secret is stored unencrypted, unless a node is too old to
+ *     read it. If the key can't be read, the secret is refused.
+ *   encryption.EN2. A node goes through the stored secrets once for each content of its keyring, so nodes with different
+ *     keys don't take turns at rewriting them.
+ *   encryption.EN3. A secret that can't be decrypted is left as it is, and affects no other.
+ * @module
+ */
+import {
+  decodeSettings,
+  SETTINGS_ID,
+  SETTINGS_KIND,
+  type SettingsMessage,
+} from "../../actors/alert/settings/behaviour.ts";
+import type { Keyring } from "../../actors/secret/keyring_driver.ts";
+import {
+  type Convert,
+  keyIdOf,
+  keyIdsOfWebhook,
+  openChannel,
+  openWebhook,
+  sealChannel,
+  sealWebhook,
+} from "../../actors/secret/sealed.ts";
+import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
+import type { VersionGate } from "../../actors/versions/version_gate.ts";
+import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
+import type { WebhookMessage } from "../../actors/webhook/messages.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { Refused } from "../refused.ts";
+
+/** How often the keys are checked for a change, and an unfinished pass is repeated, ms. */
+const CHECK_EVERY_MS = 1_000;
+
+/** What services need to store and use secrets. */
+export interface Sealing {
+  /** Null: new secrets are stored unencrypted. Throws `Refused` (encryption.EN1). */
+  sealer(): Convert | null;
+  /** Throws `SecretMissingError`. */
+  readonly open: Convert;
+}
+
+export interface EncryptionDeps {
+  readonly keyring: Keyring;
+  /** `none`: there is no key. `decrypt`: the keys are only used to decrypt what is stored. */
+  readonly mode: "none" | "encrypt" | "decrypt";
+  readonly versions: VersionGate;
+  readonly system: () => Pick<ActorSystem, "read" | "find" | "ref">;
+  readonly clock: Pick<Clock, "after">;
+  readonly log: Log;
+}
+
+export class Encryption implements Sealing {
+  /** The ids of the keys at the last check, or what was wrong with them. */
+  #keys: string | undefined;
+  #pending = false;
+
+  constructor(private readonly deps: EncryptionDeps) {}
+
+  readonly open: Convert = (text, owner) => this.deps.keyring.open(text, owner);
+
+  sealer(): Convert | null {
+    const { mode, versions, keyring } = this.deps;
+    if (mode !== "encrypt") return null;
+    const refusal = versions.refusal("encryption");
+    if (refusal?.kind === "unknown") throw new Refused("busy", refusal.message);
+    if (refusal !== null) {
+      this.#pending = true; // It is encrypted when the last old node has gone.
+      return null;
+    }
+    return (text, owner) => {
+      try {
+        return keyring.seal(text, owner);
+      } catch (error) {
+        if (!(error instanceof SecretMissingError)) throw error;
+        throw new Refused("no-key", `the secret was not stored: ${error.message}`);
+      }
+    };
+  }
+
+  /** Rewrites the stored secrets now and whenever the keys change, for as long as the clock runs. */
+  start(keysChanged: () => void): void {
+    const check = async () => {
+      if (this.#haveKeysChanged()) keysChanged();
+      // The session reports a store that fails.
+      if (this.#pending) this.#pending = !await this.#rewriteAll().catch(() => false);
+      if (this.#pending || this.deps.mode !== "none") this.deps.clock.after(CHECK_EVERY_MS, check);
+    };
+    this.deps.clock.after(0, check);
+  }
+
+  #haveKeysChanged(): boolean {
+    const before = this.#keys;
+    try {
+      this.#keys = this.deps.keyring.ids().join();
+      this.#pending ||= this.#keys !== before; // (encryption.EN2)
+    } catch (error) {
+      this.#keys = String(error);
+      this.#pending = false;
+      if (this.#keys !== before) this.#logProblem(error);
+    }
+    return this.#keys !== before;
+  }
+
+  /** False: it has to be repeated. */
+  async #rewriteAll(): Promise<boolean> {
+    const { system, mode, keyring, versions, log } = this.deps;
+    if (mode !== "none" && !versions.allows("encryption")) return false;
+    const seal = this.sealer();
+    const wanted = seal === null ? null : keyring.ids()[0];
+    let count = 0;
+    const settings = await system().read(SETTINGS_ID);
+    const { channels = [] } = settings && ifReadable(() => decodeSettings(settings)) || {};
+    for (const from of channels.filter(({ url }) => keyIdOf(url) !== wanted)) {
+      count += await this.#rewrite(SETTINGS_KIND, SETTINGS_ID, () => {
+        const plain = openChannel(from, this.open);
+        return { kind: "reseal", from, to: seal ? sealChannel(plain, seal) : plain };
+      });
+    }
+    for await (const page of findPages(system(), { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] })) {
+      for (const snapshot of page) {
+        const { spec: from } = decodeWebhook(snapshot);
+        if (keyIdsOfWebhook(from).every((id) => id === wanted)) continue;
+        count += await this.#rewrite(WEBHOOK_KIND, snapshot.id, () => {
+          const plain = openWebhook(from.name, from, this.open);
+          return { kind: "reseal", from, to: seal ? sealWebhook(from.name, plain, seal) : plain };
+        });
+      }
+    }
+    if (count === 0) return true;
+    const done = seal === null ? "decrypted" : `encrypted with the key ${wanted}`;
+    log("info", `the secrets of ${count} channels and webhooks were ${done}`, {
+      event: "secrets.rewritten",
+      count,
+    });
+    return true;
+  }
+
+  /** Resolves to 1, or to 0 if the secret can't be decrypted (encryption.EN3). */
+  async #rewrite(
+    kind: string,
+    id: ActorId,
+    messageOf: () => SettingsMessage | WebhookMessage,
+  ): Promise<number> {
+    try {
+      const outcome = await this.deps.system().ref<unknown, { kind: string }>(kind, id).ask(
+        messageOf(),
+      );
+      if (outcome.kind === "replied" && outcome.reply.kind === "done") return 1;
+    } catch (error) {
+      if (!(error instanceof SecretMissingError)) throw error;
+      this.#logProblem(error);
+      return 0;
+    }
+    throw new Fault("secrets.rewrite", "unavailable", {
+      message: `${id} was busy, or has changed`,
+    });
+  }
+
+  #logProblem(error: unknown): void {
+    const problem = (error as Error).message;
+    this.deps.log("error", "stored secrets can't be used", { event: "secrets.locked", problem });
+  }
+}
