@@ -132,8 +132,8 @@ const executors = z.strictObject({
     unit: "workers",
   }),
   dedicatedWorkers: field(z.int().min(1).max(4_096).default(32), {
-    description: "Jobs that run at once in a worker of their own: at-most-once jobs, and those " +
-      "of handlers that block their worker. Further ones wait, but each handler may run one.",
+    description: "At-most-once jobs that run at once, each in a worker of its own; and as many " +
+      "jobs of handlers that block their worker. Further ones wait, but each handler may run one.",
     unit: "workers",
   }),
   heapMiB: field(z.int().min(64).max(65_536).default(512), {

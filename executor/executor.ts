@@ -113,7 +113,7 @@ class NodeExecutor implements Executor {
     },
     recall: (job) => this.#poolOf(job.name)?.recall(job),
     release: (jobId) => this.#pool.release(jobId),
-    shortageOf: (name) => this.#poolOf(name)?.shortageOf(name) ?? null,
+    shortageOf: (need) => this.#poolOf(need.name)?.shortageOf(need) ?? null,
   };
 
   run(order: AttemptOrder): void {

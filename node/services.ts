@@ -109,7 +109,7 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
       handlers,
       missing,
       refusalOf,
-      workerShortageOf: (name) => options.lanes.workers.shortageOf(name),
+      workerShortageOf: (need) => options.lanes.workers.shortageOf(need),
       submitted,
     }),
     schedules: createScheduleService({

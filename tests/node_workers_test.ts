@@ -110,6 +110,7 @@ nodeSuite("workers", {
       .map((name) => ({ name, payload, retry: { attempts: 1 } }));
     const { jobs } = (await client.bulk(ordinary)).body;
     for (const { id } of [...once, ...jobs]) await begun(context, id);
+    once.push(await client.submit({ name: "one", payload, ...ONCE }));
     for (const [harm, error] of [["kill", "AttemptLost"], ["allocate", "MemoryLimitExceeded"]]) {
       const bad = await client.submit({ name: "one", payload: { harm }, retry: { attempts: 1 } });
       assert.equal((await client.finish(bad.id)).error?.name, error);

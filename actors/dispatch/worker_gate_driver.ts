@@ -11,8 +11,8 @@
  */
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import type { WakeDecision } from "../../runtime/wakeups/wake_admission.ts";
-import type { SandboxWorkers, StartingJob } from "../executor/port.ts";
-import { handlerOfLane } from "../job/codec.ts";
+import type { SandboxWorkers, StartingJob, WorkerNeed } from "../executor/port.ts";
+import { handlerOfLane, isAtMostOnceLane } from "../job/codec.ts";
 import type { WorkerAnswer } from "../job/start.ts";
 
 /** One per node. */
@@ -33,21 +33,21 @@ export class WorkerGate {
     this.#workers = workers;
   }
 
-  /** Why the jobs in this handler's lanes have no worker, for users; null: they have one, or need none. */
-  shortageOf(name: string): string | null {
-    return this.#workers?.shortageOf(name) ?? null;
+  /** Why such jobs in their handler's lanes have no worker, for users; null: they have one, or need none. */
+  shortageOf(need: WorkerNeed): string | null {
+    return this.#workers?.shortageOf(need) ?? null;
   }
 
   /** Tells whether `lane`, which is that of the handler `name`, must stay shut. */
   refuses(lane: string, name: string): boolean {
-    if (this.shortageOf(name) === null) return false;
+    if (this.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) === null) return false;
     this.#shut.add(lane);
     return true;
   }
 
   /** A job of that lane has got a slot: the free worker is its own. */
-  admitted({ id }: DueEntry, name: string): void {
-    this.#workers?.recall({ jobId: id, name });
+  admitted({ id, lane }: DueEntry, name: string): void {
+    this.#workers?.recall({ jobId: id, name, exclusive: isAtMostOnceLane(lane) });
   }
 
   /** A worker has become free. */

@@ -193,8 +193,11 @@ export interface HandlersStatus {
   readonly loading: readonly string[];
 }
 
+/** What decides which workers a job can use. Jobs with the same need wait together. */
+export type WorkerNeed = Pick<AttemptOrder, "name" | "exclusive">;
+
 /** A due job whose start is about to be stored. */
-export interface StartingJob extends Pick<AttemptOrder, "name" | "exclusive"> {
+export interface StartingJob extends WorkerNeed {
   readonly jobId: string;
 }
 
@@ -205,12 +208,12 @@ export interface SandboxWorkers {
    * its queue. A promise: one may come within a moment; ask again when it resolves.
    */
   claim(job: StartingJob): boolean | Promise<void>;
-  /** Holds the worker that has become free for the waiting jobs of this handler, if any, for one of them. */
-  recall(job: Omit<StartingJob, "exclusive">): void;
+  /** Holds the worker that has become free for waiting jobs like this one, if any, for it. */
+  recall(job: StartingJob): void;
   /** Gives up the worker that is held for a job which has not been ordered. */
   release(jobId: string): void;
-  /** Why the waiting jobs of this handler have no worker, for users; null: the next one may be woken. */
-  shortageOf(name: string): string | null;
+  /** Why such waiting jobs have no worker, for users; null: the next one may be woken. */
+  shortageOf(need: WorkerNeed): string | null;
 }
 
 export interface Executor {

@@ -20,6 +20,7 @@ export {
   failureIn,
   HANDLER_LANE_LABELS,
   handlerOfLane,
+  isAtMostOnceLane,
   label,
   LABEL_WAITS_FOR_HANDLER,
   laneOf,

@@ -20,7 +20,7 @@ export type PoolEvent =
   /** A job is about to start, and needs a worker; answered at once by the effect `claimed`. */
   | { readonly kind: "claim"; readonly job: StartingJob; readonly handler: PlacedHandler }
   /** This job, which was sent back for lack of a worker, is woken: it gets the one that is held for such jobs. */
-  | { readonly kind: "recall"; readonly jobId: string; readonly name: string }
+  | { readonly kind: "recall"; readonly job: StartingJob }
   /** The job does not need the worker that it claimed. */
   | { readonly kind: "release"; readonly jobId: string }
   /** The time of a `timer` effect is over. */

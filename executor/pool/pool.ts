@@ -9,7 +9,7 @@ import type { ReportsWithSubmit } from "../continuation/submissions.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { AttemptOrder, StartingJob } from "../../actors/executor/port.ts";
+import type { AttemptOrder, StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PoolEffect, PoolEvent } from "./events.ts";
 import { HostProcess } from "./host_process.ts";
@@ -82,8 +82,8 @@ export class Pool {
   }
 
   /** See {@link SandboxWorkers.recall}. */
-  recall({ jobId, name }: Omit<StartingJob, "exclusive">): void {
-    this.#step({ kind: "recall", jobId, name });
+  recall(job: StartingJob): void {
+    this.#step({ kind: "recall", job });
   }
 
   /** See {@link SandboxWorkers.release}. */
@@ -92,8 +92,8 @@ export class Pool {
   }
 
   /** See {@link SandboxWorkers.shortageOf}. */
-  shortageOf(name: string): string | null {
-    return this.#scheduler.shortageOf(name);
+  shortageOf(need: WorkerNeed): string | null {
+    return this.#scheduler.shortageOf(need);
   }
 
   /** Runs a due attempt. */

@@ -25,7 +25,12 @@ import {
   NO_WORKER,
   stoppedBefore,
 } from "../host/attempt_outcomes.ts";
-import type { AttemptOrder, AttemptOutcome, StartingJob } from "../../actors/executor/port.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  StartingJob,
+  WorkerNeed,
+} from "../../actors/executor/port.ts";
 import { type PoolEffect, type PoolEvent, wireOrderOf } from "./events.ts";
 import type { HostExit } from "./host_process.ts";
 import {
@@ -84,9 +89,9 @@ export class PoolScheduler {
     return this.#requests.hasClaim(jobId);
   }
 
-  /** Why the jobs of this handler that were sent back have no worker, for users; null: the next may come. */
-  shortageOf(name: string): string | null {
-    switch (this.#requests.shortageOf(name)) {
+  /** Why such jobs that were sent back have no worker, for users; null: the next may come. */
+  shortageOf(need: WorkerNeed): string | null {
+    switch (this.#requests.shortageOf(need)) {
       case null:
         return null;
       case "worker-limit":
@@ -97,7 +102,7 @@ export class PoolScheduler {
       case "starting":
         return this.#failedStarts > 0
           ? `no worker can be started: ${this.#startProblem}`
-          : `a worker is starting and loading the handler "${name}"`;
+          : `a worker is starting and loading the handler "${need.name}"`;
     }
   }
 
@@ -112,7 +117,7 @@ export class PoolScheduler {
         this.#effects.push({ kind: "claimed", answer: this.#claim(event.job, event.handler) });
         break;
       case "recall":
-        this.#requests.passOn(event.name, event.jobId);
+        this.#requests.passOn(event.job);
         break;
       case "release":
         this.#requests.release(event.jobId);

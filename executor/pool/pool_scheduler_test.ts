@@ -348,7 +348,10 @@ Deno.test("PoolScheduler sends waiting attempts back when no host can be started
   for (let tries = 1; tries <= 3; tries++) world.down(world.newest(), gone);
   assert.deepEqual(world.ended, []);
   world.wait();
-  assert.match(world.dispatcher.shortageOf("h") ?? "", /no worker can be started: .*no folder/);
+  assert.match(
+    world.dispatcher.shortageOf({ name: "h", exclusive: false }) ?? "",
+    /no worker can be started: .*no folder/,
+  );
   assert.deepEqual(world.ended, ["a:interrupted"]);
   assert.deepEqual(world.started.map(({ delayMs }) => delayMs), [0, 100, 200, 400]);
 });

@@ -30,6 +30,7 @@ export interface Site {
   /** Null: in a shared host. */
   readonly home: Home | null;
   readonly profile: Profile;
+  readonly atMostOnce: boolean;
   /** It runs apart because of its handler's record, which a clean run improves. */
   readonly isolated: boolean;
 }
@@ -46,15 +47,22 @@ export function siteOf(
   const { name } = handler.info;
   if (atMostOnce) {
     const home = { key: `at-most-once/${name}` }; // (executor.SI1)
-    return { home, profile: ownProfile(handler, { exclusive: true }), isolated: false };
+    return { home, profile: ownProfile(handler, { exclusive: true }), atMostOnce, isolated: false };
   }
   const isolated = level !== "shared";
   if (!isolated && suspects === undefined) {
-    return { home: null, profile: handler.profile, isolated };
+    return { home: null, profile: handler.profile, atMostOnce, isolated };
   }
   const profile = ownProfile(handler, { exclusive: level === "own-worker" });
-  if (suspects) return { home: { key: `suspects/${suspects.id}`, suspects }, profile, isolated };
-  return { home: level === "own-host" ? { key: `handler/${name}` } : null, profile, isolated };
+  if (suspects) {
+    return { home: { key: `suspects/${suspects.id}`, suspects }, profile, atMostOnce, isolated };
+  }
+  return {
+    home: level === "own-host" ? { key: `handler/${name}` } : null,
+    profile,
+    atMostOnce,
+    isolated,
+  };
 }
 
 /** Tells whether a worker of one site also serves the other. */

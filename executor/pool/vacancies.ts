@@ -6,8 +6,8 @@
  * served in order, and one that cannot be served holds up no other.
  *
  * Invariants: executor.VA1. A request is granted only in a host that has reported a worker for it, unless none can
- * start there or its code was replaced. executor.VA2. At most `dedicatedWorkers` requests hold exclusive workers, but
- * each handler may hold one. executor.VA3. Ordinary requests wait only for workers that are starting.
+ * start there or its code was replaced. executor.VA2. At most `dedicatedWorkers` at-most-once requests hold exclusive
+ * workers, and as many others; but each site may have one. executor.VA3. Ordinary requests wait only for workers that are starting.
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
@@ -19,7 +19,7 @@ import {
   type PooledAttempt,
   type WantedWorkers,
 } from "./host_record.ts";
-import { type Home, type Site, wholeOf } from "./site.ts";
+import { type Home, isSameSite, type Site, wholeOf } from "./site.ts";
 
 /** Why a request has no worker. */
 export type Shortage = "starting" | "worker-limit" | "process-limit";
@@ -86,10 +86,11 @@ export class Vacancies {
     return "starting";
   }
 
-  /** How many more exclusive workers the handler of `request` may get (executor.VA2). */
-  #roomFor({ handler }: WorkerRequest): number {
-    const taken = [...this.#supply.held, ...this.#promised];
-    const hasOne = taken.some((other) => other.handler.info.name === handler.info.name);
+  /** How many more exclusive workers the site of a request may get (executor.VA2). */
+  #roomFor({ site }: WorkerRequest): number {
+    const taken = [...this.#supply.held, ...this.#promised]
+      .filter((other) => other.site.atMostOnce === site.atMostOnce);
+    const hasOne = taken.some((other) => isSameSite(other.site, site));
     return Math.max(this.#supply.dedicatedWorkers - taken.length, hasOne ? 0 : 1);
   }
 

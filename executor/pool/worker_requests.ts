@@ -3,17 +3,18 @@
  *
  * Intuition: a job asks for its worker before its start is stored, so that it is `running` only when it can begin. It
  * may wait for a moment with its slot. After that it is sent back to its queue, where it takes no slot, and a standing
- * request waits in place of all such jobs of its handler. When that is granted, the next of them gets its worker.
+ * request waits in place of all jobs with the same need. When that is granted, the next of them gets its worker.
  *
  *     claim: waiting → granted → its attempt runs      waiting → (late) → sent back
  *     standing request: waiting → granted → given to a job, and renewed | (late) → dropped
  *
- * Invariants: executor.WR1. While a standing request of a handler waits, no claim of it waits for the same site.
+ * Invariants: executor.WR1. While a standing request waits, no claim waits for the same site.
  * executor.WR2. Every standing request ends with the effect `vacancy`, so that no job is left in its queue.
  * Not here: which host has a worker (vacancies.ts), attempts and hosts (pool_scheduler.ts).
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
+import type { StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
 import type { PoolEffect } from "./events.ts";
 import type { HostRecord, PooledAttempt } from "./host_record.ts";
 import { isSameSite, type Site, wholeOf } from "./site.ts";
@@ -34,7 +35,7 @@ export class WorkerRequests {
   readonly #waiting = new Set<WorkerRequest>();
   /** Of jobs that have not started yet, by job. */
   readonly #claims = new Map<string, WorkerRequest>();
-  /** By handler. */
+  /** By the keys of their needs. */
   readonly #standing = new Map<string, WorkerRequest>();
   #nextTicket = 1;
 
@@ -45,9 +46,9 @@ export class WorkerRequests {
     return this.#waiting;
   }
 
-  /** Why jobs of this handler that were sent back still have no worker; null: they may come. */
-  shortageOf(name: string): Shortage | null {
-    const standing = this.#standing.get(name);
+  /** Why such jobs that were sent back still have no worker; null: they may come. */
+  shortageOf(need: WorkerNeed): Shortage | null {
+    const standing = this.#standing.get(keyOf(need));
     return standing === undefined || standing.host !== null ? null : standing.shortage;
   }
 
@@ -77,7 +78,7 @@ export class WorkerRequests {
 
   /** Lets a claim that was not granted at once wait for a moment; false when it is sent back (executor.WR1). */
   mayWait(claim: WorkerRequest): boolean {
-    const standing = this.#standing.get(claim.handler.info.name);
+    const standing = this.#standing.get(needOf(claim));
     if (standing?.host === null && isSameSite(standing.site, claim.site)) {
       this.sendBack(claim);
       return false;
@@ -86,12 +87,13 @@ export class WorkerRequests {
     return true;
   }
 
-  /** Gives the worker that is held for the handler's waiting jobs to one of them. */
-  passOn(name: string, jobId: string): void {
-    const standing = this.#standing.get(name);
+  /** Gives the worker that is held for waiting jobs like this one to it. */
+  passOn(job: StartingJob): void {
+    const { jobId } = job;
+    const standing = this.#standing.get(keyOf(job));
     if (!standing?.host) return;
     this.release(jobId);
-    this.#standing.delete(name);
+    this.#standing.delete(keyOf(job));
     this.#claims.set(jobId, standing);
     standing.jobId = jobId;
     // The next job may belong to another group of suspects.
@@ -120,9 +122,9 @@ export class WorkerRequests {
     this.remove(request);
   }
 
-  /** Makes a standing request wait for one more job of this handler. */
+  /** Makes a standing request wait for one more such job. */
   standFor(job: Pick<WorkerRequest, "handler" | "site">): void {
-    const standing = this.#standing.get(job.handler.info.name);
+    const standing = this.#standing.get(needOf(job));
     if (standing?.host === null) return void standing.jobs++;
     if (standing) this.remove(standing);
     this.#stand(job);
@@ -150,11 +152,11 @@ export class WorkerRequests {
 
   /** Ends a request, whatever its state. */
   remove(request: WorkerRequest): void {
-    const { jobId, handler: { info: { name } } } = request;
+    const { jobId } = request;
     const waited = this.#waiting.delete(request);
     this.held.delete(request);
     if (jobId === null) {
-      this.#standing.delete(name);
+      this.#standing.delete(needOf(request));
       this.emit({ kind: "vacancy" }); // (executor.WR2)
     } else if (this.#claims.get(jobId) === request) {
       this.#claims.delete(jobId);
@@ -185,7 +187,7 @@ export class WorkerRequests {
 
   #stand({ handler, site }: Pick<WorkerRequest, "handler" | "site">): WorkerRequest {
     const standing = this.#wait({ jobId: null, handler, site, attempt: null });
-    this.#standing.set(handler.info.name, standing);
+    this.#standing.set(needOf(standing), standing);
     return standing;
   }
 
@@ -195,4 +197,12 @@ export class WorkerRequests {
     this.#waiting.add(request);
     return request;
   }
+}
+
+function keyOf({ name, exclusive }: WorkerNeed): string {
+  return exclusive ? `${name} at most once` : name;
+}
+
+function needOf({ handler, site }: Pick<WorkerRequest, "handler" | "site">): string {
+  return keyOf({ name: handler.info.name, exclusive: site.atMostOnce });
 }

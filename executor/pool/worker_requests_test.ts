@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { IDLE_HOSTS_MAX } from "./host_record.ts";
 import { KILLED, OK, poolWorld, PROFILE } from "./testing/pool_world.ts";
 
-const ONCE = { exclusive: true };
+const ONCE = { name: "h", exclusive: true };
+const ORDINARY = { name: "h", exclusive: false };
 
 /** A pool whose two dedicated workers run `a` and `b`, and which has sent `c` back. */
 function fullWorld() {
@@ -21,23 +22,32 @@ function fullWorld() {
 
 Deno.test("at-most-once jobs beyond the limit are sent back with the reason, and hold up no others (executor.VA2)", () => {
   const world = fullWorld();
-  assert.match(world.dispatcher.shortageOf("h") ?? "", /all 2 are in use.*dedicatedWorkers/);
+  assert.match(world.dispatcher.shortageOf(ONCE) ?? "", /all 2 are in use.*dedicatedWorkers/);
   assert.equal(world.claim("ordinary"), "granted");
-  assert.equal(world.claim("other", { name: "o", ...ONCE }), "waits");
+  assert.equal(world.claim("other", { ...ONCE, name: "o" }), "waits");
   world.up(world.newest());
-  assert.equal(world.claim("other", { name: "o", ...ONCE }), "granted");
+  assert.equal(world.claim("other", { ...ONCE, name: "o" }), "granted");
+});
+
+Deno.test("at-most-once jobs at their limit leave workers for a handler that blocks them (executor.VA2)", () => {
+  const world = fullWorld();
+  world.order("blocking");
+  world.suspect("blocking", "stall");
+  for (const token of ["x", "y"]) world.order(token);
+  assert.deepEqual(["x", "y"].map((token) => world.run(token).order.exclusive), [true, true]);
+  assert.equal(world.dispatcher.shortageOf(ORDINARY), null);
 });
 
 Deno.test("a worker that becomes free goes to one job that was sent back (executor.WR2)", () => {
   const world = fullWorld();
   world.say("a", OK);
-  assert.deepEqual([world.vacancies(), world.dispatcher.shortageOf("h")], [1, null]);
-  world.step({ kind: "recall", jobId: "c", name: "h" });
-  assert.notEqual(world.dispatcher.shortageOf("h"), null);
+  assert.deepEqual([world.vacancies(), world.dispatcher.shortageOf(ONCE)], [1, null]);
+  world.step({ kind: "recall", job: { jobId: "c", ...ONCE } });
+  assert.notEqual(world.dispatcher.shortageOf(ONCE), null);
   assert.equal(world.claim("newer", ONCE), "refused");
   assert.equal(world.claim("c", ONCE), "granted");
   world.step({ kind: "release", jobId: "c" });
-  assert.equal(world.dispatcher.shortageOf("h"), null);
+  assert.equal(world.dispatcher.shortageOf(ONCE), null);
   world.wait();
   assert.equal(world.claim("later", ONCE), "granted", "it is not held for ever");
 });
@@ -45,11 +55,11 @@ Deno.test("a worker that becomes free goes to one job that was sent back (execut
 Deno.test("jobs that were sent back are woken when their code is replaced, or their host dies", () => {
   const reloaded = fullWorld();
   reloaded.step({ kind: "retain", profiles: [{ ...PROFILE, id: "q" }] });
-  assert.deepEqual([reloaded.vacancies(), reloaded.dispatcher.shortageOf("h")], [1, null]);
+  assert.deepEqual([reloaded.vacancies(), reloaded.dispatcher.shortageOf(ONCE)], [1, null]);
   const crashed = fullWorld();
   crashed.down(crashed.hostOf("a"), KILLED);
   crashed.up(crashed.newest());
-  assert.deepEqual([crashed.vacancies(), crashed.dispatcher.shortageOf("h")], [1, null]);
+  assert.deepEqual([crashed.vacancies(), crashed.dispatcher.shortageOf(ONCE)], [1, null]);
 });
 
 Deno.test("a job gets no worker that is still loading its handler (executor.VA1)", () => {
@@ -63,7 +73,7 @@ Deno.test("a job gets no worker that is still loading its handler (executor.VA1)
   assert.equal(world.claim("a"), "waits");
   assert.deepEqual(world.sent.at(-1), { host: 1, kind: "want", profile: "p", count: 1 });
   world.wait();
-  assert.match(world.dispatcher.shortageOf("h") ?? "", /is starting/);
+  assert.match(world.dispatcher.shortageOf(ORDINARY) ?? "", /is starting/);
   count(1);
   assert.deepEqual([world.vacancies(), world.claim("a")], [1, "granted"]);
 });
@@ -72,8 +82,8 @@ Deno.test("at-most-once attempts share a host only with those of their handler (
   const world = poolWorld({ hosts: 1 });
   const names = Array.from({ length: IDLE_HOSTS_MAX + 2 }, (_, at) => `h${at}`);
   world.order("ordinary", { name: "h0" });
-  for (const name of names) world.order(name, { name, ...ONCE });
-  world.order("second", { name: "h0", ...ONCE });
+  for (const name of names) world.order(name, { ...ONCE, name });
+  world.order("second", { ...ONCE, name: "h0" });
   for (const { host } of world.started.slice(1)) world.up(host);
   assert.equal(new Set(["ordinary", ...names].map(world.hostOf)).size, names.length + 1);
   assert.equal(world.hostOf("second"), world.hostOf("h0"));

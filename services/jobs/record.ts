@@ -2,6 +2,7 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
+import type { WorkerNeed } from "../../actors/executor/port.ts";
 import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -20,8 +21,8 @@ export interface RecordContext {
   readonly queues: QueueSettingsCache;
   /** Which limit jobs of this lane have been refused for lately, as far as this node knows; absent: it does not. */
   readonly refusalOf?: ((lane: string) => Refusal | null) | undefined;
-  /** Why this node has no worker for jobs of this name, or null; absent: nobody knows. */
-  readonly workerShortageOf?: ((handler: string) => string | null) | undefined;
+  /** Why this node has no worker for such jobs, or null; absent: nobody knows. */
+  readonly workerShortageOf?: ((need: WorkerNeed) => string | null) | undefined;
   /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
   readonly explainMissingHandler?: ((handler: string) => string | null) | undefined;
 }
@@ -72,7 +73,8 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (queues.isPaused(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
-  const shortage = job.waiting === "handler" ? context.workerShortageOf?.(name) : null;
+  const need = { name, exclusive: job.spec.delivery === "at-most-once" };
+  const shortage = job.waiting === "handler" ? context.workerShortageOf?.(need) : null;
   if (shortage) return { reason: "no-free-slot", detail: shortage };
   if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
   return waitingForRoom(job, context);

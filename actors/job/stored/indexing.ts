@@ -49,10 +49,22 @@ export function laneOf(queue: string, key: string | null = null): string {
   return key === null ? line : `${line}/${key}`;
 }
 
+/** Ends the name of a handler's lane for at-most-once jobs, which wait for other workers than the rest. */
+const AT_MOST_ONCE = "%2Bonce";
+
+/** Tells whether `lane` is a handler's lane for at-most-once jobs. */
+export function isAtMostOnceLane(lane: string): boolean {
+  return subLaneName(lane)?.endsWith(AT_MOST_ONCE) === true;
+}
+
+function handlerLaneOf(base: string, { name, delivery }: JobState["spec"]): string {
+  return subLane(base, escaped(name) + (delivery === "at-most-once" ? AT_MOST_ONCE : ""));
+}
+
 /** The handler whose jobs wait in `lane`; undefined: it is a lane for jobs of any name. */
 export function handlerOfLane(lane: string): string | undefined {
   const name = subLaneName(lane);
-  return name === undefined ? undefined : unescaped(name);
+  return name === undefined ? undefined : unescaped(name.replace(AT_MOST_ONCE, ""));
 }
 
 function escaped(name: string): string {
@@ -89,7 +101,7 @@ export function indexingOf(job: JobState): Indexing {
   const base = spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey);
   return {
     wakeAtMs: wakeAtMs(job),
-    lane: job.waiting === "handler" ? subLane(base, escaped(spec.name)) : base,
+    lane: job.waiting === "handler" ? handlerLaneOf(base, spec) : base,
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],
