@@ -9,7 +9,7 @@
  * the present one, and then releases the other. Both messages are repeated until they are confirmed.
  *
  * Invariants: unique.Q4. A job is admitted only in place of the holder that its submission has read. unique.Q5. The job
- * and its holding are one commit (ADR 0014): after any crash both exist or neither. unique.Q6. A job that follows
+ * and its holding are one commit (docs/adr/atomic-inserts.md): after any crash both exist or neither. unique.Q6. A job that follows
  * another is released after that one's end, whichever nodes die.
  * Not here: the decision (dedup_rule.ts).
  * @module
