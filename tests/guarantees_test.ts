@@ -6,12 +6,13 @@
 import assert from "node:assert/strict";
 import { runSeed, type Verdict } from "./guarantees/run.ts";
 import { STORES } from "./guarantees/stores.ts";
+import { folderOfRelease, type Release } from "./support/previous_release.ts";
 import { LONG } from "./support/test_length.ts";
 
 /** The default is a seed whose deployment leaves some nodes without the new handler. */
 const FIRST_SEED = Number(Deno.env.get("ORRERY_TESTS_SEED") ?? 5);
 const MINUTES = Number(Deno.env.get("ORRERY_TESTS_MINUTES") ?? (LONG ? 20 : 0));
-const SOURCE = Deno.env.get("ORRERY_TESTS_SOURCE");
+const RELEASE = Deno.env.get("ORRERY_TESTS_RELEASE") as Release | undefined;
 /** The short form shares its machine with other tests. */
 const PATIENCE_MS = LONG ? 15_000 : 60_000;
 
@@ -33,7 +34,7 @@ for (const [name, openStore] of Object.entries(STORES)) {
         seed,
         long: LONG,
         patienceMs: PATIENCE_MS,
-        source: SOURCE,
+        source: RELEASE && await folderOfRelease(RELEASE),
       });
       const broken = verdict.violations.size > 0;
       const line = `seed ${seed} on ${name}: ${verdict.summary}` +
