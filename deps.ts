@@ -1,13 +1,13 @@
 /**
- * Every third-party import of the program, in one place: versions are pinned in `deno.json`,
- * and replacing a library is a change of this file. Worker entry points import nothing from
- * here, because whatever they import is their start-up cost.
+ * The packages that every node uses. A package that only one part needs is in a `deps.ts` in that part's folder, so
+ * that it is loaded only with it. Versions are pinned in `deno.json` and `package.json`. Threads and handler workers
+ * import nothing from here, because every import slows their start.
  *
  * @module
  */
 export { CronDate, CronPattern } from "croner";
 export { Hono } from "hono";
-export type { Context } from "hono";
+export type { Context, MiddlewareHandler } from "hono";
 export { TrieRouter } from "hono/router/trie-router";
 export { parse as parseCookie, serialize as cookieText } from "hono/utils/cookie";
 export { z } from "zod";

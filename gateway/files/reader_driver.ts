@@ -1,12 +1,16 @@
 /**
  * ReaderDriver: reads one file in a process of its own, with limits on its time and its memory.
  *
- * A thread would not do: Deno can't stop a busy one, and one that runs out of memory ends the whole node.
+ * A thread would not do: Deno can't stop a busy one, and one that runs out of memory ends the whole node. Comlink
+ * carries the call over the process's standard input and output.
  * @module
  */
 import { fileURLToPath } from "node:url";
 import type { Clock } from "../../runtime/clock.ts";
+import { wrap } from "./deps.ts";
 import { type FileOutcome, type FileRequest, LARGER_FILES } from "./file_request.ts";
+import { PipeEndpoint } from "./pipe_endpoint.ts";
+import type { readFile } from "./read_file.ts";
 
 /** How long a reader may take, ms: many times what the largest table needs. */
 const READ_MS_MAX = 60_000;
@@ -37,17 +41,20 @@ export async function readInProcess(
       // It has just ended.
     }
   });
-  // A process that ends before it has read the request reports that by its status.
-  const sent = new Blob([JSON.stringify(request)]).stream().pipeTo(child.stdin).catch(() => {});
-  const [{ success, signal, stdout, stderr }] = await Promise.all([child.output(), sent])
-    .finally(() => timer.cancel());
-  const decoder = new TextDecoder();
-  if (success) return JSON.parse(decoder.decode(stdout));
+  const ended = Promise.all([child.status, new Response(child.stderr).text()]);
+  const endpoint = new PipeEndpoint(child.stdout, child.stdin);
+  const outcome = wrap<typeof readFile>(endpoint)(request);
+  // Comlink leaves a call open for ever if the other side dies.
+  const [answer] = await Promise.allSettled([Promise.race([outcome, endpoint.ended])]);
+  await endpoint.close();
+  const [{ signal }, stderr] = await ended.finally(() => timer.cancel());
+  if (answer.status === "rejected") throw answer.reason;
+  if (answer.value !== undefined) return answer.value;
   if (isLate) return { problem: `takes too long to read: ${LARGER_FILES}` };
   if (MEMORY_SIGNALS.includes(signal ?? "")) {
     return { problem: `takes too much memory to read: ${LARGER_FILES}` };
   }
-  throw new Error(`the process that reads files failed: ${signal ?? decoder.decode(stderr)}`);
+  throw new Error(`the process that reads files failed: ${signal ?? stderr}`);
 }
 
 /** It can't write files, run programs or use the network, and gets none of the node's own variables. */

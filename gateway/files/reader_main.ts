@@ -1,9 +1,9 @@
 /**
- * ReaderMain: the process that reads one file. The request comes on standard input, and the outcome goes to standard
- * output, both as JSON.
+ * ReaderMain: the process that reads one file. It ends when its standard input is closed.
  * @module
  */
+import { expose } from "./deps.ts";
+import { PipeEndpoint } from "./pipe_endpoint.ts";
 import { readFile } from "./read_file.ts";
 
-const outcome = await readFile(await new Response(Deno.stdin.readable).json());
-await new Blob([JSON.stringify(outcome)]).stream().pipeTo(Deno.stdout.writable);
+expose(readFile, new PipeEndpoint(Deno.stdin.readable, Deno.stdout.writable));

@@ -15,6 +15,7 @@ import { esbuild } from "./deps.ts";
 const BUNDLED = [
   "@logtape/logtape",
   "@opentelemetry/api",
+  "comlink",
   "croner",
   "hono",
   "ioredis",

@@ -1,5 +1,5 @@
 /**
- * Protocol: the messages between the driver and its thread.
+ * Protocol: the arguments, results and errors of the calls that Comlink carries between the driver and its thread.
  *
  * A request is answered exactly once; requests are served in the order in which they were sent.
  * Batches and snapshots travel as one flat array of texts and numbers: structured clone copies that
@@ -19,14 +19,8 @@ export type EngineOp = Exclude<keyof Engine, "broken" | "ownership" | "close">;
 /** Every call: `open` comes first and takes `DatabaseOptions`, `close` comes last. */
 export type Op = EngineOp | "open" | "close";
 
-/** One call. */
-export type Request = readonly [call: number, op: Op, argument: unknown];
-
-/** Its answer: a value, a fault, or a broken invariant in words. */
-export type Response =
-  | readonly [call: number, kind: "value", value: unknown]
-  | readonly [call: number, kind: "fault", fault: FaultRecord]
-  | readonly [call: number, kind: "bug", message: string];
+/** The function that the thread exposes. It throws what {@link packError} returns. */
+export type ThreadCall = (op: Op, argument: unknown) => unknown;
 
 /** A fault as a message between threads. */
 export interface FaultRecord {
@@ -38,27 +32,19 @@ export interface FaultRecord {
 /** Texts and numbers in one array. */
 export type Flat = (string | number | null)[];
 
-/** The response for a thrown error. */
-export function packError(call: number, error: unknown): Response {
+/** An error as plain data, because Comlink drops the class and the fields of errors: a fault, or a bug's message. */
+export function packError(error: unknown): FaultRecord | string {
   if (error instanceof Fault) {
-    const message = error.message.slice(error.op.length + 2);
-    return [call, "fault", { op: error.op, code: error.code, message }];
+    return { op: error.op, code: error.code, message: error.message.slice(error.op.length + 2) };
   }
-  return [call, "bug", error instanceof Error ? error.message : String(error)];
+  return error instanceof Error ? error.message : String(error);
 }
 
-/** The error in a response. */
-export function unpackError(response: Response): Error {
-  switch (response[1]) {
-    case "fault": {
-      const { op, code, message } = response[2];
-      return new Fault(op, code, { message });
-    }
-    case "bug":
-      return new InvariantError(response[2]);
-    default:
-      return new InvariantError("a value is no error");
-  }
+/** Reverses {@link packError}. Comlink's own errors, such as for a value that can't be cloned, stay as they are. */
+export function unpackError(thrown: FaultRecord | string | Error): Error {
+  if (thrown instanceof Error) return thrown;
+  if (typeof thrown === "string") return new InvariantError(thrown);
+  return new Fault(thrown.op, thrown.code, { message: thrown.message });
 }
 
 /** A batch, flat. */

@@ -47,14 +47,14 @@ Deno.test("unpackOutcomes() reverses packOutcomes()", () => {
 
 Deno.test("unpackError() restores a fault's operation, code and text", () => {
   const fault = new Fault("store.apply", "read-only", { message: "no writing here" });
-  const back = unpackError(packError(1, fault));
+  const back = unpackError(packError(fault));
   assert.ok(back instanceof Fault);
   assert.deepEqual([back.op, back.code, back.message], [fault.op, fault.code, fault.message]);
 });
 
 Deno.test("unpackError() turns all else into a bug", () => {
-  const back = unpackError(packError(1, new TypeError("x is undefined")));
+  const back = unpackError(packError(new TypeError("x is undefined")));
   assert.ok(back instanceof InvariantError);
   assert.match(back.message, /x is undefined/);
-  assert.ok(unpackError(packError(1, "text")) instanceof InvariantError);
+  assert.ok(unpackError(packError("text")) instanceof InvariantError);
 });

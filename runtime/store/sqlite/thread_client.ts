@@ -1,26 +1,24 @@
 /**
- * ThreadClient: calls to the thread and their answers.
+ * ThreadClient: calls the store's thread through Comlink.
  *
  * Invariant: every call settles. When the thread dies, all pending and later calls reject with `unavailable`, except
- * that pending writes reject with `timeout`, because they may have been applied.
+ * that pending writes reject with `timeout`, because they may have been applied. Comlink alone would leave them open.
  * @module
  */
 import { Fault } from "../../fault.ts";
 import { ChurnMap } from "../../memory/churn_map.ts";
-import { type Op, type Request, type Response, unpackError } from "./protocol.ts";
+import { type Endpoint, type Remote, wrap } from "./deps.ts";
+import { type Op, type ThreadCall, unpackError } from "./protocol.ts";
 
 /** The part of a Worker that is used here. */
-export interface ThreadPort {
-  onmessage: ((event: MessageEvent<Response>) => void) | null;
+export interface ThreadPort extends Endpoint {
   onerror: ((event: ErrorEvent) => void) | null;
   onmessageerror: ((event: MessageEvent) => void) | null;
-  postMessage(message: Request): void;
   terminate(): void;
 }
 
 interface Waiting {
   readonly op: Op;
-  resolve(value: unknown): void;
   reject(error: Error): void;
 }
 
@@ -30,12 +28,13 @@ const WRITES: ReadonlySet<Op> = new Set<Op>(["apply", "sweep", "acquire", "relea
 /** One per thread. */
 export class ThreadClient {
   readonly #waiting = new ChurnMap<number, Waiting>();
+  readonly #remote: Remote<ThreadCall>;
   #calls = 0;
   #refusal: string | null = null;
   #ended = false;
 
   constructor(private readonly port: ThreadPort) {
-    port.onmessage = (event) => this.#settle(event.data);
+    this.#remote = wrap<ThreadCall>(port);
     port.onerror = (event) => {
       event.preventDefault();
       this.end(`the store's thread died: ${event.message}`);
@@ -50,8 +49,14 @@ export class ThreadClient {
     }
     const call = ++this.#calls;
     return new Promise((resolve, reject) => {
-      this.#waiting.set(call, { op, resolve, reject });
-      this.port.postMessage([call, op, argument]);
+      this.#waiting.set(call, { op, reject });
+      this.#remote(op, argument).then((value) => {
+        this.#waiting.delete(call);
+        resolve(value);
+      }, (thrown) => {
+        this.#waiting.delete(call);
+        reject(unpackError(thrown));
+      });
     });
   }
 
@@ -71,13 +76,5 @@ export class ThreadClient {
       reject(new Fault(`store.${op}`, code, { message: reason }));
     }
     this.#waiting.clear();
-  }
-
-  #settle(response: Response): void {
-    const waiting = this.#waiting.get(response[0]);
-    if (waiting === undefined) return;
-    this.#waiting.delete(response[0]);
-    if (response[1] === "value") waiting.resolve(response[2]);
-    else waiting.reject(unpackError(response));
   }
 }

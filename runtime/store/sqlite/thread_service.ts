@@ -1,8 +1,6 @@
 /**
  * ThreadService: the thread's side of the protocol: opens the engine, answers requests with it, and replaces a broken
  * one.
- *
- * Invariant: whatever a request causes, it is answered; nothing is thrown.
  * @module
  */
 import { Fault } from "../../fault.ts";
@@ -18,8 +16,7 @@ import {
   packError,
   packOutcomes,
   packSnapshots,
-  type Request,
-  type Response,
+  type ThreadCall,
   unpackWrites,
 } from "./protocol.ts";
 
@@ -41,14 +38,14 @@ export class ThreadService {
     return this.#applied;
   }
 
-  /** The answer to a request; synchronous, may block on the disk. */
-  answer([call, op, argument]: Request): Response {
+  /** Runs one call; synchronous, may block on the disk. */
+  readonly call: ThreadCall = (op, argument) => {
     try {
-      return [call, "value", this.#serve(op, argument)];
+      return this.#serve(op, argument);
     } catch (error) {
-      return packError(call, error);
+      throw packError(error);
     }
-  }
+  };
 
   #serve(op: Op, argument: unknown): unknown {
     if (op === "open") {
