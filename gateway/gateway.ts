@@ -28,7 +28,9 @@ import { EventStreams } from "./events/event_streams.ts";
 import { BodyReader } from "./http/body.ts";
 import { Deadlines } from "./http/deadlines.ts";
 import { createRequestPolicy, Lifecycle, type RequestPolicy } from "./http/lifecycle.ts";
-import { type Connection, mount, type MountOptions } from "./http/mount.ts";
+import type { Connection } from "./http/connection.ts";
+import type { RequestEnv } from "./http/middleware.ts";
+import { mount, type MountOptions } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
@@ -129,7 +131,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const guard = new Guard(services, { security, clock });
   const { bodyBytesMax } = limits;
   const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed };
-  const app: Hono = options.api === false
+  const app: Hono<RequestEnv> = options.api === false
     ? mount(healthRoutes(services.node), { ...common, hint: NO_API })
     : mount(apiRoutes(services, { ...options, ...parts }), { ...common, hint: SEE_DOCS });
   const { hosts, names } = options;
@@ -155,7 +157,7 @@ const NO_API = "this node runs jobs and has no API: ask a node with the role gat
 
 /** The app behind its policy, counting what is under way (gateway.G1, gateway.G3). */
 function guarded(
-  app: Hono,
+  app: Hono<RequestEnv>,
   { policy, lifecycle, unexpected }: {
     policy: RequestPolicy;
     lifecycle: Lifecycle;

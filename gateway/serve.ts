@@ -14,7 +14,7 @@
  */
 import type { KeyPair } from "../runtime/files/credentials_driver.ts";
 import type { Gateway } from "./gateway.ts";
-import type { Connection } from "./http/mount.ts";
+import type { Connection } from "./http/connection.ts";
 import { Problem, problemResponse } from "./http/problem.ts";
 import { responseOf } from "./http/reply.ts";
 import { STOP_GRACE_MS } from "./limits.ts";

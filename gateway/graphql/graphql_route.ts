@@ -7,7 +7,7 @@
  */
 import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
-import type { Connection } from "../http/mount.ts";
+import type { Connection } from "../http/connection.ts";
 import { type Route, route } from "../http/route.ts";
 import type { Engine } from "./engine.ts";
 

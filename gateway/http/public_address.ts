@@ -6,7 +6,7 @@
  * because proxies decode or refuse `%2F` (route.ts).
  * @module
  */
-import type { Connection } from "./mount.ts";
+import type { Connection } from "./connection.ts";
 
 /** Answers requests. */
 type Fetch = (request: Request, connection?: Connection) => Response | Promise<Response>;

@@ -6,7 +6,7 @@
  */
 import { type Context, z } from "../../../deps.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
-import { addressOf } from "../../http/mount.ts";
+import { addressOf } from "../../http/connection.ts";
 import { Problem } from "../../http/problem.ts";
 import { responseOf } from "../../http/reply.ts";
 import { type Route, route } from "../../http/route.ts";

@@ -21,7 +21,7 @@ import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, decodeUtf8, mediaType } from "../../http/body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import type { Lifecycle } from "../../http/lifecycle.ts";
-import { addressOf } from "../../http/mount.ts";
+import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem } from "../../http/refusals.ts";
 import { traceId } from "../../http/request_headers.ts";
