@@ -1,6 +1,6 @@
 /** The dashboard in a real browser. Steps share a node and a tab, whose starts cost more than most steps do. */
 import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
-import { KEYS, managesKeys, missesNode, signsIn } from "./dashboard/keys.ts";
+import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
 import { openPage } from "./support/browser.ts";
@@ -31,6 +31,7 @@ browserTest("a new node with keys is run from the dashboard", async (test, brows
   await runSteps(test, { ...tab, url: node.url, client }, {
     "a key is asked for, stays in the tab, and says what is offered": signsIn,
     "a key is made, narrowed and revoked": managesKeys,
+    "the API reference sends a request with a key": triesRequests,
     "ordinary tasks are done on the page alone": doesTasks,
     async "a node that is gone is reported"(visit) {
       await node.end("SIGKILL");

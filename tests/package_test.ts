@@ -105,6 +105,8 @@ Deno.test({
           body: JSON.stringify({ content: btoa("name,to\ngreet,all") }),
         });
         assert.match(await read.text(), /"payload":\{"to":"all"\}/);
+        const swaggerUi = await fetch(`${url}/docs/swagger-ui-bundle.js`);
+        assert.match(await swaggerUi.text(), /SwaggerUIBundle/);
         await run(dir, orrery, "--url", url, "backup", "backup.db");
       });
       await test.step("its backup is shrunk, with the permissions that the program has", async () => {

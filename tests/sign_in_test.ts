@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createHash, X509Certificate } from "node:crypto";
 import { hashOfKey } from "../services/keys/key_ring.ts";
 import type { Page } from "./browser/deps.ts";
+import { tryRequest } from "./support/api_reference.ts";
 import { findBrowser, openPage, startBrowser, THRIFTY, violations } from "./support/browser.ts";
 import { newCertificate } from "./support/certificate.ts";
 import { ClusterRig } from "./support/cluster_rig.ts";
@@ -106,6 +107,15 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
       sameSite: "Strict",
       secure: true,
     });
+  },
+
+  async "the API reference sends a request with the session, below the proxy's path"(setting) {
+    const { page, url } = setting;
+    await page.goto(`${url}/docs`);
+    const { status, text } = await tryRequest(page, "submitJob", { name: "echo", delay: "1h" });
+    assert.equal(status, "202", text);
+    assert.equal(await page.locator(".request-url pre").innerText(), `${url}/job`);
+    await page.getByText("Needs the scope write").waitFor();
   },
 
   async "a page of another origin can neither read nor write with somebody's session"(setting) {

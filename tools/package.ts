@@ -8,6 +8,7 @@
  * It may only use the packages in `package.json`.
  * @module
  */
+import { swaggerUiFile } from "../gateway/docs/deps.ts";
 import { ts } from "./rules/deps.ts";
 
 const DIST = "dist";
@@ -32,6 +33,15 @@ const MODULES = [
 const IMPORTED = ["mod.ts", "gateway/client.ts"];
 /** The same; its types refer only to those of the others, although it contains a whole node. */
 const IMPORTED_ALONE = "testing.ts";
+/** Where gateway/docs/deps.ts looks for Swagger UI. */
+const SWAGGER_UI = `${DIST}/gateway/docs/swagger-ui`;
+const SWAGGER_FILES = [
+  "swagger-ui-bundle.js",
+  "swagger-ui.css",
+  "swagger-ui-bundle.js.LICENSE.txt",
+  "LICENSE",
+  "NOTICE",
+];
 /** Tests, and modules that only tests use. */
 const FOR_TESTS = /_test\.ts$|\/testing\/|\/contract\.ts$/;
 /** Names of modules, in imports and in texts that become URLs. */
@@ -105,6 +115,11 @@ for (const path of filesIn(DIST)) {
 for (const path of files.filter((path) => !path.endsWith(".ts"))) {
   Deno.mkdirSync(`${DIST}/${path.slice(0, path.lastIndexOf("/"))}`, { recursive: true });
   Deno.copyFileSync(path, `${DIST}/${path}`);
+}
+// Users get these files instead of the package swagger-ui-dist, which reports each installation to its makers.
+Deno.mkdirSync(SWAGGER_UI);
+for (const name of SWAGGER_FILES) {
+  Deno.copyFileSync(swaggerUiFile(name), `${SWAGGER_UI}/${name}`);
 }
 // Handlers without a project run with this file (executor/project/).
 const { name, version, imports } = JSON.parse(Deno.readTextFileSync("deno.json"));

@@ -7,13 +7,16 @@ import { readSourceFiles } from "./rules/source_files.ts";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const read = (name: string) => JSON.parse(Deno.readTextFileSync(ROOT + name));
 /** The parts of the package. */
-const PART = /^(actors|config|gateway|node|runtime|services)\/|^deps\.ts$/;
+const PART =
+  /^(actors|cli|config|dashboard|executor|gateway|node|runtime|sdk|services)\/|^deps\.ts$/;
 /** Parts of GraphQL's packages, pinned to versions that support Node.js 20. */
 const HELD = /^@graphql-tools\//;
+/** Its files are copied into the package, so that users don't install its telemetry. */
+const COPIED = "swagger-ui-dist";
 
 Deno.test("package.json has the version of deno.json, and the packages that the program imports", () => {
   const { version, imports } = read("deno.json");
-  const { dependencies, ...manifest } = read("package.json");
+  const { dependencies, devDependencies, ...manifest } = read("package.json");
   assert.equal(manifest.version, version);
   const imported = readSourceFiles(ROOT)
     .filter(({ path }) => PART.test(path) && matchesAny(path, THIRD_PARTY_IMPORTERS))
@@ -21,6 +24,8 @@ Deno.test("package.json has the version of deno.json, and the packages that the 
     .flatMap(({ text }) => /^(@[^/]+\/)?[a-z][^/:]*(?=\/|$)/.exec(text)?.[0] ?? []);
   const pins = [...new Set(imported)].sort()
     .map((name) => [name, String(imports[name]).replace(`npm:${name}@`, "")]);
-  const named = Object.entries(dependencies).filter(([name]) => !HELD.test(name));
+  const named = Object.entries({ ...dependencies, [COPIED]: devDependencies[COPIED] })
+    .filter(([name]) => !HELD.test(name)).sort(([a], [b]) => a < b ? -1 : 1);
+  assert.ok(!(COPIED in dependencies));
   assert.deepEqual(named, pins);
 });

@@ -7,7 +7,10 @@ import type { openApiDocument } from "../docs/openapi.ts";
 import { jsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 
-/** The routes that describe `routes` and themselves. Both are written when somebody first asks for one. */
+/** Loaded when somebody first asks for the page. */
+const reference = () => import("../docs/reference.ts");
+
+/** The routes that describe `routes` and themselves. The document is written when somebody first asks for it. */
 export function documentationRoutes(
   routes: readonly Route[],
   about: Parameters<typeof openApiDocument>[1],
@@ -15,10 +18,8 @@ export function documentationRoutes(
   let written: ReturnType<typeof write> | undefined;
   const write = async () => {
     const { openApiDocument } = await import("../docs/openapi.ts");
-    const { docsPage, htmlResponse } = await import("../docs/pages.ts");
     const document = openApiDocument([...routes, ...own], about);
-    const [text, page] = [JSON.stringify(document), docsPage(document)];
-    return { document: () => jsonText(text), page: () => htmlResponse(page) };
+    return { document, text: JSON.stringify(document) };
   };
   const own = [
     route({
@@ -29,7 +30,7 @@ export function documentationRoutes(
       tag: "operations",
       summary: "This document",
       responses: { 200: { description: "The document", schema: z.looseObject({}) } },
-      handle: async () => (await (written ??= write())).document(),
+      handle: async () => jsonText((await (written ??= write())).text),
     }),
     route({
       method: "GET",
@@ -39,8 +40,28 @@ export function documentationRoutes(
       tag: "operations",
       summary: "This document for people",
       responses: { 200: { description: "The page", type: "text/html" } },
-      handle: async () => (await (written ??= write())).page(),
+      handle: async () => (await reference()).referencePage(),
     }),
   ];
-  return own;
+  const file = (name: string, respond: (request: Request) => Promise<Response>) =>
+    route({
+      method: "GET",
+      path: `/docs/${name}`,
+      access: "open",
+      id: "docsFile",
+      tag: "operations",
+      summary: "A file of the API reference",
+      responses: {},
+      handle: ({ raw }) => respond(raw),
+    });
+  return [
+    ...own,
+    file(
+      "start.js",
+      async () => (await reference()).startScript((await (written ??= write())).document),
+    ),
+    ...["swagger-ui-bundle.js", "swagger-ui.css"].map((name) =>
+      file(name, async (request) => (await reference()).swaggerFile(name, request))
+    ),
+  ];
 }

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { setup } from "../testing/setup.ts";
 
 interface Document {
@@ -60,21 +59,24 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
   assert.match(JSON.stringify(job), /"additionalProperties":false/);
 });
 
-Deno.test("GET /docs needs no script and nothing from outside", async () => {
+Deno.test("GET /docs loads only files of its own node, by relative addresses", async () => {
   const { ask } = setup();
   const { text, headers } = await ask("GET /docs");
   const policy = headers.get("content-security-policy") ?? "";
-  assert.match(policy, /default-src 'none'/);
-  const style = /<style>([^]*?)<\/style>/.exec(text)?.[1] ?? "";
-  const hash = createHash("sha256").update(style).digest("base64");
-  assert.ok(policy.includes(`'sha256-${hash}'`), "the policy allows the page's style");
-  assert.doesNotMatch(text, /<script|https?:\/\/|src=|style="/);
+  assert.match(policy, /default-src 'none'; script-src 'self';/);
+  assert.doesNotMatch(policy, /unsafe|http|\*/);
+  assert.match(text, /urn:orrery:problem:rate-limited/);
+  const addresses = [...text.matchAll(/(?:src|href)="(?!data:)([^"]+)"/g)].map((found) => found[1]);
+  assert.equal(addresses.length, 4);
+  for (const address of addresses) {
+    assert.equal((await ask(`GET /${address}`)).status, 200, address);
+  }
 });
 
-Deno.test("GET /docs links to anchors that exist", async () => {
+Deno.test("the files of Swagger UI are not sent again to a browser that has them", async () => {
   const { ask } = setup();
-  const { text } = await ask("GET /docs");
-  const anchors = [...text.matchAll(/href="#([^"]+)"/g)].map((found) => found[1]);
-  assert.ok(anchors.length > 20);
-  for (const anchor of anchors) assert.ok(text.includes(`id="${anchor}"`), anchor);
+  const etag = (await ask("GET /docs/swagger-ui.css")).headers.get("etag") ?? "";
+  const headers = { "if-none-match": etag };
+  assert.equal((await ask("GET /docs/swagger-ui.css", { headers })).status, 304);
+  assert.equal((await ask("GET /docs/swagger-ui-bundle.js", { headers })).status, 200);
 });

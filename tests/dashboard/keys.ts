@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
 import type { Page } from "../browser/deps.ts";
+import { tryRequest } from "../support/api_reference.ts";
 import { picture, setLook } from "../support/browser.ts";
 import { faults, LOOKS, type Visit } from "../support/dashboard_look.ts";
 
@@ -49,6 +50,28 @@ export async function managesKeys({ page, complaints, url }: Visit): Promise<voi
   await page.getByText("shop is revoked").waitFor();
   assert.equal((await listed()).status, 401);
   assert.ok(!(await page.content()).includes(key));
+}
+
+/** Swagger UI sends the key that is entered, stays within the page's policy, and loads nothing from outside. */
+export async function triesRequests({ page: dashboard, url }: Visit): Promise<void> {
+  await using page = await dashboard.context().newPage();
+  const [origins, complaints] = [new Set<string>(), [] as string[]];
+  page.on("request", (request) => origins.add(new URL(request.url()).origin));
+  page.on("console", (message) => complaints.push(message.text()));
+  page.on("pageerror", (error) => complaints.push(error.message));
+  await page.setViewportSize({ width: 1_200, height: 900 });
+  await page.goto(`${url}/docs`);
+  await page.getByRole("button", { name: "Authorize", exact: true }).click();
+  await page.locator(".auth-container input").first().fill("reader");
+  await page.getByRole("button", { name: "Apply credentials" }).first().click();
+  await page.locator(".close-modal").click();
+  const { status, text } = await tryRequest(page, "dashboardSettings");
+  assert.equal(status, "200");
+  assert.match(text, /"name": "reader"/);
+  await page.getByText("Needs any valid key.").waitFor();
+  await picture(page, "api-reference");
+  assert.deepEqual([...origins], [url]);
+  assert.deepEqual(complaints, []);
 }
 
 async function enterKey(page: Page, key: string): Promise<void> {
