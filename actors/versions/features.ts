@@ -49,17 +49,32 @@ const TABLE = {
     since: "0.2.0",
     title: "ctx.submit",
     job: ({ submittedBy }) => submittedBy !== undefined,
-    stored: { [JOB_KIND]: ({ head }) => "u" in JSON.parse(head) },
+    stored: { [JOB_KIND]: (snapshot) => "u" in headOf(snapshot) },
   },
   "key-limits": {
     since: "0.2.0",
     title: "a key with limits on handlers or waiting jobs",
     job: ({ limits }) => limits !== undefined,
   },
-  "job-states": {
+  "purge": {
     since: "0.2.0",
-    title: "purging a job, running it again from the start, or holding it for its key",
-    stored: { [JOB_KIND]: hasStateOf020 },
+    title: "purging a job",
+    stored: { [JOB_KIND]: (snapshot) => "z" in headOf(snapshot) },
+  },
+  "from-start": {
+    since: "0.2.0",
+    title: "retrying a job from the start",
+    stored: { [JOB_KIND]: (snapshot) => "g" in headOf(snapshot) },
+  },
+  "queue-one": {
+    since: "0.2.0",
+    title: "unique.onConflict queue-one",
+    stored: { [JOB_KIND]: (snapshot) => headOf(snapshot).h === 2 },
+  },
+  "job-details": {
+    since: "0.2.0",
+    title: "details of errors or changes that are not stored as annotations",
+    stored: { [JOB_KIND]: hasDetailFields },
   },
   "daily-window": {
     since: "0.2.0",
@@ -174,11 +189,14 @@ export function scheduleUses(feature: Feature, spec: ScheduleSpec, nowMs: number
 }
 
 /** See `actors/job/stored/head.ts` for the letters. */
-function hasStateOf020(snapshot: Snapshot): boolean {
-  const head: { h?: number; e?: unknown[]; a?: unknown[][][] } = JSON.parse(snapshot.head);
+function headOf({ head }: Snapshot): { h?: number; e?: unknown[]; a?: unknown[][][] } {
+  return JSON.parse(head);
+}
+
+function hasDetailFields(snapshot: Snapshot): boolean {
+  const head = headOf(snapshot);
   const errors = [head.e, ...(head.a ?? []).map((attempt) => attempt[5])];
-  return [..."gzid"].some((letter) => letter in head) || head.h === 2 ||
-    errors.some((parts = []) => parts.length > 3);
+  return "i" in head || "d" in head || errors.some((parts = []) => parts.length > 3);
 }
 
 const FIRES_COMPARED = 20;

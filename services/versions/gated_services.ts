@@ -56,7 +56,24 @@ export function withVersionGate(
     jobs: decorate(jobs, {
       submit: async (spec, naming) => {
         await requireUsed(deps, ({ job }) => job?.(spec) === true);
+        const rule = naming.kind === "gated" ? naming.gate : undefined;
+        if (rule?.mode === "unique" && rule.onConflict === "queue-one") {
+          await requireFeature(deps, "queue-one");
+        }
         return await jobs.submit(spec, naming);
+      },
+      command: async (id, command, terms) => {
+        if (terms?.fromStart) await requireFeature(deps, "from-start");
+        return await jobs.command(id, command, terms);
+      },
+      purge: async (id, asked) => {
+        await requireFeature(deps, "purge");
+        return await jobs.purge(id, asked);
+      },
+      bulk: async (request) => {
+        if (request.fromStart) await requireFeature(deps, "from-start");
+        if (request.command === "purge") await requireFeature(deps, "purge");
+        return await jobs.bulk(request);
       },
       update: async (id, changes, asked) => {
         const { expiry, retry: _, ...rest } = changes;

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import type { FlowPlan } from "../../actors/flow/spec.ts";
+import { specOf as jobOf } from "../../actors/job/testing/samples.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { specOf } from "../../actors/schedule/testing/samples.ts";
 import { FEATURES, scheduleUses } from "../../actors/versions/features.ts";
 import { isOlder, type NodeVersion, VersionGate } from "../../actors/versions/version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { requireFeature } from "./gated_services.ts";
+import { requireFeature, withVersionGate } from "./gated_services.ts";
 
 Deno.test("versions are compared by their numbers", () => {
   assert.ok(isOlder("0.9.0", "0.10.0") && isOlder("0.2.9", "1.0.0") && isOlder("dev", "0.1.0"));
@@ -57,4 +58,36 @@ Deno.test("the new settings of schedules are features of 0.3.0", () => {
   ];
   assert.deepEqual(added.filter((fields) => !needs030(fields)), []);
   assert.deepEqual([{ flow }, { succeedByMinute: 360 }].filter(needs030), []);
+});
+
+Deno.test("requests with features that 0.1.0 can't read never reach the services", async () => {
+  const versions = new VersionGate(() => [{ node: "a", version: "0.1.0" }]);
+  const reached = () => Promise.resolve("reached");
+  const plain = {
+    jobs: { submit: reached, command: reached },
+    schedules: {},
+    flows: { create: reached },
+  };
+  const { jobs, flows } = withVersionGate(plain as never, { versions, clock: new VirtualClock() });
+  const naming = { kind: "generated" } as const;
+  const expiry = { afterMs: 1 };
+  const gate = { mode: "unique", key: "k", windowMs: null, onConflict: "queue-one" } as const;
+  const flowOf = (job: unknown) => ({ nodes: [{ job }], callback: null }) as never;
+  const refused = [
+    [/expiry/, jobs.update("a", { expiry })],
+    [/expiry/, flows.create(flowOf(jobOf({ expiry })), naming)],
+    [/queue-one/, jobs.submit(jobOf(), { kind: "gated", gate })],
+    [/from the start/, jobs.command("a", "retry", { fromStart: true })],
+    [/purging/, jobs.purge("a")],
+    [/purging/, jobs.bulk({ command: "purge", filter: {}, limit: 1 })],
+  ] as const;
+  await Promise.all(
+    refused.map(([message, asked]) => assert.rejects(asked, { reason: "older-nodes", message })),
+  );
+  const allowed = [
+    jobs.submit(jobOf(), naming),
+    jobs.command("a", "retry"),
+    flows.create(flowOf(jobOf()), naming),
+  ];
+  assert.deepEqual(await Promise.all(allowed), ["reached", "reached", "reached"]);
 });
