@@ -10,8 +10,8 @@ export interface Program {
   readonly name: string;
   /** Programs that do as well. */
   readonly or?: readonly string[];
-  /** The package in Debian; most other systems use the same name. */
-  readonly package: string;
+  /** The package in Debian; most other systems use the same name. Absent: Debian has none. */
+  readonly package?: string;
   /** The tests that need it. */
   readonly tests: string;
 }
@@ -24,6 +24,7 @@ export const BROWSER = {
   tests: "the dashboard in a browser",
 } as const satisfies Program;
 
+/** Those of `deno task test`. */
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
   BROWSER,
@@ -43,6 +44,23 @@ export const PROGRAMS: readonly Program[] = [
   },
 ];
 
+/** Those of `deno task test:deploy`. */
+export const DEPLOY_PROGRAMS = [
+  { name: "buildah", package: "buildah", tests: "the image" },
+  { name: "mmdebstrap", package: "mmdebstrap", tests: "the image" },
+  { name: "dnsmasq", package: "dnsmasq-base", tests: "the image" },
+  { name: "ip", package: "iproute2", tests: "the image" },
+  { name: "npm", package: "npm", tests: "the image, and the Kubernetes manifests" },
+  { name: "kubectl", tests: "the image, and the Kubernetes manifests" },
+  { name: "promtool", package: "prometheus", tests: "the autoscaler's query" },
+  { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },
+  { name: "openssl", package: "openssl", tests: "nodes behind a proxy" },
+  { name: "redis-server", package: "redis-server", tests: "clusters" },
+  { name: "systemd-analyze", package: "systemd", tests: "the systemd unit" },
+  { name: "logrotate", package: "logrotate", tests: "rotating the audit log" },
+  { name: "jaeger", tests: "traces in Jaeger" },
+] as const satisfies readonly Program[];
+
 /** Tells whether a program is on the path. */
 export function isInstalled(name: string, path?: string): boolean {
   return findProgram(name, path) !== undefined;
@@ -60,11 +78,14 @@ export function findProgram(name: string, path = Deno.env.get("PATH") ?? ""): st
 }
 
 /** A line for each program that `has` doesn't find, with the tests that are skipped. */
-export function skippedParts(has: (name: string) => boolean = isInstalled): string[] {
-  const missing = PROGRAMS.filter(({ name, or = [] }) => ![name, ...or].some((one) => has(one)));
-  if (missing.length === 0) return [];
+export function skippedParts(
+  has: (name: string) => boolean = isInstalled,
+  programs: readonly Program[] = PROGRAMS,
+): string[] {
+  const missing = programs.filter(({ name, or = [] }) => ![name, ...or].some((one) => has(one)));
+  const packages = missing.flatMap((one) => one.package ?? []);
   return [
     ...missing.map(({ name, tests }) => `skipped without ${name}: ${tests}`),
-    `to run them: apt-get install ${missing.map((one) => one.package).join(" ")}`,
+    ...packages.length > 0 ? [`to run them: apt-get install ${packages.join(" ")}`] : [],
   ];
 }

@@ -1,5 +1,6 @@
 /**
- * `deno task test [WORD…] [--filter TEXT]`: every test; or those whose file, or else whose name, has a word in it.
+ * `deno task test [WORD…] [--filter TEXT]`: all tests but the heavy suites; or those whose file, or else whose name,
+ * has a word in it. `deno task test:NAME`, which passes `--suite=NAME` first, does the same within a heavy suite.
  *
  * Prints what is skipped and why, one line for each finished file, failures in full, and the totals last. Exits 1 when
  * a test failed, or when there was none to run; 2 when a word matches nothing.
@@ -7,8 +8,8 @@
  */
 import { bundleNode } from "./bundle/node_bundle.ts";
 import { provideRedis } from "./redis.ts";
-import { skippedParts } from "./programs.ts";
-import { parseAsked, planAll, planAsked, type TestRun } from "./test_plan.ts";
+import { isInstalled, skippedParts } from "./programs.ts";
+import { HEAVY_SUITES, parseAsked, planAll, planAsked, type TestRun } from "./test_plan.ts";
 import { testFiles, unitTestFiles } from "./test_files.ts";
 import { describeRun, describeTotals } from "./test_report.ts";
 import { writeSuites } from "./test_suites.ts";
@@ -75,14 +76,20 @@ async function runAll(plan: readonly TestRun[]): Promise<TestTotals[]> {
   return totals;
 }
 
+const suite = HEAVY_SUITES.find(({ name }) => Deno.args[0] === `--suite=${name}`);
+const asked = parseAsked(Deno.args.slice(suite === undefined ? 0 : 1));
+
 /** The tests to run; ends the program when a word matches nothing. */
 function plan(): readonly TestRun[] {
-  const asked = parseAsked(Deno.args);
-  const files = testFiles();
-  if (asked.words.length === 0) {
+  const files = testFiles().filter((file) => file.startsWith(suite?.folder ?? ""));
+  if (suite === undefined && asked.words.length === 0) {
     return planAll(files, { unit: writeSuites(unitTestFiles()), flags: asked.flags });
   }
-  const { runs, unknown } = planAsked(asked, { files, textOf: Deno.readTextFileSync });
+  const words = suite !== undefined && asked.words.length === 0 ? [suite.folder] : asked.words;
+  const { runs, unknown } = planAsked({ ...asked, words }, {
+    files,
+    textOf: Deno.readTextFileSync,
+  });
   if (unknown.length === 0) return runs;
   console.error(
     `no test file and no test has ${unknown.map((one) => `"${one}"`).join(", ")} in its name`,
@@ -90,9 +97,22 @@ function plan(): readonly TestRun[] {
   Deno.exit(2);
 }
 
+/** A line for each part that doesn't run, with the reason. CI fails on "skipped without". */
+function skipped(): string[] {
+  const lines = skippedParts(isInstalled, suite?.programs);
+  if (suite?.asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${suite.asRoot}`);
+  if (suite !== undefined || asked.words.length > 0) return lines;
+  return [
+    ...lines,
+    ...HEAVY_SUITES.map(({ name, tests }) =>
+      `skipped: ${tests} (deno task test:${name} runs them)`
+    ),
+  ];
+}
+
 const runs = plan();
 await provideRedis();
-for (const line of skippedParts()) console.log(line);
+for (const line of skipped()) console.log(line);
 const startedMs = performance.now();
 // A few files gain nothing by a bundle, and their stack traces should name the source.
 if (runs.length >= BUNDLE_FROM_RUNS) {

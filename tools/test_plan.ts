@@ -6,8 +6,32 @@
  * first, so that none of them runs alone at the end.
  * @module
  */
+import { DEPLOY_PROGRAMS, type Program } from "./programs.ts";
 import { REAL_TESTS } from "./test_files.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
+
+/** Tests that are too heavy for `deno task test`. */
+export interface HeavySuite {
+  /** The command that runs it is `deno task test:NAME`. */
+  readonly name: string;
+  readonly folder: string;
+  /** What it tests, for the line that says that it was skipped. */
+  readonly tests: string;
+  readonly programs: readonly Program[];
+  /** What runs only as root. */
+  readonly asRoot?: string;
+}
+
+/** Each also has a task in `deno.json` and a line in `.ci/run`. */
+export const HEAVY_SUITES: readonly HeavySuite[] = [
+  {
+    name: "deploy",
+    folder: "tests/deploy/",
+    tests: "the image, Kubernetes, proxies, systemd and Jaeger",
+    programs: DEPLOY_PROGRAMS,
+    asRoot: "the image",
+  },
+];
 
 /** Long files of {@link REAL_TESTS}, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
@@ -41,6 +65,7 @@ const LONG_ONES: readonly string[] = [
   "tests/cluster_cut_test.ts",
   "tests/unique_test.ts",
   "tests/sim_test.ts",
+  "tests/span_export_test.ts",
   "tests/traces_test.ts",
 ];
 
@@ -80,12 +105,13 @@ export function parseAsked(args: readonly string[]): Asked {
   return { words, flags };
 }
 
-/** Every test: the unit tests in `unit` together, and each of `files` with real processes by itself. */
+/** All but the heavy suites: the unit tests in `unit` together, and each of `files` with real processes by itself. */
 export function planAll(
   files: readonly string[],
   { unit, flags = [] }: { readonly unit: readonly string[]; readonly flags?: readonly string[] },
 ): TestRun[] {
-  const real = files.filter((file) => file.startsWith(REAL_TESTS));
+  const isHeavy = (file: string) => HEAVY_SUITES.some(({ folder }) => file.startsWith(folder));
+  const real = files.filter((file) => file.startsWith(REAL_TESTS) && !isHeavy(file));
   const rank = (file: string) => (LONG_ONES.indexOf(file) + 1) || LONG_ONES.length + 1;
   return [
     { name: "unit tests", args: [...unitTestArguments(unit), ...flags] },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseAsked, planAll, planAsked } from "./test_plan.ts";
+import { HEAVY_SUITES, parseAsked, planAll, planAsked } from "./test_plan.ts";
 
 const FILES = ["actors/job/ending_test.ts", "tests/a_test.ts", "tests/cluster_test.ts"];
 const texts: Record<string, string> = {
@@ -17,6 +17,15 @@ Deno.test("planAll() has one run of all unit tests, and one for each file with r
     "tests/cluster_test.ts",
   ]);
   for (const { name, args } of real) assert.equal(args.at(-1), name);
+});
+
+Deno.test("planAll() leaves out the heavy suites, and each has a task and a line in CI", () => {
+  const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
+  for (const { name, folder } of HEAVY_SUITES) {
+    assert.equal(planAll([`${folder}a_test.ts`], { unit: [] }).length, 1);
+    assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
+    assert.ok(Deno.readTextFileSync(".ci/run").includes(`\nsuite test:${name} `));
+  }
 });
 
 Deno.test("planAsked() matches a word with part of a path, else for part of a test's name", () => {

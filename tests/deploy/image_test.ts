@@ -10,7 +10,7 @@ import { RedisProcess } from "../support/redis_process.ts";
 import { TestNetwork } from "../support/test_network.ts";
 import { buildImage, type Image, inContainer, startContainer } from "./image.ts";
 import { manifestsOf, podEnvironment } from "./manifests.ts";
-import { longWith, ROOT, run, shipped, tempFolder } from "./shipped.ts";
+import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
 
 const BYTES_MAX = 150e6;
 const key = `orr_${"k".repeat(43)}`;
@@ -159,7 +159,7 @@ async function together({ image, network, dir }: Site): Promise<void> {
   }
 }
 
-const { ignore } = longWith(
+const { ignore } = needs(
   "buildah",
   "mmdebstrap",
   "npm",

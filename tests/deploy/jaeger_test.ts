@@ -6,7 +6,7 @@ import type { JobView } from "../support/client.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { NODE_NAMES } from "../support/test_length.ts";
 import { Jaeger, type JaegerTrace, rowsOf, tagOf } from "./jaeger.ts";
-import { longWith } from "./shipped.ts";
+import { needs } from "./shipped.ts";
 
 /** Jobs have whole milliseconds, and each process rounds its own clock. */
 const ROUNDING_US = 2_000;
@@ -32,7 +32,7 @@ function assertTimes(trace: JaegerTrace, { attempts }: JobView): void {
   }
 }
 
-Deno.test("three nodes in Jaeger", longWith("jaeger", "redis-server"), async (test) => {
+Deno.test("three nodes in Jaeger", needs("jaeger", "redis-server"), async (test) => {
   await using jaeger = await Jaeger.start();
   await using rig = await ClusterRig.start(NODE_NAMES, {
     ...MOVED_JOB_RIG,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { manifestsOf } from "./manifests.ts";
-import { longWith, ROOT, run, shipped, tempFolder } from "./shipped.ts";
+import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
 
 const MODELS = ["kubernetes-models@5.1.0", "@kubernetes-models/keda@2.0.0"];
 /** A line that gives a field a value, unless it only says which thing is meant. */
@@ -20,7 +20,7 @@ Deno.test("every field of the manifests has its reason beside or above it", () =
   }
 });
 
-Deno.test("the manifests have the types of their APIs", longWith("kubectl", "npm"), async () => {
+Deno.test("the manifests have the types of their APIs", needs("kubectl", "npm"), async () => {
   await using folder = await tempFolder();
   await run(
     ["npm", "install", "--prefix=.", "--ignore-scripts", "--no-audit", ...MODELS],
@@ -46,7 +46,7 @@ Deno.test("the manifests have the types of their APIs", longWith("kubectl", "npm
   await assert.rejects(check(misspelt), /readyProbe[^]*least/);
 });
 
-Deno.test("the scaler counts jobs that more nodes would help", longWith("promtool"), async () => {
+Deno.test("the scaler counts jobs that more nodes would help", needs("promtool"), async () => {
   const { query } = parse(shipped("kubernetes/autoscaling/scaler.yaml")).spec.triggers[0].metadata;
   /** Two nodes that report the same. */
   const given = (metrics: Readonly<Record<string, number>>, value: number) => ({

@@ -6,7 +6,7 @@ import { eventually } from "../support/eventually.ts";
 import { readLedger, reconcileJobs } from "../support/reconciliation.ts";
 import { NODE_NAMES } from "../support/test_length.ts";
 import { PROXIES, type RunningProxy, startProxy } from "./proxy.ts";
-import { longWith } from "./shipped.ts";
+import { needs } from "./shipped.ts";
 
 const CLIENTS = 16;
 const JOBS_BETWEEN_FAULTS = 500;
@@ -28,7 +28,7 @@ async function submitWhile(going: () => boolean, proxy: RunningProxy, ids: Map<s
 }
 
 for (const program of PROXIES) {
-  Deno.test(`no job is lost or doubled behind ${program}`, longWith("redis-server"), async () => {
+  Deno.test(`no job is lost or doubled behind ${program}`, needs("redis-server"), async () => {
     await using rig = await ClusterRig.start(NODE_NAMES, { handlers: ["ledger"] });
     await rig.untilBalanced();
     const [{ client }, killed, drained] = rig.nodes as [RigNode, RigNode, RigNode];

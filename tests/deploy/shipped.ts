@@ -5,8 +5,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { isInstalled } from "../../tools/programs.ts";
-import { LONG } from "../support/test_length.ts";
+import { type DEPLOY_PROGRAMS, isInstalled } from "../../tools/programs.ts";
 
 /** The repository. */
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
@@ -19,11 +18,11 @@ export function shipped(path: string, changes: Readonly<Record<string, string>> 
   }, Deno.readTextFileSync(`${ROOT}deploy/${path}`));
 }
 
-/** Options of a test that runs only with `ORRERY_TESTS=long` and these programs; prints which are missing. */
-export function longWith(...programs: string[]): { readonly ignore: boolean } {
-  const missing = programs.filter((name) => !isInstalled(name));
-  if (LONG && missing.length > 0) console.log(`skipped without ${missing.join(", ")}`);
-  return { ignore: !LONG || missing.length > 0 };
+/** Options of a test that is skipped without one of these programs. The runner names those that are missing. */
+export function needs(
+  ...programs: typeof DEPLOY_PROGRAMS[number]["name"][]
+): { readonly ignore: boolean } {
+  return { ignore: !programs.every((name) => isInstalled(name)) };
 }
 
 /** Runs a program to its end; returns its standard output, or fails with all that it printed. */

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { eventually } from "../support/eventually.ts";
 import { Workspace } from "../support/workspace.ts";
-import { longWith, ROOT, run, shipped, tempFolder } from "./shipped.ts";
+import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
 
-Deno.test("the unit is valid and confined", longWith("systemd-analyze"), async () => {
+Deno.test("the unit is valid and confined", needs("systemd-analyze"), async () => {
   await using folder = await tempFolder();
   const unit = `${folder.path}/orrery.service`;
   const installed = { "/opt/orrery/node_modules/.bin/orrery": `${ROOT}bin/orrery.cjs` };
@@ -17,7 +17,7 @@ Deno.test("the unit is valid and confined", longWith("systemd-analyze"), async (
 
 Deno.test(
   "the audit log goes on in a new file after logrotate",
-  longWith("logrotate"),
+  needs("logrotate"),
   async () => {
     await using workspace = await Workspace.create({
       config: { security: { audit: "file:audit.log" } },
