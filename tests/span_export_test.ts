@@ -93,7 +93,17 @@ Deno.test("standard variables give a complete trace with gzip, also when the nod
   );
 });
 
-for (const [setUp, env] of Object.entries({ standard: {}, OTEL_DENO: { OTEL_DENO: "true" } })) {
+const SET_UPS = {
+  standard: {},
+  // Handlers' processes then send JSON to the node.
+  OTEL_DENO: {
+    OTEL_DENO: "true",
+    OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
+    OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: "http/protobuf",
+  },
+};
+
+for (const [setUp, env] of Object.entries(SET_UPS)) {
   Deno.test(`a collector that answers 503 for two seconds gets the complete trace (${setUp})`, async (test) => {
     await using collector = OtlpCollector.start();
     let untilMs: number | undefined;
@@ -121,29 +131,26 @@ for (const [setUp, env] of Object.entries({ standard: {}, OTEL_DENO: { OTEL_DENO
   });
 }
 
-Deno.test("OTEL_DENO with gRPC gives a complete trace", async () => {
-  await using collector = OtlpCollector.start();
-  const env = { OTEL_DENO: "true", OTEL_EXPORTER_OTLP_PROTOCOL: "grpc" };
-  await using site = await start({ ...collector.env("a"), ...env });
-  await site.run();
-  await site.node.end();
-  assertOnlyTheTrace(collector);
-  assert.match(collector.requests[0]?.path ?? "", /TraceService\/Export$/);
-});
+const OVER_TLS = {
+  "HTTP": {},
+  "gRPC and OTEL_DENO": { OTEL_DENO: "true", OTEL_EXPORTER_OTLP_PROTOCOL: "grpc" },
+};
 
-Deno.test(
-  "a collector with TLS of a private authority",
-  { ignore: !isInstalled("openssl") },
-  async () => {
+for (const [setUp, env] of Object.entries(OVER_TLS)) {
+  const name = `a collector with a certificate of its own gets a complete trace (${setUp})`;
+  Deno.test(name, { ignore: !isInstalled("openssl") }, async () => {
     const tls = await newCertificate();
     await using collector = OtlpCollector.start(tls);
-    const env = { ...collector.env("a"), OTEL_EXPORTER_OTLP_CERTIFICATE: "ca.pem" };
-    await using site = await start(env, { "ca.pem": tls.cert });
+    await using site = await start(
+      { ...collector.env("a"), ...env, OTEL_EXPORTER_OTLP_CERTIFICATE: "ca.pem" },
+      { "ca.pem": tls.cert },
+    );
     await site.run();
     await site.node.end();
     assertOnlyTheTrace(collector);
-  },
-);
+    assert.equal(collector.requests[0]?.path.endsWith("TraceService/Export"), setUp !== "HTTP");
+  });
+}
 
 Deno.test("OTEL_TRACES_EXPORTER=none sends no span, also with OTEL_DENO", async () => {
   await using collector = OtlpCollector.start();

@@ -6,6 +6,7 @@
  * @module
  */
 import { context, diag, DiagLogLevel, propagation, SpanKind, trace } from "../../../deps.ts";
+import { builtinModule } from "../../builtin_module_driver.ts";
 import type { Log } from "../log.ts";
 import { contextManager, overrideProviders, redirectDenoSpans } from "./deno_telemetry.ts";
 import {
@@ -36,6 +37,8 @@ import type { TraceSettings } from "./settings.ts";
 /** The SDK's own default of 2,048 would not hold the spans of a few large batches of jobs. */
 const QUEUE_SPANS = 8_192;
 const DELAY_MS = 1_000;
+/** How long a node that stops waits for the collector. It has to fit into the reserve of `deploy/`'s grace periods. */
+const CLOSE_MS_MAX = 4_000;
 const PROPAGATORS = {
   tracecontext: new W3CTraceContextPropagator(),
   baggage: new W3CBaggagePropagator(),
@@ -86,18 +89,45 @@ export async function startSdk(
     serve: denoTracesHttp ? (handler) => handler : traceRequests(tracer),
     async close() {
       await relay.shutdown();
-      await provider.shutdown().catch((error) => problems.dropped(error));
+      const late = Promise.withResolvers<never>();
+      const timer = setTimeout(
+        late.reject,
+        CLOSE_MS_MAX,
+        new Error("the node stopped before it took them"),
+      );
+      await Promise.race([provider.shutdown(), late.promise]).catch((error) =>
+        problems.dropped(error)
+      );
+      clearTimeout(timer);
     },
   };
 }
 
 async function exporterOf({ protocol }: TraceSettings): Promise<SpanExporter> {
   if (protocol === "console") return new ConsoleSpanExporter();
+  if (protocol === "grpc") allowTlsToAddresses();
   // The launchers move the compression to this variable, because Deno exits at its start if it sees one.
   const compression = Deno.env.get("OTEL_ORRERY_COMPRESSION");
   const { OTLPTraceExporter } = await OTLP_EXPORTERS[protocol]();
   // The option's type is an enum of a package that is not our own dependency.
   return new OTLPTraceExporter(compression === "gzip" ? { compression: compression as never } : {});
+}
+
+/**
+ * grpc-js gives an IP address as the server's name, which TLS refuses. Without a name, the certificate is checked
+ * against the address.
+ */
+function allowTlsToAddresses(): void {
+  const tls = builtinModule("node:tls");
+  const { isIP } = builtinModule("node:net");
+  tls.connect = new Proxy(tls.connect, {
+    apply(connect, self, [first, ...rest]) {
+      const options = isIP(first?.servername ?? "")
+        ? { ...first, host: first.servername, servername: undefined }
+        : first;
+      return Reflect.apply(connect, self, [options, ...rest]);
+    },
+  });
 }
 
 /** The configured sampler decides where a trace begins or a request arrives. All other spans follow their parent. */
