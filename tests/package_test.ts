@@ -8,6 +8,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isInstalled } from "../tools/programs.ts";
 import { eventually, HANGS_AFTER_MS } from "./support/eventually.ts";
+import { OtlpCollector } from "./support/otlp_collector.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const CLIENT = `import { createClient } from "orrery/client";
@@ -119,10 +120,25 @@ Deno.test({
         const args = ["eval", "--no-config", "--node-modules-dir=manual", code];
         assert.equal(await run(dir, Deno.execPath(), ...args), "true\n");
       });
-      await test.step("it starts with OTLP compression, and explains Plug'n'Play", async () => {
-        const otel = ["OTEL_DENO=true", "OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:1"];
-        const gzip = ["", "TRACES_"].map((part) => `OTEL_EXPORTER_OTLP_${part}COMPRESSION=gzip`);
-        assert.match(await run(dir, "env", ...otel, ...gzip, orrery, "--help"), /submit/);
+      await test.step("with OTEL_DENO and gzip it starts, and compresses a complete trace", async () => {
+        await using collector = OtlpCollector.start();
+        const gzip = {
+          OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
+          OTEL_EXPORTER_OTLP_LOGS_COMPRESSION: "gzip",
+        };
+        await using node = new Deno.Command(orrery, {
+          args: ["node", "--http", "127.0.0.1:0"],
+          cwd: dir,
+          env: { ...collector.env("a"), OTEL_DENO: "true", ...gzip },
+          stdin: "null",
+          stdout: "piped",
+        }).spawn();
+        await run(dir, "node", "client.js", await readyUrl(node.stdout));
+        const [attempt] = await collector.until(1, ({ name }) => name === "process default");
+        await collector.until(3, ({ traceId }) => traceId === attempt?.traceId);
+        assert.equal(collector.requests[0]?.headers.get("content-encoding"), "gzip");
+      });
+      await test.step("it explains Plug'n'Play", async () => {
         const asYarn = 'process.versions.pnp = "3"; require(process.argv[1])';
         await assert.rejects(run(dir, "node", "-e", asYarn, orrery), /nodeLinker node-modules/);
       });
