@@ -41,6 +41,9 @@ import { Refused } from "../refused.ts";
 /** How often the keys are checked for a change, and an unfinished pass is repeated, ms. */
 const CHECK_EVERY_MS = 1_000;
 
+const CLEAR_ADVICE =
+  "run orrery vacuum, or BGREWRITEAOF in Redis, to clear earlier copies from unused space";
+
 /** What services need to store and use secrets. */
 export interface Sealing {
   /** Null: new secrets are stored unencrypted. Throws `Refused` (encryption.EN1). */
@@ -137,7 +140,7 @@ export class Encryption implements Sealing {
       }
     }
     if (count === 0) return true;
-    const done = seal === null ? "decrypted" : `encrypted with the key ${wanted}`;
+    const done = seal === null ? "decrypted" : `encrypted with the key ${wanted}; ${CLEAR_ADVICE}`;
     log("info", `the secrets of ${count} channels and webhooks were ${done}`, {
       event: "secrets.rewritten",
       count,
