@@ -112,7 +112,7 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   async "the API reference sends a request with the session, below the proxy's path"(setting) {
     const { page, url } = setting;
     await page.goto(`${url}/docs`);
-    const { status, text } = await tryRequest(page, "submitJob", { name: "echo", delay: "1h" });
+    const { status, text } = await tryRequest(page, "submitJob");
     assert.equal(status, "202", text);
     assert.equal(await page.locator(".request-url pre").innerText(), `${url}/job`);
     await page.getByText("Needs the scope write").waitFor();

@@ -8,6 +8,7 @@
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { PROBLEM_KINDS } from "../http/problem.ts";
 import { swaggerUiFile } from "./deps.ts";
+import { EXAMPLE_BODIES } from "./examples.ts";
 import { escapeHtml } from "./html.ts";
 import type { Json, OpenApiDocument } from "./openapi.ts";
 
@@ -59,7 +60,7 @@ export function startScript(document: OpenApiDocument): Response {
   const script = `SwaggerUIBundle({
   dom_id: "#reference",
   spec: {
-    ...${JSON.stringify(withScopes(document))},
+    ...${JSON.stringify(forPeople(document), withoutIntegerLimits)},
     servers: [{ url: new URL(".", location.href).href.slice(0, -1) }],
     externalDocs: { description: "openapi.json", url: new URL("openapi.json", location.href).href },
   },
@@ -90,14 +91,22 @@ export async function swaggerFile(name: string, request: Request): Promise<Respo
   return new Response(file.text, { headers: { ...headers, "content-type": type } });
 }
 
-/** Adds the scope to the description of each operation: Swagger UI only shows the scopes of OAuth. */
-function withScopes(document: OpenApiDocument): OpenApiDocument {
+/** Adds an example body to each operation, and its scope, because Swagger UI only shows the scopes of OAuth. */
+function forPeople(document: OpenApiDocument): OpenApiDocument {
   const paths = structuredClone(document.paths);
   for (const operation of Object.values(paths).flatMap((methods) => Object.values(methods))) {
     const description = `${operation.description ?? ""}\n\n${scopeSentence(operation)}`;
     Object.assign(operation, { description });
+    const body = operation.requestBody as { content: Record<string, Json> } | undefined;
+    const example = EXAMPLE_BODIES[String(operation.operationId)];
+    Object.assign(body?.content["application/json"] ?? {}, { example });
   }
   return { ...document, paths };
+}
+
+/** Zod limits every integer to the safe range, and Swagger UI would show these limits as example values. */
+function withoutIntegerLimits(_name: string, value: unknown): unknown {
+  return value === Number.MAX_SAFE_INTEGER || value === Number.MIN_SAFE_INTEGER ? undefined : value;
 }
 
 function scopeSentence({ security }: Json): string {
