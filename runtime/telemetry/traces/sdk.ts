@@ -173,7 +173,10 @@ class ExportProblems {
   dropped(error: unknown): void {
     const { message, code } = Object(error) as { message?: string; code?: unknown };
     const why = [code, message].filter(Boolean).join(" ") || String(error);
-    this.#warn("traces.dropped", `spans were dropped: check the OpenTelemetry collector (${why})`);
+    this.#warn(
+      { event: "traces.dropped" },
+      `spans were dropped: check the OpenTelemetry collector (${why})`,
+    );
   }
 
   /** Wraps `exporter`, to notice when the collector is well again. */
@@ -193,10 +196,10 @@ class ExportProblems {
 
   #said(message: string): void {
     if (/^Dropped \d+ spans|"rejectedSpans":"?[1-9]/.test(message)) this.dropped({ message });
-    else this.#warn("traces.warning", `OpenTelemetry: ${message}`);
+    else this.#warn({ event: "traces.warning" }, `OpenTelemetry: ${message}`);
   }
 
-  #warn(event: string, message: string): void {
+  #warn({ event }: { readonly event: string }, message: string): void {
     this.#reports++;
     if (this.#logged.has(event)) return;
     this.#logged.add(event);
