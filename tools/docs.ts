@@ -4,14 +4,14 @@
  * @module
  */
 import { schemaFileText, withReferenceTable } from "../config/reference.ts";
-import { WRITTEN_FILES } from "../gateway/docs/written.ts";
+import { GENERATED_FILES } from "./api_types/generated.ts";
 
 const CONFIGURATION = "docs/configuration.md";
 
-const files: Readonly<Record<string, () => string>> = {
+const files: Readonly<Record<string, () => string | Promise<string>>> = {
   [CONFIGURATION]: () => withReferenceTable(Deno.readTextFileSync(CONFIGURATION)),
   "docs/cluster.schema.json": schemaFileText,
-  ...WRITTEN_FILES,
+  ...GENERATED_FILES,
 };
-for (const [path, text] of Object.entries(files)) Deno.writeTextFileSync(path, text());
+for (const [path, text] of Object.entries(files)) Deno.writeTextFileSync(path, await text());
 console.log(`wrote ${Object.keys(files).join(", ")}`);

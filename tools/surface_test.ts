@@ -25,6 +25,12 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     // Only the description changed: without it, the provider is not asked for another account.
     /^GET \/sign-in › \(query afresh\) › =: is gone$/,
   ],
+  imports: [
+    // These objects had fields of any name and now have the API's own, which the test of the routes guards.
+    /^gateway\/client.ts › (Schedules|Flows|Queues|Keys|NodeHandlers) › type › \w+ › (\d|=> › <1>) › \*: is gone$/,
+    /^gateway\/client.ts › \w+ › type › (test › => › <1>|(jobs|matching|list) › 1|events › 1 › filter) › \*: is gone$/,
+    /^gateway\/client.ts › .* › (retry|sla) › \*: is gone$/,
+  ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.
     /handlers › dir › =: was "examples\/handlers", is null$/,

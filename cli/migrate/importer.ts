@@ -66,7 +66,7 @@ export class Importer {
     await this.#flush();
     try {
       const { handlers } = await this.client.handlers.get();
-      for (const { name } of handlers as { name: string }[]) this.#handlers.delete(name);
+      for (const { name } of handlers) this.#handlers.delete(name);
     } catch (error) {
       // Not every key may see them.
       if (error instanceof RefusedError && error.status === 403) return;
@@ -111,9 +111,9 @@ export class Importer {
     const { schedules } = this.client;
     if (this.report.dryRun) {
       const { next, warnings } = await schedules.preview({ id, ...request });
-      const first = (next as Document[]).find(({ fires }) => fires && !paused);
+      const first = next.find(({ fires }) => fires && !paused);
       const createdAt = new Date(this.wallMs()).toISOString();
-      return { createdAt, nextAt: first?.["at"] ?? null, warnings };
+      return { createdAt, nextAt: first?.at ?? null, warnings };
     }
     if (paused) {
       await schedules.put(id, { ...request, startAt: HELD_UNTIL, endAt: HELD_UNTIL });

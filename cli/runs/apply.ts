@@ -99,7 +99,7 @@ async function put(
     const after = isHeld ? await client.schedules.pause(id, paused.note ?? undefined) : made;
     const same = before !== undefined && asked(before) === asked(after);
     const outcome = before === undefined ? "created" : same ? "unchanged" : "changed";
-    return { id, outcome, nextAt: after.nextAt as string | null, why: "", ...warningsOf(made) };
+    return { id, outcome, nextAt: after.nextAt, why: "", ...warningsOf(made) };
   } catch (error) {
     return refused(id, error);
   }
@@ -117,12 +117,11 @@ async function previewed(
   try {
     const answer = await client.schedules.preview({ id, ...spec });
     const told = { why: "", ...warningsOf(answer) };
-    if (answer["change"] === "unchanged") {
+    if (answer.change === "unchanged") {
       const { nextAt } = await client.schedules.get(id);
-      return { id, outcome: "unchanged", nextAt: nextAt as string | null, ...told };
+      return { id, outcome: "unchanged", nextAt, ...told };
     }
-    const next = answer["next"] as readonly { readonly at: string; readonly fires: boolean }[];
-    const nextAt = next.find(({ fires }) => fires)?.at ?? null;
+    const nextAt = answer.next.find(({ fires }) => fires)?.at ?? null;
     return { id, outcome: "would be put", nextAt, ...told };
   } catch (error) {
     return refused(id, error);

@@ -33,7 +33,7 @@ const params = z.strictObject({
 });
 
 /** The body of `PUT /alerts/rules/{name}`: a rule as in the configuration file. */
-export const ruleSchema = rule.meta({ id: "AlertRuleRequest" });
+const ruleSchema = rule.meta({ id: "AlertRuleRequest" });
 
 /** The routes; they go before `/alerts/{id}`. */
 export function alertSettingsRoutes(alerts: AlertService, rules: WebhookRules): Route[] {

@@ -9,6 +9,7 @@ import { z } from "../../deps.ts";
 import type { AccessRequirement } from "../auth/access_requirements.ts";
 import { JSON_TYPES } from "../http/body.ts";
 import type { Route, RouteResponse } from "../http/route.ts";
+import { jobEventSchema } from "../jobs/job_view.ts";
 import { problemResponseSchema } from "../schemas/responses.ts";
 
 /** A piece of the document. */
@@ -33,6 +34,8 @@ export function openApiDocument(
   const problem = {
     "application/problem+json": { schema: schemas.write(problemResponseSchema, "output") },
   };
+  // OpenAPI 3.1 cannot describe the events of a stream, so no operation refers to this schema.
+  schemas.write(jobEventSchema, "output");
   const paths: Record<string, Record<string, Json>> = {};
   for (const route of routes) {
     const item = paths[route.path] ??= {};

@@ -91,7 +91,7 @@ Deno.test("pausing all queues also holds new ones, and resuming leaves single qu
   assert.deepEqual(payloads(), []);
   const waiting = { reason: "queue-paused", detail: "all queues are paused" };
   assert.deepEqual((await jobs[4]!.get()).waiting, waiting);
-  const listed = (await client.queues.list()).queues as { name: string; pausedBy: string }[];
+  const listed = (await client.queues.list()).queues;
   assert.deepEqual(listed.map((one) => [one.name, one.pausedBy]), queues.map((q) => [q, "*"]));
 
   assert.deepEqual(await client.queues.resumeAll(), { all: false, namespaces: ["acme"] });

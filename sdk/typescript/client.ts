@@ -9,13 +9,13 @@
  *     const job = await client.submit("send-invoice", { customer: "c-17", cents: 4200 });
  *     const { charge } = await job.result();
  *
- * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and imports nothing outside of `client/`.
+ * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and one package, eventsource-parser.
  * client.C2. A submission that is repeated because its answer was lost makes no second job.
  *
  * Not here: what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
-import { type Query, segment, withQuery } from "./client/address.ts";
+import { segment, withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { RefusedError } from "./client/failures.ts";
@@ -24,8 +24,9 @@ import { follow } from "./client/event_source.ts";
 import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_handle.ts";
 import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
 import { newJobId, newKey } from "./client/random_key.ts";
+import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { Requester, type RequesterOptions } from "./client/requester.ts";
-import { type Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
+import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
   HandlerSource,
   HistoryQuery,
@@ -47,6 +48,17 @@ export {
   UnsendableError,
 } from "./client/failures.ts";
 export type { Query } from "./client/address.ts";
+export type {
+  AlertChannel,
+  AlertChannelRequest,
+  AlertRule,
+  AlertRuleRequest,
+  FailureGroup,
+  Flow,
+  Key,
+  Queue,
+  Schedule,
+} from "./client/api_types.ts";
 export type { Backup } from "./client/backup.ts";
 export type { ItemProblem } from "./client/bulk.ts";
 export type { ProblemDocument } from "./client/failures.ts";
@@ -59,6 +71,15 @@ export type {
 } from "./client/inbox.ts";
 export { JobHandle } from "./client/job_handle.ts";
 export type { CallOptions, Deduplicated } from "./client/job_handle.ts";
+export type {
+  FlowRequest,
+  JobFilter,
+  KeyChange,
+  KeyGrant,
+  QueryOf,
+  QueueUpdate,
+  ScheduleRequest,
+} from "./client/requests.ts";
 export type { RequesterOptions } from "./client/requester.ts";
 export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 export type {
@@ -213,13 +234,13 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   }
 
   /** A page of jobs; the filter's fields are those of `GET /jobs`. */
-  async jobs(filter: Query = {}): Promise<Page<"jobs", Job>> {
+  async jobs(filter: QueryOf<"listJobs"> = {}): Promise<Page<"jobs", Job>> {
     const path = withQuery("/jobs", filter);
     return await this.#requester.call("GET", path);
   }
 
   /** All jobs of a filter, to count them or to act on them; nothing is asked yet. */
-  matching(filter: Document): MatchingJobs {
+  matching(filter: JobFilter): MatchingJobs {
     return new MatchingJobs(this.#requester, filter);
   }
 
@@ -241,7 +262,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   async *events(
     { after, signal, filter = {} }:
       & CallOptions
-      & { readonly after?: string | undefined; readonly filter?: Query } = {},
+      & { readonly after?: string | undefined; readonly filter?: QueryOf<"followEvents"> } = {},
   ): AsyncGenerator<NodeEvent, void> {
     const path = withQuery("/events", filter);
     const options = { path, lastEventId: after, signal };

@@ -147,7 +147,7 @@ Deno.test("calls that are not safe to repeat are sent once when their outcome is
     (client) => client.schedules.trigger("s"),
     (client) => client.flows.retry("f"),
     (client) => client.matching({ queue: "q" }).apply("retry"),
-    (client) => client.keys.create("k", {}),
+    (client) => client.keys.create("k", { scopes: ["read"] }),
     (client) => client.alerts.test("ops"),
   ];
   for (const call of calls) {
@@ -342,7 +342,7 @@ Deno.test("what cannot be sent fails at once, and nothing is sent", async () => 
   await assert.rejects(client.submit("mail", { on: () => 1 }), UnsendableError);
   const jobs = [{ name: "mail", payload: 1 }, { name: "mail", payload: { on: () => 1 } }];
   await assert.rejects(client.submitMany(jobs), /jobs\[1\]\.payload\.on is a function/);
-  await assert.rejects(client.schedules.put("s", { job: ring }), /job\[0\] holds itself/);
+  await assert.rejects(client.schedules.put("s", { job: ring as never }), /job\[0\] holds itself/);
   await assert.rejects(client.submit("mail", 1, { idempotencyKey: "\u8ba2" }), /idempotency-key/);
   const nowhere = createClient({ url: "127.0.0.1:8080", wait: () => assert.fail("waited") });
   await assert.rejects(nowhere.submit("mail", null), /does not begin with http/);

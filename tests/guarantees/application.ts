@@ -4,7 +4,7 @@
  * @module
  */
 import { createClient, RefusedError, UnreachableError } from "../../sdk/typescript/client.ts";
-import type { Job } from "../../sdk/typescript/client/api_types.ts";
+import type { FlowJobRequest, Job } from "../../sdk/typescript/client/api_types.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import type { Program } from "./interpreter.ts";
 import type { PlannedJob, QueueSettings, Request } from "./plan.ts";
@@ -138,7 +138,7 @@ export class Application {
   async #submitFlow(flow: Extract<Request, { kind: "flow" }>): Promise<void> {
     const jobs = flow.jobs.map(({ name, payload, options, parents }, at) => ({
       key: `j${at}`,
-      job: { name, payload, ...options },
+      job: { name, payload, ...options } as FlowJobRequest,
       dependsOn: parents.map((parent) => `j${parent}`),
     }));
     const answer = await this.#ask(() => this.#client.flows.submit({ jobs }));

@@ -146,7 +146,11 @@ export const LAYERS: readonly Layer[] = [
       DEPS,
     ],
   },
-  { name: "tools", files: ["tools/**"], mayImport: ["tools/**", "config/**", "gateway/docs/*.ts"] },
+  {
+    name: "tools",
+    files: ["tools/**"],
+    mayImport: ["tools/**", "config/**", "gateway/docs/*.ts", "gateway/testing/setup.ts"],
+  },
   {
     name: "examples",
     files: ["examples/handlers/**"],

@@ -7,6 +7,7 @@
  * Source: WHATWG HTML, server-sent events.
  * @module
  */
+import { createParser } from "./deps.ts";
 import { problemOf, RefusedError, UnreachableError, UnsendableError } from "./failures.ts";
 import type { Requester } from "./requester.ts";
 
@@ -92,28 +93,17 @@ export async function* openEvents(
 /** Turns a stream's bytes into events; comments and unfinished events give none. */
 export class EventParser {
   readonly #decoder = new TextDecoder();
-  #rest = "";
+  readonly #events: ServerEvent[] = [];
+  readonly #parser = createParser({
+    onEvent: ({ event = "message", id = null, data }) =>
+      this.#events.push({ event, id, data: JSON.parse(data) }),
+  });
 
   /** The events that `bytes` complete. */
   push(bytes: Uint8Array): ServerEvent[] {
-    const text = this.#rest + this.#decoder.decode(bytes, { stream: true });
-    const blocks = text.replaceAll("\r\n", "\n").split("\n\n");
-    this.#rest = blocks.pop() ?? "";
-    return blocks.flatMap(readEvent);
+    this.#parser.feed(this.#decoder.decode(bytes, { stream: true }));
+    return this.#events.splice(0);
   }
-}
-
-function readEvent(block: string): ServerEvent[] {
-  let event = "message";
-  let id: string | null = null;
-  const data: string[] = [];
-  for (const line of block.split("\n")) {
-    const [, field = "", value = ""] = /^([^:]*):? ?(.*)$/.exec(line) ?? [];
-    if (field === "event") event = value;
-    else if (field === "id") id = value;
-    else if (field === "data") data.push(value);
-  }
-  return data.length === 0 ? [] : [{ event, id, data: JSON.parse(data.join("\n")) }];
 }
 
 function isTransient(status: number): boolean {

@@ -7,12 +7,13 @@ import type {
   AlertChannelRequest,
   AlertRule,
   AlertRuleRequest,
+  AlertTestAnswer,
   FailureGroup,
   FailureGroups,
-} from "./inbox_types.ts";
-import { type Query, segment, withQuery } from "./address.ts";
+} from "./api_types.ts";
+import { segment, withQuery } from "./address.ts";
 import type { Requester } from "./requester.ts";
-import type { Document } from "./resources.ts";
+import type { JobFilter, QueryOf } from "./requests.ts";
 
 /** What became of a command on many jobs. */
 export interface ActionCounts {
@@ -23,11 +24,11 @@ export interface ActionCounts {
 
 /** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
 export class MatchingJobs {
-  constructor(private readonly requester: Requester, private readonly filter: Document) {}
+  constructor(private readonly requester: Requester, private readonly filter: JobFilter) {}
 
   /** How many there are. */
   async count(): Promise<number> {
-    const { all: _, ...filter } = this.filter as Query;
+    const { all: _, ...filter } = this.filter;
     for (let sum = 0, query = filter;;) {
       const { body } = await this.requester.send<{ total: number; cursor: string | null }>({
         path: withQuery("/jobs/matches", query),
@@ -61,7 +62,7 @@ export class FailureInbox {
   constructor(private readonly requester: Requester) {}
 
   /** The groups; the query's fields are those of `GET /failures`. */
-  async list(query: Query = {}): Promise<FailureGroups> {
+  async list(query: QueryOf<"listFailures"> = {}): Promise<FailureGroups> {
     return await this.requester.call("GET", withQuery("/failures", query));
   }
 
@@ -125,7 +126,7 @@ export class Alerts {
   }
 
   /** Sends a test to a channel: `{delivered, error}`. */
-  async test(channel: string): Promise<Document> {
+  async test(channel: string): Promise<AlertTestAnswer> {
     return await this.requester.call("POST", "/alerts/test", { channel });
   }
 }

@@ -2,12 +2,21 @@
  * Resources: schedules, flows and queues, as calls by their ids.
  * @module
  */
-import { type Query, segment, withQuery } from "./address.ts";
+import { segment, withQuery } from "./address.ts";
+import type * as api from "./api_types.ts";
 import type { Requester } from "./requester.ts";
 import { newKey } from "./random_key.ts";
+import type {
+  FlowRequest,
+  KeyChange,
+  KeyGrant,
+  QueryOf,
+  QueueUpdate,
+  ScheduleRequest,
+} from "./requests.ts";
 import type { Page } from "./shapes.ts";
 
-/** A thing that the client does not type further; docs/api.md says its fields. */
+/** A JSON object whose fields are not known, such as one read from a file. */
 export type Document = Readonly<Record<string, unknown>>;
 
 /** Schedules. Each call rejects as `Requester.send` does. */
@@ -19,50 +28,51 @@ export class Schedules {
   }
 
   /** Creates it, or replaces its whole spec; may be repeated. */
-  async put(id: string, spec: Document): Promise<Document> {
+  async put(id: string, spec: ScheduleRequest): Promise<api.Schedule> {
     return await this.#requester.call("PUT", schedule(id), spec);
   }
 
   /** The schedule. */
-  async get(id: string): Promise<Document> {
+  async get(id: string): Promise<api.Schedule> {
     return await this.#requester.call("GET", schedule(id));
   }
 
   /** A page of them. */
-  async list(query: Query = {}): Promise<Page<"schedules", Document>> {
+  async list(query: QueryOf<"listSchedules"> = {}): Promise<Page<"schedules", api.Schedule>> {
     return await this.#requester.call("GET", withQuery("/schedules", query));
   }
 
   /** Deletes it; its jobs stay. */
-  async delete(id: string): Promise<Document> {
+  async delete(id: string): Promise<api.Schedule> {
     return await this.#requester.call("DELETE", schedule(id));
   }
 
   /** Stops it from firing; `note` says why, for people. */
-  async pause(id: string, note?: string): Promise<Document> {
+  async pause(id: string, note?: string): Promise<api.Schedule> {
     const body = note === undefined ? undefined : { note };
     return await this.#requester.call("POST", `${schedule(id)}/pause`, body);
   }
 
   /** Lets it fire again. */
-  async resume(id: string): Promise<Document> {
+  async resume(id: string): Promise<api.Schedule> {
     return await this.#requester.call("POST", `${schedule(id)}/resume`);
   }
 
   /** Fires now: `{jobId}`. Not repeated without an answer. */
-  async trigger(id: string): Promise<Document> {
+  async trigger(id: string): Promise<api.ScheduleTriggered> {
     return await this.#requester.call("POST", `${schedule(id)}/trigger`);
   }
 
   /** When it fires next. */
-  async next(id: string, count = 10): Promise<Document> {
+  async next(id: string, count = 10): Promise<api.ScheduleNext> {
     return await this.#requester.call("GET", withQuery(`${schedule(id)}/next`, { count }));
   }
 
   /** When one that says `timing` would fire; nothing is made. */
-  async preview(timing: Document): Promise<Document> {
+  async preview(timing: ScheduleRequest): Promise<api.SchedulePreviewed> {
     const request = { method: "POST", path: "/schedule/preview", json: timing } as const;
-    return (await this.#requester.send<Document>({ ...request, repeatable: true })).body;
+    return (await this.#requester.send<api.SchedulePreviewed>({ ...request, repeatable: true }))
+      .body;
   }
 }
 
@@ -75,30 +85,30 @@ export class Flows {
   }
 
   /** Submits one; not repeated without an answer when it brings an `id` of its own. */
-  async submit(flow: Document): Promise<Document> {
+  async submit(flow: FlowRequest): Promise<api.Flow> {
     const request = { method: "POST", path: "/flow", json: flow } as const;
     const headers = { "idempotency-key": newKey() };
     const named = flow.id !== undefined;
-    return (await this.#requester.send<Document>(named ? request : { ...request, headers })).body;
+    return (await this.#requester.send<api.Flow>(named ? request : { ...request, headers })).body;
   }
 
   /** The flow and its jobs. */
-  async get(id: string): Promise<Document> {
+  async get(id: string): Promise<api.Flow> {
     return await this.#requester.call("GET", flow(id));
   }
 
   /** A page of them. */
-  async list(query: Query = {}): Promise<Page<"flows", Document>> {
+  async list(query: QueryOf<"listFlows"> = {}): Promise<Page<"flows", api.FlowSummary>> {
     return await this.#requester.call("GET", withQuery("/flows", query));
   }
 
   /** Cancels all of it. */
-  async cancel(id: string): Promise<Document> {
+  async cancel(id: string): Promise<api.Flow> {
     return await this.#requester.call("DELETE", flow(id));
   }
 
   /** Runs again what did not complete. */
-  async retry(id: string): Promise<Document> {
+  async retry(id: string): Promise<api.Flow> {
     return await this.#requester.call("POST", `${flow(id)}/retry`);
   }
 }
@@ -112,31 +122,31 @@ export class Queues {
   }
 
   /** `{queues, paused}`: all that have jobs or settings, or are in the configuration. */
-  async list(): Promise<Document> {
+  async list(): Promise<api.Queues> {
     return await this.#requester.call("GET", "/queues");
   }
 
   /** Its settings, and what of them is in use. */
-  async get(name: string): Promise<Document> {
+  async get(name: string): Promise<api.Queue> {
     return await this.#requester.call("GET", `/queue/${segment(name)}`);
   }
 
   /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
-  async put(name: string, settings: Document): Promise<Document> {
+  async put(name: string, settings: QueueUpdate): Promise<api.Queue> {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }
 
   /** Pauses all queues, or those of a namespace, including later ones. Returns what is paused: `{all, namespaces}`. */
   async pauseAll(
     { namespace }: { readonly namespace?: string | undefined } = {},
-  ): Promise<Document> {
+  ): Promise<api.QueuePauses> {
     return await this.#requester.call("POST", "/queues/pause", { namespace });
   }
 
   /** Undoes {@link pauseAll}. Queues and namespaces that were paused by themselves stay paused. */
   async resumeAll(
     { namespace }: { readonly namespace?: string | undefined } = {},
-  ): Promise<Document> {
+  ): Promise<api.QueuePauses> {
     return await this.#requester.call("POST", "/queues/resume", { namespace });
   }
 }
@@ -150,22 +160,22 @@ export class Keys {
   }
 
   /** All that hold: `{keys, usesSince}`. */
-  async list(): Promise<Document> {
+  async list(): Promise<api.Keys> {
     return await this.#requester.call("GET", "/keys");
   }
 
   /** Makes one: `{key}` is the key itself, this once. Not repeated without an answer. */
-  async create(name: string, grant: Document): Promise<Document> {
+  async create(name: string, grant: KeyGrant): Promise<api.KeyCreated> {
     return await this.#requester.call("POST", "/key", { name, ...grant });
   }
 
   /** Changes what `changes` names. */
-  async change(name: string, changes: Document): Promise<Document> {
+  async change(name: string, changes: KeyChange): Promise<api.Key> {
     return await this.#requester.call("PUT", `/key/${segment(name)}`, changes);
   }
 
   /** Refuses it on all nodes from now on. */
-  async revoke(name: string): Promise<Document> {
+  async revoke(name: string): Promise<api.Key> {
     return await this.#requester.call("DELETE", `/key/${segment(name)}`);
   }
 }
@@ -175,12 +185,12 @@ export class NodeHandlers {
   constructor(private readonly requester: Requester) {}
 
   /** `{node, handlers, problems, loading}`: what is loaded, and what is wrong with which file. */
-  async get(): Promise<Document> {
+  async get(): Promise<api.Handlers> {
     return await this.requester.call("GET", "/handlers");
   }
 
   /** Has the node read its handlers folder again; the same, as it is then. */
-  async reload(): Promise<Document> {
+  async reload(): Promise<api.Handlers> {
     return await this.requester.call("POST", "/handlers/reload");
   }
 }

@@ -7,6 +7,7 @@
  * @module
  */
 import type * as api from "./api_types.ts";
+import type { Input } from "./requests.ts";
 
 /** Anything that can be a handler: what `defineJob` returns, or a plain object. */
 export interface HandlerLike {
@@ -59,13 +60,7 @@ export type Sendable<Value> = unknown extends Value ? unknown
       : Value extends object ? { readonly [Key in keyof Value]: Sendable<Value[Key]> }
       : never);
 
-export type {
-  Attempt as AttemptRecord,
-  ErrorReport,
-  JobCounts,
-  JobHistory,
-  JobStateName,
-} from "./api_types.ts";
+export type { Attempt as AttemptRecord, ErrorReport, JobStateName } from "./api_types.ts";
 
 /** `Type` as programs may make one of their own, as for a test: what was always there must be, what came later may be. */
 type Made<Type, Always extends keyof Type> =
@@ -87,7 +82,7 @@ export interface Job<Payload = unknown, Result = unknown> extends
   readonly result: Result | null;
   readonly waiting: { readonly reason: string; readonly detail: string } | null;
   /** As it was asked for, durations in ms. */
-  readonly retry?: Readonly<Record<string, unknown>>;
+  readonly retry?: Partial<api.Job["retry"]>;
 }
 
 /** One change of a job. */
@@ -105,6 +100,12 @@ export type HistoryQuery = {
   /** Also the figures of each handler, or of each queue. */
   readonly by?: "name" | "queue";
 };
+
+/** The numbers of jobs, by state and by queue. */
+export interface JobCounts extends api.JobCounts {}
+
+/** Throughput, failures and durations over time. */
+export interface JobHistory extends api.JobHistory {}
 
 /** A page of a job's log. */
 export interface LogPage extends api.JobLog {}
@@ -126,8 +127,8 @@ export interface SubmitOptions extends
   readonly runAt?: string | Date;
   /** It is cancelled unless it has begun by then: a duration from its time on, or a moment. */
   readonly expires?: Duration | Date;
-  readonly retry?: Readonly<Record<string, unknown>>;
-  readonly sla?: Readonly<Record<string, Duration>>;
+  readonly retry?: Input<api.RetryRequest>;
+  readonly sla?: NonNullable<api.JobRequest["sla"]>;
   /** Your own; one is made when it is left out, so that a repeated request makes no second job. */
   readonly idempotencyKey?: string;
   readonly signal?: AbortSignal;

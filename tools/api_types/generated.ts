@@ -1,0 +1,12 @@
+/**
+ * Generated: the source files that `deno task docs` makes from the API's schemas.
+ * @module
+ */
+import { jobFieldsText } from "../../gateway/docs/job_fields.ts";
+import { apiTypesText } from "./api_types.ts";
+
+/** Their texts, by their paths. */
+export const GENERATED_FILES: Readonly<Record<string, () => string | Promise<string>>> = {
+  "sdk/typescript/client/api_types.ts": apiTypesText,
+  "services/import/job_fields.ts": jobFieldsText,
+};
