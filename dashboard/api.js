@@ -5,18 +5,24 @@
  * can read and no other site can use. EventSource can't send headers; streams are read with `fetch`.
  * @module
  */
+import { createParser } from "./deps.js";
+
+/** @import * as api from "./api_types.ts" */
+
+/** @typedef {{kind: string, id: string | null, data: api.JobEvent}} ServerEvent */
+/** @typedef {"off" | "connecting" | "live" | "refused"} StreamState */
 
 const KEY = "orrery.key";
 const RECONNECT_MS = { min: 500, max: 10_000 };
 
 /** A refusal, from its problem document. */
 export class ApiError extends Error {
+  /** @param {number} status @param {Partial<api.Problem>} problem */
   constructor(status, problem) {
     const fields = (problem.errors ?? []).map(({ path, message }) => `${path} ${message}`);
     // The detail repeats the first field.
     super(fields.join(" · ") || problem.detail || `HTTP ${status}`);
     this.status = status;
-    /** @type {{path: string, message: string}[]} */
     this.fields = problem.errors ?? [];
     this.title = problem.title ?? `HTTP ${status}`;
   }
@@ -58,6 +64,7 @@ export function signOut() {
   sessionStorage.removeItem(KEY);
 }
 
+/** @param {Record<string, string>} [more] */
 function headers(more = {}) {
   const key = sessionStorage.getItem(KEY);
   return { ...more, ...(key === null ? {} : { authorization: `Bearer ${key}` }) };
@@ -66,9 +73,11 @@ function headers(more = {}) {
 /**
  * Asks for a key, once for all requests that wait; true when there is a new one. Who declines is not asked again
  * until the page is loaded anew.
+ * @param {Response} response
  */
 async function needKey(response) {
   if (declined) return false;
+  /** @type {Partial<api.Problem>} */
   const { signIn: address } = parse(await response.text());
   prompted ??= promptForKey({ refused: signedIn(), signIn: address }).finally(() =>
     prompted = null
@@ -80,6 +89,10 @@ async function needKey(response) {
   return true;
 }
 
+/**
+ * @param {string} path
+ * @param {RequestInit & {headers: Record<string, string>}} init
+ */
 async function send(path, init) {
   try {
     return await fetch(here(path), {
@@ -98,23 +111,29 @@ async function send(path, init) {
 
 /**
  * One request; throws {@link ApiError}. `query` members without a value are left out.
- * @param {string} method
- * @param {string} path
- * @param {{query?: Record<string, any>, body?: unknown, headers?: object, signal?: AbortSignal}} [options]
- * @returns {Promise<any>} the answer's JSON
+ * @template {api.Method} Method
+ * @template {api.Path<Method>} Path
+ * @param {Method} method
+ * @param {Path} path
+ * @param {{query?: api.Query<Method, Path>, body?: api.Body<Method, Path>, headers?: Record<string, string>,
+ *   signal?: AbortSignal}} [options]
+ * @returns {Promise<api.Answer<Method, Path>>} the answer's JSON
  */
-export async function call(method, path, { query = {}, body, headers, signal } = {}) {
-  const given = Object.entries(query).filter(([, value]) => value !== "" && value != null);
+export async function call(method, path, { query, body, headers, signal } = {}) {
+  const given = Object.entries(query ?? {}).filter(([, value]) => value !== "" && value != null)
+    .map(([name, value]) => [name, String(value)]);
   const search = given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
+  /** @type {RequestInit & {headers: Record<string, string>}} */
   const init = {
     method,
     signal,
     headers: body === undefined ? {} : { ...headers, "content-type": "application/json" },
     ...(body !== undefined && { body: JSON.stringify(body) }),
   };
-  let response = await send(path + search, init);
+  const address = String(path) + search;
+  let response = await send(address, init);
   while (response.status === 401 && await needKey(response.clone())) {
-    response = await send(path + search, init);
+    response = await send(address, init);
   }
   const text = await response.text();
   const json = parse(text, asWritten);
@@ -130,14 +149,19 @@ export function parseJson(text) {
   return JSON.parse(text, asWritten);
 }
 
-/** Payloads are shown digit by digit: a number that JavaScript would spell otherwise stays as it was written. */
+/**
+ * Payloads are shown digit by digit: a number that JavaScript would spell otherwise stays as it was written.
+ * @param {string} _key
+ * @param {unknown} value
+ * @param {{source?: string}} [context]
+ */
 function asWritten(_key, value, context) {
   const written = context?.source;
   if (typeof value !== "number" || written === undefined || String(value) === written) return value;
-  return JSON["rawJSON"](written);
+  return /** @type {JSON & {rawJSON(text: string): unknown}} */ (JSON).rawJSON(written);
 }
 
-/** @param {string} text @param {(key: string, value: any, context?: any) => any} [reviver] */
+/** @param {string} text @param {typeof asWritten} [reviver] */
 function parse(text, reviver) {
   try {
     return text === "" ? {} : JSON.parse(text, reviver);
@@ -148,29 +172,31 @@ function parse(text, reviver) {
 
 /**
  * `GET`.
- * @param {string} path
- * @param {Record<string, any>} [query]
+ * @template {api.Path<"GET">} Path
+ * @param {Path} path
+ * @param {api.Query<"GET", Path>} [query]
  * @param {AbortSignal} [signal]
  */
-export function get(path, query = {}, signal = undefined) {
+export function get(path, query = undefined, signal = undefined) {
   return call("GET", path, { query, signal });
 }
 
 /**
  * `POST`.
- * @param {string} path
- * @param {unknown} [body]
+ * @template {api.Path<"POST">} Path
+ * @param {Path} path
+ * @param {api.Body<"POST", Path>} [body]
  */
 export function post(path, body = undefined) {
   return call("POST", path, { body });
 }
 
 /**
- * An id as one part of a path.
+ * An id as one part of a path. Its type is the placeholder, so that the compiler finds the path among the API's.
  * @param {string} id
  */
 export function part(id) {
-  return encodeURIComponent(id);
+  return /** @type {api.Placeholder} */ (encodeURIComponent(id));
 }
 
 /**
@@ -188,9 +214,10 @@ function here(path) {
  * `onEvents` gets all events of a chunk at once: thousands a second are a few calls.
  * `onState` is told "live", "connecting" or "refused".
  * @param {string} path
- * @param {{onEvents: (events: any[]) => void, onState?: (state: string) => void, signal: AbortSignal}} options
+ * @param {{onEvents: (events: ServerEvent[]) => void, onState?: (state: StreamState) => void, signal: AbortSignal}} options
  */
 export async function follow(path, { onEvents, onState = () => {}, signal }) {
+  /** @type {string | null} */
   let last = null;
   let wait = RECONNECT_MS.min;
   while (!signal.aborted) {
@@ -202,7 +229,7 @@ export async function follow(path, { onEvents, onState = () => {}, signal }) {
         signal,
         credentials: "same-origin",
       });
-      if (response.ok) {
+      if (response.ok && response.body !== null) {
         onState("live");
         wait = RECONNECT_MS.min;
         last = await readEvents(response.body, { last, onEvents });
@@ -218,36 +245,32 @@ export async function follow(path, { onEvents, onState = () => {}, signal }) {
   }
 }
 
+/**
+ * @param {NonNullable<Response["body"]>} body
+ * @param {{last: string | null, onEvents: (events: ServerEvent[]) => void}} options
+ * @returns {Promise<string | null>}
+ */
 async function readEvents(body, { last, onEvents }) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
+  /** @type {ServerEvent[]} */
+  const events = [];
+  const parser = createParser({
+    onEvent: ({ event = "message", id = null, data }) =>
+      events.push({ kind: event, id, data: parse(data) }),
+  });
   for (;;) {
-    const { done, value } = await reader.read().catch(() => ({ done: true }));
-    if (done) return last;
-    rest += value;
-    const end = rest.lastIndexOf("\n\n");
-    if (end === -1) continue;
-    const events = rest.slice(0, end).split("\n\n").map(readEvent).filter((event) =>
-      event !== null
-    );
-    rest = rest.slice(end + 2);
+    const chunk = await reader.read().catch(() => null);
+    if (chunk === null || chunk.done) return last;
+    parser.feed(chunk.value);
     for (const { id } of events) last = id ?? last;
-    if (events.length > 0) onEvents(events);
+    if (events.length > 0) onEvents(events.splice(0));
   }
 }
 
-function readEvent(block) {
-  let kind = "message";
-  let data = "";
-  let id = null;
-  for (const line of block.split("\n")) {
-    if (line.startsWith("data: ")) data += line.slice(6);
-    else if (line.startsWith("event: ")) kind = line.slice(7);
-    else if (line.startsWith("id: ")) id = line.slice(4);
-  }
-  return data === "" ? null : { kind, id, data: parse(data) };
-}
-
+/**
+ * @param {number} ms
+ * @param {AbortSignal} signal
+ */
 function pause(ms, signal) {
   /** @type {PromiseWithResolvers<void>} */
   const { promise, resolve } = Promise.withResolvers();

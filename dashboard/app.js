@@ -6,7 +6,7 @@
  * @module
  */
 import { get, setKeyPrompt, signedIn } from "./api.js";
-import { button, el, failure, find, show, svg } from "./parts/dom.js";
+import { button, el, failure, find, mustFind, show, svg } from "./parts/dom.js";
 import { refreshMoments, timesSelect } from "./parts/format.js";
 import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
@@ -32,6 +32,10 @@ import { settings } from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
 import { goTo } from "./browse/go_to.js";
 
+/** @import * as api from "./api_types.ts" */
+/** @import { Child } from "./parts/dom.js" */
+/** @import { StreamState } from "./api.js" */
+
 /**
  * What a page is given: its address, where it draws, and when it is over.
  * @typedef {object} Page
@@ -40,7 +44,7 @@ import { goTo } from "./browse/go_to.js";
  * @property {string[]} params the parts of the path that vary
  * @property {HTMLElement} view
  * @property {AbortSignal} signal aborted when the page is left
- * @property {(title: string, ...aside: any[]) => HTMLElement} head a heading, and what stands beside it
+ * @property {(title: string, ...aside: Child[]) => HTMLElement} head a heading, and what stands beside it
  * @property {(next: Record<string, string | null | undefined>, options?: {replace?: boolean}) => void} filter goes to
  *   the same page with these filters; empty ones are left out
  * @property {(ms: number, work: () => unknown) => void} every calls `work` now and every `ms` while the page is open
@@ -66,7 +70,10 @@ const NAV = [
   ["/webhooks", "Webhooks", "M14 2 2 7l5 2 2 5zM14 2 7 9"],
   ["/keys", "API keys", "M5 5a3 3 0 1 0 0 6A3 3 0 0 0 5 5M8 8h6v3M11 8v2"],
 ];
-/** What a key must have to be offered a page. */
+/**
+ * What a key must have to be offered a page.
+ * @type {Record<string, string>}
+ */
 const NEEDS = {
   "/cluster": "cluster",
   "/alerts": "cluster",
@@ -113,11 +120,11 @@ let lastPath = null;
 
 function start() {
   setKeyPrompt(askWho);
-  show(find("#app"), sidebar(), main);
+  show(mustFind("#app"), sidebar(), main);
   listenToKeys({ toggleTheme });
   addEventListener("hashchange", route);
   document.addEventListener("click", openRow);
-  find(".skip").addEventListener("click", (event) => {
+  mustFind(".skip").addEventListener("click", (event) => {
     event.preventDefault();
     main.focus();
   });
@@ -153,7 +160,10 @@ function route() {
   show(main, failure({ title: "No such page", message: path }));
 }
 
-/** A part of a path as it was meant; one that nobody can have meant stays as it is. */
+/**
+ * A part of a path as it was meant; one that nobody can have meant stays as it is.
+ * @param {string} text
+ */
 function unescape(text) {
   try {
     return decodeURIComponent(text);
@@ -162,7 +172,10 @@ function unescape(text) {
   }
 }
 
-/** @returns {Page} */
+/**
+ * @param {Pick<Page, "path" | "query" | "params" | "view" | "signal">} options
+ * @returns {Page}
+ */
 function context({ path, query, params, view, signal }) {
   return {
     path,
@@ -176,8 +189,7 @@ function context({ path, query, params, view, signal }) {
       return el("div", { class: "page-head" }, heading, el("div", { class: "row" }, aside));
     },
     filter(next, { replace = false } = {}) {
-      /** @type {any[]} */
-      const given = Object.entries(next).filter(([, value]) => value !== "" && value != null);
+      const given = Object.entries(next).flatMap(([name, value]) => value ? [[name, value]] : []);
       const hash = given.length === 0 ? `#${path}` : `#${path}?${new URLSearchParams(given)}`;
       if (replace) location.replace(hash);
       else location.hash = hash;
@@ -220,7 +232,7 @@ function sidebar() {
   );
   const live = el("div", { class: "live" }, el("i", {}), el("span", {}, ""));
   onStreamState((state) => showLive(live, state));
-  const icon = find('link[rel="icon"]').href;
+  const icon = /** @type {HTMLLinkElement} */ (find('link[rel="icon"]')).href;
   return el(
     "header",
     { class: "side" },
@@ -250,7 +262,7 @@ function sidebar() {
   );
 }
 
-/** @param {import("./settings.js").Settings | null} found */
+/** @param {api.DashboardSettings | null} found */
 function showSettings(found) {
   const { person, name } = found?.key ?? {};
   leaveButton.hidden = !signedIn() && person === undefined;
@@ -266,12 +278,17 @@ const LIVE = {
   refused: ["live-bad", "No live events"],
 };
 
+/**
+ * @param {HTMLElement} node
+ * @param {StreamState} state
+ */
 function showLive(node, state) {
   const [kind, text] = LIVE[state];
   node.className = `live ${kind}`;
-  node.lastChild.textContent = text;
+  mustFind("span", node).textContent = text;
 }
 
+/** @param {string} section */
 function markCurrent(section) {
   for (const node of document.querySelectorAll("[data-section]")) {
     if (node.getAttribute("data-section") === section) {
@@ -281,11 +298,14 @@ function markCurrent(section) {
   }
 }
 
-/** A click anywhere in a row opens it, unless it was on something of its own or selects text. */
-function openRow(event) {
-  const row = event.target.closest?.("tr[data-href]");
-  if (!row || event.target.closest("a, button, input, label")) return;
-  if (String(getSelection()) === "") location.hash = row.dataset.href;
+/**
+ * A click anywhere in a row opens it, unless it was on something of its own or selects text.
+ * @param {MouseEvent} event
+ */
+function openRow({ target }) {
+  if (!(target instanceof Element) || target.closest("a, button, input, label")) return;
+  const href = target.closest("tr[data-href]")?.getAttribute("data-href");
+  if (href && String(getSelection()) === "") location.hash = href;
 }
 
 function toggleTheme() {

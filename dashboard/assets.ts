@@ -8,6 +8,7 @@
  * @module
  */
 import { hash32 } from "../runtime/ring/hash.ts";
+import { eventParserFile } from "./deps.ts";
 
 /** One file as it is sent. */
 export interface Asset {
@@ -31,6 +32,8 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 const PAGE = "index.html";
+/** In the installed package, this folder's TypeScript modules are JavaScript too. */
+const NOT_FOR_BROWSERS = ["api_types.js", "assets.js", "deps.js"];
 
 let read: Dashboard | undefined;
 
@@ -43,6 +46,8 @@ function readDashboard(folder: URL): Dashboard {
   const texts = new Map(
     [...filesOf(folder)].sort().map((name) => [name, Deno.readTextFileSync(new URL(name, folder))]),
   );
+  const parser = Deno.readTextFileSync(eventParserFile());
+  texts.set("deps.js", parser.replace(/^\/\/# sourceMappingURL=.*/m, ""));
   const hash = digest(Array.from(texts, ([name, text]) => `${name} ${hash32(text)}`).join());
   // Relative to the page: a proxy may have put it below a path of its own.
   const base = `dashboard/${hash}`;
@@ -68,6 +73,7 @@ function preloads(base: string, texts: ReadonlyMap<string, string>): string {
 function* filesOf(folder: URL, within = ""): Generator<string> {
   for (const { name, isDirectory } of Deno.readDirSync(new URL(`./${within}`, folder))) {
     if (isDirectory) yield* filesOf(folder, `${within}${name}/`);
+    else if (NOT_FOR_BROWSERS.includes(within + name)) continue;
     else if (extension(name) in TYPES || name === PAGE) yield within + name;
   }
 }

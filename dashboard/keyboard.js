@@ -3,10 +3,11 @@
  * @module
  */
 import { modal } from "./parts/dialogs.js";
-import { el, find } from "./parts/dom.js";
+import { el, find, findAll, mustFind } from "./parts/dom.js";
 import { goTo } from "./browse/go_to.js";
 
 const OFF = "orrery.shortcuts-off";
+/** @type {Record<string, string>} */
 const GO = {
   o: "/",
   j: "/jobs",
@@ -21,6 +22,7 @@ const GO = {
   d: "/calendars",
   w: "/webhooks",
 };
+/** @type {Record<string, string>} */
 const CREATE = { j: "/new/job", s: "/new/schedule", f: "/new/flow", i: "/import" };
 const HELP = [
   ["Ctrl+K", "Go to anything"],
@@ -72,7 +74,7 @@ export function listenToKeys({ toggleTheme }) {
     if (path !== undefined) location.hash = path;
     else if (key === "/") focusSearch(event);
     else if (key === "?") showHelp();
-    else if (key === "x") currentRow()?.querySelector(".tick input")?.click();
+    else if (key === "x") tickRow();
     else if (key === "e") togglePreview();
     else if (key === "a") find(".tick-bar button")?.focus();
     else if (key === "t") toggleTheme();
@@ -85,6 +87,7 @@ export function listenToKeys({ toggleTheme }) {
 
 /** The help, with the switch. */
 export function showHelp() {
+  /** @type {HTMLInputElement} */
   const off = el("input", {
     type: "checkbox",
     onchange: () => localStorage.setItem(OFF, off.checked ? "0" : "1"),
@@ -109,19 +112,24 @@ export function showHelp() {
   );
 }
 
+/** @param {EventTarget | null} target */
 function typing(target) {
   return target instanceof Element &&
     target.closest("input:not([type=checkbox]), select, textarea") !== null;
 }
 
-/** Whether Enter means something of its own there. */
+/**
+ * Whether Enter means something of its own there.
+ * @param {EventTarget | null} target
+ */
 function isControl(target) {
-  return target.closest("a, button, summary") !== null;
+  return target instanceof Element && target.closest("a, button, summary") !== null;
 }
 
+/** @param {Event} event */
 function focusSearch(event) {
   const search = find("[data-search]");
-  if (search === null) return;
+  if (!(search instanceof HTMLInputElement)) return;
   event.preventDefault();
   search.focus();
   search.select();
@@ -133,20 +141,28 @@ function currentRow() {
     find("tbody tr.at");
 }
 
+/** @param {number} step */
 function moveRow(step) {
-  const rows = [...document.querySelectorAll("tbody tr[data-href]")];
-  const at = rows.indexOf(currentRow());
+  const rows = findAll("tbody tr[data-href]");
+  const current = currentRow();
+  const at = current === null ? -1 : rows.indexOf(current);
   const next = rows[Math.min(rows.length - 1, Math.max(0, at + step))];
   if (next === undefined) return;
   find("tr.at")?.classList.remove("at");
   next.classList.add("at");
   // Enter is for the row now, not for the link that led here.
-  find("main").focus({ preventScroll: true });
+  mustFind("main").focus({ preventScroll: true });
   next.scrollIntoView({ block: "nearest" });
 }
 
+function tickRow() {
+  const row = currentRow();
+  if (row !== null) find(".tick input", row)?.click();
+}
+
 function togglePreview() {
-  const toggle = currentRow()?.querySelector(".opener button");
+  const row = currentRow();
+  const toggle = row && find(".opener button", row);
   toggle?.focus();
   toggle?.click();
 }

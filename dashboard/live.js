@@ -7,6 +7,9 @@
  */
 import { follow } from "./api.js";
 
+/** @import * as api from "./api_types.ts" */
+/** @import { ServerEvent, StreamState } from "./api.js" */
+
 /**
  * One second: how many jobs came, attempts were started, jobs ended or wait to be repeated, and how late the
  * attempts started, ms; `late` sums that up once the second is over.
@@ -14,19 +17,15 @@ import { follow } from "./api.js";
  *   retrying: number, lags: number[], late: {median: number, p99: number} | null}} Second
  */
 
-/** A change of a job, as `GET /events` tells it.
- * @typedef {{jobId: string, version: number, state: string, name: string, queue: string, attempt: number,
- *   progress: number | null, lag: number | null, at: string}} JobEvent */
-
 /** Seconds that are kept. */
 export const SECONDS = 120;
 const LINGER_MS = 3_000;
 const HIDDEN_MS = 20_000;
 /** Lags that are kept of one second. */
 const LAGS_MAX = 2_000;
-/** @type {Set<(events: JobEvent[]) => void>} */
+/** @type {Set<(events: api.JobEvent[]) => void>} */
 const listeners = new Set();
-/** @type {Set<(state: string) => void>} */
+/** @type {Set<(state: StreamState) => void>} */
 const stateListeners = new Set();
 /** @type {Second[]} */
 const buckets = [];
@@ -34,8 +33,11 @@ const buckets = [];
 let stop = null;
 /** @type {number | undefined} */
 let lingering;
-/** The state of the stream of all jobs, and of that of one job while its page is open. */
-const states = { all: "off", one: /** @type {string | null} */ (null) };
+/**
+ * The state of the stream of all jobs, and of that of one job while its page is open.
+ * @type {{all: StreamState, one: StreamState | null}}
+ */
+const states = { all: "off", one: null };
 /** The second from which on the stream was listened to; what was before is not known. */
 let since = Infinity;
 
@@ -56,7 +58,7 @@ export function series(now = Math.floor(Date.now() / 1_000)) {
 
 /**
  * Calls `listener` with every chunk's job events until `signal` ends.
- * @param {(events: JobEvent[]) => void} listener
+ * @param {(events: api.JobEvent[]) => void} listener
  * @param {AbortSignal} signal
  */
 export function listen(listener, signal) {
@@ -71,7 +73,7 @@ export function listen(listener, signal) {
 
 /**
  * Calls `listener` with the stream's state, now and on changes: "off", "connecting", "live", "refused".
- * @param {(state: string) => void} listener
+ * @param {(state: StreamState) => void} listener
  */
 export function onStreamState(listener) {
   stateListeners.add(listener);
@@ -81,7 +83,7 @@ export function onStreamState(listener) {
 /**
  * Follows one job's events until `signal` ends; what becomes of the stream is told as that of the page.
  * @param {string} path
- * @param {{onEvents: (events: {data: JobEvent}[]) => void, signal: AbortSignal}} options
+ * @param {{onEvents: (events: ServerEvent[]) => void, signal: AbortSignal}} options
  */
 export function followOne(path, { onEvents, signal }) {
   signal.addEventListener("abort", () => tell({ one: null }), { once: true });
@@ -111,7 +113,7 @@ function end() {
   tell({ all: "off" });
 }
 
-/** @param {{all?: string, one?: string | null}} next */
+/** @param {Partial<typeof states>} next */
 function tell(next) {
   Object.assign(states, next);
   if (next.all === "live") since = Math.min(since, Math.floor(Date.now() / 1_000));
@@ -132,7 +134,7 @@ function newSecond(at) {
   };
 }
 
-/** @param {{kind: string, data: JobEvent}[]} events */
+/** @param {ServerEvent[]} events */
 function take(events) {
   const at = Math.floor(Date.now() / 1_000);
   let second = buckets.at(-1);
@@ -155,12 +157,13 @@ function take(events) {
 function sumUp(second) {
   const lags = second.lags.sort((a, b) => a - b);
   if (lags.length === 0) return;
+  /** @param {number} part */
   const at = (part) => lags[Math.min(lags.length - 1, Math.floor(lags.length * part))];
   second.late = { median: at(0.5), p99: at(0.99) };
   second.lags = [];
 }
 
-/** @param {Second} second @param {JobEvent} event */
+/** @param {Second} second @param {api.JobEvent} event */
 function add(second, { state, version, progress, lag }) {
   if (version === 1) second.submitted++;
   // Progress and checkpoints of an attempt are told as running, too.

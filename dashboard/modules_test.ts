@@ -1,22 +1,51 @@
-/** The dashboard's modules, which nothing compiles, held against their own types. */
+/** Nothing compiles the dashboard's modules, so this test checks them against their JSDoc and the API's types. */
 import assert from "node:assert/strict";
 import { checkProject } from "../tools/compiler/type_check.ts";
 
-Deno.test("the dashboard's modules are what their JSDoc says, as browsers see it", async () => {
-  const { passed, detail } = await checkProject({
+const FOLDER = import.meta.dirname;
+/** Lines of a page. The misspelled version of each has a letter more at the place of `~`. */
+const LINES = [
+  '(await get("/jobs/counts")).queues~',
+  '(await get("/jobs/counts")).states.failed~',
+  '(await get("/jobs")).jobs.map((job) => job.retry.attempts~)',
+  'get("/jobs/counts~")',
+  'get(`/job/${part("a")}/steps~`)',
+  'get("/jobs", { queue~: "mail" })',
+  'get("/jobs", { state: "failed~" })',
+  'post(`/schedule/${part("a")}/pause`, { note~: "why" })',
+  'call("PUT", `/queue/${part("a")}`, { body: { perKey: { concurrency~: 1 } } })',
+  'textField("Attempts", "retry.attempts~")',
+  'el("input").value~',
+];
+
+function page(letter: string): string {
+  return [
+    ...LINES.map((line) => `${line.replace("~", letter)};`),
+    `import { call, get, part, post } from "${FOLDER}/api.js";`,
+    `import { textField } from "${FOLDER}/forms/fields.js";`,
+    `import { el } from "${FOLDER}/parts/dom.js";`,
+  ].join("\n");
+}
+
+Deno.test("the dashboard passes the type check, and a misspelled API field in it does not", async () => {
+  const { detail } = await checkProject({
     compilerOptions: {
       allowJs: true,
       checkJs: true,
+      allowImportingTsExtensions: true,
       types: [],
       lib: ["esnext", "dom"],
       strict: true,
-      noImplicitAny: false,
       useUnknownInCatchVariables: false,
       target: "esnext",
       module: "esnext",
       moduleResolution: "bundler",
     },
-    files: [`${import.meta.dirname}/app.js`],
-  });
-  assert.ok(passed, detail);
+    files: [`${FOLDER}/app.js`, `${FOLDER}/early.js`, "right.js", "misspelled.js"],
+  }, { "right.js": page(""), "misspelled.js": page("x") });
+  const errors = detail.split("\n").filter((line) => line.includes("error TS"));
+  const isExpected = (error: string) => error.includes("misspelled.js(");
+  assert.deepEqual(errors.filter((error) => !isExpected(error)), []);
+  const missed = LINES.filter((_, at) => !detail.includes(`misspelled.js(${at + 1},`));
+  assert.deepEqual(missed, [], detail);
 });

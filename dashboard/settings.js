@@ -4,23 +4,19 @@
  */
 import { get } from "./api.js";
 
-/**
- * As `GET /dashboard/settings` tells them.
- * @typedef {{node: string, version: string, traceUrl: string | null,
- *   key: {name: string, scopes: string[], namespaces: string[] | null, person?: {name: string}}}} Settings
- */
+/** @import * as api from "./api_types.ts" */
 
-/** @type {Promise<Settings | null> | undefined} */
+/** @type {Promise<api.DashboardSettings | null> | undefined} */
 let asked;
 
 /**
  * The settings; null when the node does not tell them. Marks what the key may not do, so that it is not offered.
- * @returns {Promise<Settings | null>}
+ * @returns {Promise<api.DashboardSettings | null>}
  */
 export function settings() {
   return asked ??= get("/dashboard/settings").then((found) => {
     const { scopes, namespaces } = found.key;
-    const lacks = ["write", "admin"].filter((scope) => !scopes.includes(scope));
+    const lacks = ["write", "admin"].filter((scope) => !scopes.some((one) => one === scope));
     if (namespaces !== null) lacks.push("cluster");
     document.documentElement.dataset.lacks = lacks.join(" ");
     return found;

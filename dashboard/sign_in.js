@@ -50,7 +50,10 @@ export async function signOff() {
   }
 }
 
-/** To the provider, and back to this page, without a key that was refused: it would come before the session. */
+/**
+ * To the provider, and back to this page, without a key that was refused: it would come before the session.
+ * @param {string} path
+ */
 function visit(path) {
   signOut();
   location.assign(`.${path}?${new URLSearchParams({ to: location.hash.slice(1) || "/" })}`);

@@ -28,7 +28,9 @@ export function code(value, label = "JSON") {
   const isText = typeof value === "string";
   const text = isText ? value : JSON.stringify(value, null, 2) ?? "";
   const pre = el("pre", { tabindex: "0", role: "region", "aria-label": label });
+  /** @param {string} line @param {number} at */
   const paint = (line, at) => at < COLOURED_LINES ? coloured(line, JSON_TOKENS) : line;
+  /** @param {string} shown */
   const draw = (shown) =>
     show(pre, isText ? coloured(shown, STACK_TOKENS) : foldable(shown, paint));
   draw(text.slice(0, SHOWN_CHARS));
@@ -52,14 +54,22 @@ export function code(value, label = "JSON") {
  * @returns {typeof code}
  */
 export function keptCode() {
+  /** @type {Map<string | undefined, {text: string, node: HTMLDivElement}>} */
   const kept = new Map();
   return (value, label) => {
     const text = JSON.stringify(value);
-    if (kept.get(label)?.text !== text) kept.set(label, { text, node: code(value, label) });
-    return kept.get(label).node;
+    const known = kept.get(label);
+    if (known !== undefined && known.text === text) return known.node;
+    const node = code(value, label);
+    kept.set(label, { text, node });
+    return node;
   };
 }
 
+/**
+ * @param {string} text
+ * @param {{pattern: RegExp, kinds: string[]}} tokens
+ */
 function coloured(text, { pattern, kinds }) {
   // Splitting gives what lies between two matches, and then each group.
   return text.split(pattern).map((piece, at) => {

@@ -6,6 +6,10 @@ import { get } from "../api.js";
 import { el } from "../parts/dom.js";
 import { span } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {{outcome: string, startedAt: string | null, finishedAt?: string | null}} Bar */
+
 /** Jobs that are read, the latest ones: they come with their payloads. */
 export const TIMED_MAX = 200;
 
@@ -13,7 +17,7 @@ export const TIMED_MAX = 200;
  * The latest jobs of a flow, by their ids.
  * @param {string} flowId
  * @param {AbortSignal} signal
- * @returns {Promise<Map<string, any>>}
+ * @returns {Promise<Map<string, api.Job>>}
  */
 export async function readTimedJobs(flowId, signal) {
   const { jobs } = await get("/jobs", { flowId, limit: TIMED_MAX }, signal);
@@ -22,15 +26,18 @@ export async function readTimedJobs(flowId, signal) {
 
 /**
  * Two cells for a job of `flow`: a line from its creation on with a bar for each attempt, and how long those took.
- * @param {any} job undefined: not known
- * @param {{createdAt: string, endedAt: string | null}} flow
+ * @param {api.Job | undefined} job undefined: not known
+ * @param {api.Flow} flow
  */
 export function timelineCells(job, flow) {
   if (job === undefined) return ["", "–"];
+  /** @param {string | null | undefined} iso */
   const msOf = (iso) => iso ? Date.parse(iso) : Date.now();
   const start = msOf(flow.createdAt);
   const length = Math.max(1, msOf(flow.endedAt) - start);
+  /** @param {Bar} one */
   const took = ({ startedAt, finishedAt }) => msOf(finishedAt) - msOf(startedAt);
+  /** @param {Bar} one */
   const bar = (one) => {
     const after = msOf(one.startedAt) - start;
     const title = `${one.outcome}: ${span(took(one))}, from ${span(after)} on`;
@@ -39,6 +46,7 @@ export function timelineCells(job, flow) {
     node.style.width = `${took(one) / length * 100}%`;
     return node;
   };
+  /** @type {Bar[]} */
   const attempts = [...job.attempts];
   if (job.state === "running") attempts.push({ outcome: "running", startedAt: job.startedAt });
   const open = { outcome: "open", startedAt: job.createdAt, finishedAt: job.finishedAt };

@@ -4,6 +4,7 @@
  */
 import { el } from "../parts/dom.js";
 
+/** @type {Record<string, number>} */
 const MOVES = { ArrowLeft: -1, ArrowRight: 1 };
 
 /**
@@ -13,12 +14,14 @@ const MOVES = { ArrowLeft: -1, ArrowRight: 1 };
  */
 export function foldable(text, paint) {
   const open = [el("span", {})];
+  const innermost = () => open[open.length - 1];
   text.split("\n").forEach((line, at, { length }) => {
     const content = line.trimStart();
-    open.at(-1).append((at > 0 ? "\n" : "") + " ".repeat(line.length - content.length));
+    innermost().append((at > 0 ? "\n" : "") + " ".repeat(line.length - content.length));
     if (open.length > 1 && /^[\]}]/.test(content)) open.pop();
-    const node = open.at(-1).appendChild(el("span", {}, paint(content, at)));
+    const node = innermost().appendChild(el("span", {}, paint(content, at)));
     if (at === 0 || at === length - 1 || !/[[{]$/.test(content)) return;
+    /** @type {HTMLButtonElement} */
     const toggle = el("button", {
       type: "button",
       class: "fold",
@@ -28,7 +31,7 @@ export function foldable(text, paint) {
       onclick: () => toggle.ariaExpanded = String(toggle.ariaExpanded === "false"),
     });
     open.push(el("span", {}));
-    node.append(toggle, open.at(-1));
+    node.append(toggle, innermost());
   });
   return open[0];
 }

@@ -6,7 +6,7 @@
 import { get, part } from "../api.js";
 import { handlerPath } from "../pages/handlers.js";
 import { modal } from "../parts/dialogs.js";
-import { el, link, show } from "../parts/dom.js";
+import { el, findAll, link, show } from "../parts/dom.js";
 import { savedViews } from "./saved_views.js";
 
 /** @typedef {{kind: string, name: string, path: string}} Place */
@@ -36,6 +36,7 @@ export function goTo() {
         link(path, [el("span", {}, name), " ", el("small", {}, kind)])
       ),
     );
+  /** @type {HTMLInputElement} */
   const input = el("input", {
     "aria-label": "Name or id",
     placeholder: "A handler, queue, schedule, page or id",
@@ -45,10 +46,11 @@ export function goTo() {
   const dialog = modal("Go to", input, list);
   dialog.classList.add("go-to");
   dialog.addEventListener("keydown", (event) => {
-    const stops = [input, ...list.children];
+    const stops = [input, ...findAll("a", list)];
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step !== undefined) stops.at((stops.indexOf(event.target) + step) % stops.length).focus();
-    else if (event.key === "Enter" && event.target === input) list.firstChild.click();
+    const at = stops.findIndex((one) => one === event.target);
+    if (step !== undefined) stops.at((at + step) % stops.length)?.focus();
+    else if (event.key === "Enter" && event.target === input) stops[1]?.click();
     else return;
     event.preventDefault();
     event.stopPropagation();
@@ -60,8 +62,13 @@ export function goTo() {
   });
 }
 
-/** Those that begin with `text` come first; last, what it may be beside a name. */
+/**
+ * Those that begin with `text` come first; last, what it may be beside a name.
+ * @param {Place[]} places
+ * @param {string} text
+ */
 function matches(places, text) {
+  /** @param {Place} place */
   const at = ({ name }) => name.toLowerCase().indexOf(text.toLowerCase());
   const found = places.filter((place) => at(place) >= 0).sort((a, b) => at(a) - at(b));
   const others = text === "" ? [] : [
@@ -75,10 +82,11 @@ function matches(places, text) {
 
 /** @returns {Promise<Place[]>} without those that the node does not tell */
 async function namedPlaces() {
-  const read = (what, query = {}) => get(`/${what}`, query).then((found) => found[what], () => []);
-  const [handlers, queues, schedules] = await Promise.all(
-    [read("handlers"), read("queues"), read("schedules", { limit: SCHEDULES_MAX })],
-  );
+  const [handlers, queues, schedules] = await Promise.all([
+    get("/handlers").then((found) => found.handlers, () => []),
+    get("/queues").then((found) => found.queues, () => []),
+    get("/schedules", { limit: SCHEDULES_MAX }).then((found) => found.schedules, () => []),
+  ]);
   return [
     ...handlers.map(({ name }) => ({ kind: "handler", name, path: handlerPath(name) })),
     ...queues.map(({ name }) => ({ kind: "queue", name, path: `/?queue=${part(name)}` })),

@@ -7,12 +7,18 @@ import { ask } from "../parts/dialogs.js";
 import { badge, el, link } from "../parts/dom.js";
 import { moment, span } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const KEPT = "orrery.columns";
 const USUAL = "State,Queue,Id,Attempt,Took,Due,Created";
 
+/**
+ * @param {string} path
+ * @param {string | null} id
+ */
 const linked = (path, id) => id && link(`${path}/${part(id)}`, id);
 
-/** @type {(import("../parts/dom.js").Column & {of: (job: any) => import("../parts/dom.js").Child})[]} */
+/** @type {(import("../parts/dom.js").Column & {of: (job: api.Job) => import("../parts/dom.js").Child})[]} */
 const COLUMNS = [
   { label: "State", kind: "bare", of: (job) => badge(job.state) },
   { label: "Queue", kind: "brief", of: (job) => job.queue },
@@ -31,6 +37,7 @@ const COLUMNS = [
   { label: "Finished", of: (job) => moment(job.finishedAt) },
 ];
 
+/** @param {api.Job} job */
 function took({ state, startedAt, finishedAt }) {
   if (startedAt === null || (finishedAt === null && state !== "running")) return null;
   return span((finishedAt === null ? Date.now() : Date.parse(finishedAt)) - Date.parse(startedAt));

@@ -5,7 +5,12 @@
  * @module
  */
 
-/** The states of a job, in the order of its life. */
+/** @import * as api from "../api_types.ts" */
+
+/**
+ * The states of a job, in the order of its life.
+ * @type {api.JobStateName[]}
+ */
 export const STATES = [
   "scheduled",
   "pending",
@@ -17,17 +22,24 @@ export const STATES = [
 ];
 const TERM =
   /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
-/** Terms that have another name in the address. */
+/**
+ * Terms that have another name in the address.
+ * @type {Record<string, string>}
+ */
 const RENAMED = { tenant: "concurrencyKey", schedule: "scheduleId", flow: "flowId" };
+/** @type {Record<string, number>} */
 const SECONDS = { m: 60, h: 3_600, d: 86_400 };
+/** @typedef {{wanted: string, read: (text: string) => string | false}} Reader */
+
 const DATE = { wanted: "a date such as 2026-03-31 or 2026-03-31T14:00", read: readDate };
+/** @type {Record<string, Reader>} */
 const VALUES = {
   state: oneOf(STATES),
   order: oneOf(["newest", "oldest"]),
   since: {
     wanted: "a span such as 15m, 2h or 7d",
     read: (text) =>
-      /^[1-9]\d{0,3}[mhd]$/.test(text) && String(parseInt(text) * SECONDS[text.at(-1)]),
+      /^[1-9]\d{0,3}[mhd]$/.test(text) && String(parseInt(text) * SECONDS[text.slice(-1)]),
   },
   from: DATE,
   to: DATE,
@@ -39,6 +51,7 @@ const VALUES = {
  * @returns {Record<string, string>}
  */
 export function parseQuery(line) {
+  /** @type {Record<string, string>} */
   const terms = {};
   const rest = line.replace(TERM, (_, name, written) => {
     if (/^"[^"]*$/.test(written)) throw new SyntaxError(`Close the quotes after ${name}:`);
@@ -46,8 +59,11 @@ export function parseQuery(line) {
     if (name === "text") return ` ${text}`;
     const key = RENAMED[name] ?? name;
     if (key in terms) throw new SyntaxError(`Give ${name}: only once.`);
-    terms[key] = VALUES[name]?.read(text) ?? text;
-    if (terms[key] !== false) return "";
+    const value = VALUES[name]?.read(text) ?? text;
+    if (value !== false) {
+      terms[key] = value;
+      return "";
+    }
     throw new SyntaxError(
       `${name}: takes ${VALUES[name].wanted}. To search for it, type text:${name}:${text}`,
     );
@@ -56,11 +72,18 @@ export function parseQuery(line) {
   return { ...terms, search: rest.trim() };
 }
 
+/**
+ * @param {string[]} words
+ * @returns {Reader}
+ */
 function oneOf(words) {
   return { wanted: `one of ${words.join(", ")}`, read: (text) => words.includes(text) && text };
 }
 
-/** In local time. `Date` would take 30 February for a day in March. */
+/**
+ * In local time. `Date` would take 30 February for a day in March.
+ * @param {string} text
+ */
 function readDate(text) {
   const [, month, day, time = "T00:00"] = /^(\d{4}-\d\d)-(\d\d)(T\d\d:\d\d)?$/.exec(text) ?? [];
   const date = new Date(`${month}-${day}${time}`);

@@ -3,10 +3,23 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { badge, card, el, failure, keepingFocus, link, loading, show } from "../parts/dom.js";
+import {
+  badge,
+  card,
+  el,
+  failure,
+  findAll,
+  keepingFocus,
+  link,
+  loading,
+  mustFind,
+  show,
+} from "../parts/dom.js";
 import { errorOf } from "../parts/job_error.js";
 import { logCard } from "../parts/journals.js";
 import { keptCode } from "./code.js";
+
+/** @import * as api from "../api_types.ts" */
 
 /** Not by events: a browser has too few connections for a stream per row. */
 const EVERY_MS = 2_000;
@@ -23,16 +36,17 @@ export class Previews {
 
   /**
    * Puts a button in each row of `table`, in its cell of the class `opener`.
-   * @param {any} table
+   * @param {HTMLElement} table
    */
   attach(table) {
-    for (const row of table.querySelectorAll("tr[data-key]")) {
+    for (const row of findAll("tr", table)) {
       const id = row.dataset.key;
+      if (id === undefined) continue;
       const draw = () => {
         const { node } = this.#open.get(id) ?? {};
         toggle.ariaExpanded = String(node !== undefined);
         if (node === undefined) return;
-        node.firstElementChild?.setAttribute("colspan", row.cells.length);
+        node.firstElementChild?.setAttribute("colspan", String(row.cells.length));
         row.after(node);
       };
       const onclick = () => {
@@ -40,10 +54,10 @@ export class Previews {
         draw();
       };
       const toggle = el("button", { type: "button", "aria-label": `Preview of ${id}`, onclick });
-      show(row.querySelector(".opener"), toggle);
+      show(mustFind(".opener", row), toggle);
       draw();
     }
-    show(table.querySelector("th.opener"), el("span", { class: "unseen" }, "Preview"));
+    show(mustFind("th.opener", table), el("span", { class: "unseen" }, "Preview"));
     return table;
   }
 
@@ -52,6 +66,7 @@ export class Previews {
     for (const id of this.#open.keys()) this.#toggle(id);
   }
 
+  /** @param {string} id */
   #toggle(id) {
     const open = this.#open.get(id);
     open?.reading.abort();
@@ -63,12 +78,17 @@ export class Previews {
   }
 }
 
-/** It follows the job until that has finished. */
+/**
+ * It follows the job until that has finished.
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
 function preview(id, signal) {
   const node = el("div", { class: "columns even" }, loading(3));
   const [log, code] = [logCard(id, signal), keptCode()];
   /** @type {string | null} */
   let drawn = null;
+  /** @param {api.Job} job */
   const draw = ({ state, waiting, error, payload, result }) =>
     show(
       node,

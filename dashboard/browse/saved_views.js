@@ -3,7 +3,7 @@
  * @module
  */
 import { ask } from "../parts/dialogs.js";
-import { button, el, link, show } from "../parts/dom.js";
+import { button, el, link, mustFind, show } from "../parts/dom.js";
 
 const PREFIX = "orrery.view.";
 
@@ -24,6 +24,7 @@ export function savedViewsBar({ query: { cursor: _, before: __, ...filter } }) {
   if (filter.since !== undefined) delete filter.from;
   const search = String(new URLSearchParams(Object.entries(filter).sort()));
   const node = el("div", { class: "row saved-views" });
+  /** @param {{name: string} | undefined} saved */
   const toggle = async (saved) => {
     if (saved !== undefined) localStorage.removeItem(PREFIX + saved.name);
     else {
@@ -41,7 +42,7 @@ export function savedViewsBar({ query: { cursor: _, before: __, ...filter } }) {
       if (given !== null) localStorage.setItem(PREFIX + given.name.trim(), search);
     }
     draw();
-    node.lastChild.focus();
+    mustFind(":scope > :last-child", node).focus();
   };
   const draw = () => {
     const views = savedViews();

@@ -4,7 +4,7 @@
  */
 import { get } from "../api.js";
 import { paced } from "../history/pace.js";
-import { badge, el, link } from "../parts/dom.js";
+import { badge, el, link, mustFind } from "../parts/dom.js";
 import { short } from "../parts/format.js";
 import { conditions } from "../parts/job_filter.js";
 import { STATES } from "./job_query.js";
@@ -31,8 +31,9 @@ export function stateTabs(page) {
     const found = await get(isKept ? "/jobs/counts" : "/jobs/matches", filter, page.signal)
       .catch(() => null);
     if (found === null) return;
+    const isCut = "cursor" in found && found.cursor !== null;
     [found.total, ...STATES.map((state) => found.states[state])].forEach((jobs, at) => {
-      tabs[at].lastChild.textContent = found.cursor ? (jobs ? `${short(jobs)}+` : "") : short(jobs);
+      mustFind("b", tabs[at]).textContent = isCut ? (jobs ? `${short(jobs)}+` : "") : short(jobs);
     });
   };
   page.live(EVERY_MS, isKept ? load : paced(load));

@@ -2,7 +2,7 @@
  * Zoom: a view of a drawing that is zoomed and panned. Panning is scrolling, so keys and touch do it by themselves.
  * @module
  */
-import { button, el, show } from "../parts/dom.js";
+import { button, el, show, svg } from "../parts/dom.js";
 
 const STEP = 1.25;
 const SCALE_MAX = 3;
@@ -12,6 +12,7 @@ const DRAG_MIN = 4;
 /** Its scale outlasts a new drawing. */
 export class Zoom {
   #scale = 1;
+  #drawing = svg("svg");
   #percent = button("100 %", () => this.#zoom(1), { title: "Actual size (0)" });
   node = el("div", {
     class: "flow-graph",
@@ -34,6 +35,7 @@ export class Zoom {
 
   /** @param {SVGSVGElement} drawing */
   draw(drawing) {
+    this.#drawing = drawing;
     show(this.node, drawing);
     // The view keeps its height, so that the page stays still while zooming.
     this.node.style.height = `${drawing.viewBox.baseVal.height + 32}px`;
@@ -42,43 +44,52 @@ export class Zoom {
   }
 
   #resize() {
-    const { style, viewBox } = this.node.firstChild;
-    for (const side of ["width", "height"]) {
+    const { style, viewBox } = this.#drawing;
+    for (const side of /** @type {const} */ (["width", "height"])) {
       style[side] = `${viewBox.baseVal[side] * this.#scale}px`;
     }
     this.#percent.textContent = `${Math.round(this.#scale * 100)} %`;
   }
 
   #fitting() {
-    const { offsetWidth, offsetHeight, firstChild } = this.node;
-    const { width, height } = firstChild.viewBox.baseVal;
+    const { offsetWidth, offsetHeight } = this.node;
+    const { width, height } = this.#drawing.viewBox.baseVal;
     return Math.min(1, (offsetWidth - 32) / width, (offsetHeight - 16) / height);
   }
 
-  /** What is under `pointer`, or else in the middle, stays there. */
+  /**
+   * What is under `pointer`, or else in the middle, stays there.
+   * @param {number} scale
+   * @param {{x: number, y: number}} [pointer]
+   */
   #zoom(scale, pointer) {
     const view = this.node.getBoundingClientRect();
     const { x, y } = pointer ?? { x: view.x + view.width / 2, y: view.y + view.height / 2 };
-    const before = this.node.firstChild.getBoundingClientRect();
+    const before = this.#drawing.getBoundingClientRect();
     this.#scale = Math.min(SCALE_MAX, Math.max(scale, this.#fitting() / 2));
     this.#resize();
-    const after = this.node.firstChild.getBoundingClientRect();
+    const after = this.#drawing.getBoundingClientRect();
     const grown = after.width / before.width;
     this.node.scrollBy(after.x + (x - before.x) * grown - x, after.y + (y - before.y) * grown - y);
   }
 
+  /** @param {KeyboardEvent} event */
   #key({ key, ctrlKey, metaKey }) {
     const factor = { "+": STEP, "=": STEP, "-": 1 / STEP, "0": 1 / this.#scale }[key];
     if (factor !== undefined && !ctrlKey && !metaKey) this.#zoom(this.#scale * factor);
   }
 
-  /** A pinch on a touchpad comes as the wheel with Ctrl. */
+  /**
+   * A pinch on a touchpad comes as the wheel with Ctrl.
+   * @param {WheelEvent} event
+   */
   #wheel(event) {
     if (!event.ctrlKey && !event.metaKey) return;
     event.preventDefault();
     this.#zoom(this.#scale * STEP ** Math.max(-1, Math.min(1, -event.deltaY / 25)), event);
   }
 
+  /** @param {PointerEvent} start */
   #drag(start) {
     const { node } = this;
     const { scrollLeft, scrollTop } = node;

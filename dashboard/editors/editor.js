@@ -9,19 +9,21 @@ import { form, readFields, showRefusal, writeFields } from "../forms/form.js";
 import { button, crumb, el, empty, failure, loading, show, toast } from "../parts/dom.js";
 import { settings } from "../settings.js";
 
+/** @import { FormValue } from "../forms/form.js" */
+
 /**
  * @typedef {object} Editor
- * @property {any} value the request to begin with
+ * @property {object} value the request to begin with
  * @property {import("../parts/dom.js").Child} fields
- * @property {(body: any) => void} [arrange] shows the fields that a request needs, once they are set to it
- * @property {{node: Element, update: (body: any) => unknown}} preview
+ * @property {(body: FormValue) => void} [arrange] shows the fields that a request needs, once they are set to it
+ * @property {{node: Element, update: (body: FormValue) => unknown}} preview
  * @property {string} confirm
- * @property {(body: any) => Promise<{path: string, said: string, warnings?: string[]}>} submit
+ * @property {(body: FormValue) => Promise<{path: string, said: string, warnings?: readonly string[]}>} submit
  */
 
 /** The pause in typing after which the preview follows, ms. */
 const PREVIEW_MS = 200;
-/** @type {Map<string, any>} by address */
+/** @type {Map<string, object>} by address */
 const drafts = new Map();
 
 /**
@@ -57,7 +59,9 @@ export function editorPage(page, place, load) {
   writingPage(page, place, async (head) => {
     const editor = await load();
     const views = twoViews(editor, (error) => showRefusal(node, error));
+    /** @type {number | undefined} */
     let timer;
+    /** @param {string} path */
     const leave = (path) => {
       clearTimeout(timer);
       drafts.delete(address);
@@ -98,7 +102,11 @@ export function editorPage(page, place, load) {
   });
 }
 
-/** The form and the JSON, of which one is shown. */
+/**
+ * The form and the JSON, of which one is shown.
+ * @param {Editor} editor
+ * @param {(error: Error) => void} refuse
+ */
 function twoViews({ fields, arrange = (_) => {} }, refuse) {
   const asForm = el("div", { class: "form" }, fields);
   const hint = "The body of the request, with any field of the API.";
@@ -109,6 +117,7 @@ function twoViews({ fields, arrange = (_) => {} }, refuse) {
   );
   let base = {};
   const read = () => asJson.hidden ? readFields(asForm, base) : readFields(asJson).request ?? {};
+  /** @param {object} body @param {boolean} [isJson] */
   const write = (body, isJson = false) => {
     if (isJson) writeFields(asJson, { request: body });
     else {
@@ -128,6 +137,7 @@ function twoViews({ fields, arrange = (_) => {} }, refuse) {
     })
   );
   const toggle = el("div", { class: "segments", role: "group", "aria-label": "Edit as" }, buttons);
+  /** @param {object} body */
   const open = (body) => {
     try {
       write(body);

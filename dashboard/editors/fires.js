@@ -5,9 +5,11 @@
  * so the page also asks for the times from each of those on.
  * @module
  */
-import { call, get, part } from "../api.js";
+import { ApiError, call, get, part } from "../api.js";
 import { card, el, empty, link, show } from "../parts/dom.js";
 import { moment } from "../parts/format.js";
+
+/** @import * as api from "../api_types.ts" */
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -23,12 +25,18 @@ const DATE = new Intl.DateTimeFormat("en-GB", {
   year: "numeric",
   timeZone: "UTC",
 });
-/** The labels of the fields that need an alert rule. */
+/**
+ * The labels of the fields that need an alert rule.
+ * @type {Record<string, string>}
+ */
 const ALERT_FIELDS = {
   succeedBy: "Must have succeeded by",
   alertAfterFailures: "Alert after failures in a row",
 };
-/** What a note means for a time that is skipped, and for one that fires. */
+/**
+ * What a note means for a time that is skipped, and for one that fires.
+ * @type {Record<string, string[]>}
+ */
 const NOTES = {
   "dst-gap": ["Skipped: the clocks jump over it", "The clocks go forward: runs after the jump"],
   "dst-overlap": ["The clocks go back: skipped this time round", "The clocks go back: runs"],
@@ -38,11 +46,12 @@ const NOTES = {
 
 /**
  * Times as the API tells them, by the schedule's clock.
- * @param {{at: string, local: string, fires: boolean, note?: string}[]} times
+ * @param {api.ScheduleNext["next"]} times
  */
 export function firesList(times) {
   if (times.length === 0) return empty("It does not fire again");
-  const line = ({ at, local, fires, note = "" }) =>
+  /** @param {typeof times[number]} time */
+  const line = ({ at, local, fires, note }) =>
     el(
       "li",
       { class: fires ? "" : "off" },
@@ -73,10 +82,12 @@ export function firesPreview(id) {
   const zone = el("span", {});
   const list = el("div", { class: "stack" });
   let asked = "";
+  /** @param {api.ScheduleRequest} schedule */
   const update = async ({ job: _, flow: __, ...timing }) => {
     const body = { ...timing, id };
     if (asked === JSON.stringify(body)) return;
     const mine = asked = JSON.stringify(body);
+    /** @param {string | null} after */
     const ask = (after) =>
       call("POST", "/schedule/preview", { body, query: { count: COUNT, after } });
     try {
@@ -93,7 +104,8 @@ export function firesPreview(id) {
     } catch (error) {
       if (mine !== asked) return;
       asked = "";
-      const why = error.fields?.map(({ path, message }) => `${path}: ${message}`).join("; ");
+      const fields = error instanceof ApiError ? error.fields : [];
+      const why = fields.map(({ path, message }) => `${path}: ${message}`).join("; ");
       show(zone);
       show(list, empty("No times yet", why || error.message));
     }
@@ -101,11 +113,16 @@ export function firesPreview(id) {
   return { node: card("Next fires", { aside: zone }, list), update };
 }
 
-/** The times with a note within a year, after those that are shown anyway: one of each kind a day. */
+/**
+ * The times with a note within a year, after those that are shown anyway: one of each kind a day.
+ * @param {api.ScheduleNext["next"]} next
+ * @param {api.ScheduleTiming} timing
+ * @param {(after: string) => Promise<api.SchedulePreviewed>} ask
+ */
 async function touched(next, timing, ask) {
   const untilMs = Date.now() + AHEAD_MS;
   const isCut = next.length === COUNT && timing.count === undefined;
-  const knownMs = isCut ? Date.parse(next.at(-1).at) : Infinity;
+  const knownMs = isCut ? Date.parse(next[COUNT - 1].at) : Infinity;
   const starts = knownMs < untilMs ? await momentsOfNote(timing, knownMs) : [];
   const more = await Promise.all(starts.map((ms) => ask(new Date(ms - 1).toISOString())));
   const times = [...next.slice(SHOWN), ...more.flatMap((answer) => answer.next)]
@@ -114,16 +131,21 @@ async function touched(next, timing, ask) {
   const days = Map.groupBy(times, ({ local, note, fires }) => local.slice(0, 10) + note + fires);
   let dates = 0;
   return [...days.values()].map(([first]) => first)
-    .filter(({ note }) => note.startsWith("dst") || dates++ < SHOWN);
+    .filter(({ note }) => note?.startsWith("dst") || dates++ < SHOWN);
 }
 
-/** When the zone's clocks change in the year after `fromMs`, and when the next excluded dates begin; ms. */
+/**
+ * When the zone's clocks change in the year after `fromMs`, and when the next excluded dates begin; ms.
+ * @param {api.ScheduleTiming} timing
+ * @param {number} fromMs
+ */
 async function momentsOfNote({ timezone: timeZone = "UTC", exclude }, fromMs) {
   const format = new Intl.DateTimeFormat("sv", {
     timeZone,
     dateStyle: "short",
     timeStyle: "medium",
   });
+  /** @param {number} ms */
   const offset = (ms) => Date.parse(`${format.format(ms).replace(" ", "T")}Z`) - ms;
   const changes = [];
   for (let ms = fromMs - fromMs % HOUR_MS; ms < fromMs + AHEAD_MS; ms += DAY_MS) {

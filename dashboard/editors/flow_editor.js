@@ -6,9 +6,12 @@ import { call, part } from "../api.js";
 import { durationField, fieldRow, selectField, textField } from "../forms/fields.js";
 import { groupField, repeatedField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
-import { card, el, empty, show } from "../parts/dom.js";
+import { card, el, empty, mustFind, show } from "../parts/dom.js";
 import { graph, legend, WAYS } from "../parts/flow_graph.js";
 import { editorPage, randomKey, section } from "./editor.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { FieldEvent } from "../parts/dom.js" */
 
 /** @param {import("../app.js").Page} page */
 export function newFlowPage(page) {
@@ -22,6 +25,7 @@ export function newFlowPage(page) {
     ],
     preview: { node: card("Graph", {}, drawing), update: (flow) => show(drawing, planGraph(flow)) },
     confirm: "Start the flow",
+    /** @param {api.FlowRequest} body */
     async submit(body) {
       const headers = body.id === undefined ? once : {};
       const { id, warnings } = await call("POST", "/flow", { body, headers });
@@ -35,12 +39,16 @@ export function newFlowPage(page) {
  * @param {import("../forms/job_fields.js").Names} names
  */
 export function flowJobsField(names) {
+  /** @returns {string[]} */
   const keys = () =>
-    [...node.firstChild.children].map((job) => {
-      const typed = (selector) => job.querySelector(`${selector} input`).value.trim();
+    [...node.children[0].children].map((job) => {
+      /** @param {string} selector */
+      const typed = (selector) => mustFind("input", mustFind(selector, job)).value.trim();
       return typed(':scope > [data-path="key"]') || typed('[data-path="name"]');
     }).filter((key) => key !== "");
-  const onfocus = ({ target }) => show(target.list, keys().map((value) => el("option", { value })));
+  /** @param {FieldEvent} event */
+  const onfocus = ({ target }) =>
+    target.list && show(target.list, keys().map((value) => el("option", { value })));
   const choices = [["", "by default: if that completes"], ...Object.entries(WAYS)];
   const dependency = () =>
     fieldRow(
@@ -60,19 +68,20 @@ export function flowJobsField(names) {
   return node;
 }
 
+/** @param {api.FlowParent} parent */
 function expand(parent) {
   return typeof parent === "string" ? { key: parent } : parent;
 }
 
 /**
  * The graph of a flow as it is asked for, or why there is none.
- * @param {any} flow
+ * @param {Partial<api.FlowRequest>} flow
  */
 export function planGraph({ jobs = [], onFailure = "fail" }) {
   const planned = jobs.map(({ key, job, dependsOn = [] }) => ({
     key: key ?? job?.name,
     name: job?.name ?? "",
-    state: "planned",
+    state: /** @type {const} */ ("planned"),
     jobId: null,
     dependsOn: dependsOn.map((parent) => ({ onFailure, ...expand(parent) })).filter(({ key }) =>
       key

@@ -12,9 +12,14 @@ import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey, section, writingPage } from "./editor.js";
 import { dryRunReport, inPageWords, sheetsIn, submitJobs } from "./import_run.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {{name: string, content: Promise<string>, fields: Record<string, string>, titles: string[]}} ChosenFile */
+
 /** Fields that a column can be made; by its title it can be any other, too. */
 const FIELDS = ["id", "runAt", "delay", "queue", "priority", "concurrencyKey", "tags", "payload"];
 const IN_PAYLOAD = "payload.";
+/** @type {Record<string, string>} */
 const FIELD_LABELS = { [IN_PAYLOAD]: "Payload field", payload: "Whole payload", "-": "Leave out" };
 const MARKS = [["", "Find out"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
 const TYPING_MS = 400;
@@ -33,13 +38,14 @@ class Import {
     empty("No file yet", "Nothing is submitted before you have seen what it holds."),
   );
   // Not the form's own: Enter in a field must not submit thousands of jobs.
-  #button = button("Submit the jobs", () => this.#button.form.requestSubmit(), {
+  /** @type {HTMLButtonElement} */
+  #button = button("Submit the jobs", () => this.#button.form?.requestSubmit(), {
     kind: "primary",
     disabled: true,
   });
-  /** @type {{name: string, content: Promise<string>, fields: Record<string, string>, titles: string[]} | null} */
+  /** @type {ChosenFile | null} */
   #file = null;
-  /** @type {any} the latest dry run, while it is up to date */
+  /** @type {api.JobFileRead | null} the latest dry run, while it is up to date */
   #read = null;
   #reading = Promise.resolve();
   #changes = 0;
@@ -96,7 +102,10 @@ class Import {
     return node;
   }
 
-  /** A file of the same name was mended: its columns stay as they were chosen. */
+  /**
+   * A file of the same name was mended: its columns stay as they were chosen.
+   * @param {File} file
+   */
   #choose(file) {
     const before = this.#file?.name === file.name ? this.#file : null;
     const fields = before?.fields ?? {};
@@ -112,7 +121,7 @@ class Import {
     show(this.#columns);
   }
 
-  /** @param {string[]} names */
+  /** @param {readonly string[]} names */
   #offerSheets(names) {
     if (names.length === 0 || (names.length === 1 && this.#sheet.hidden)) return;
     const chosen = readFields(this.#sheet);
@@ -137,10 +146,12 @@ class Import {
     setTimeout(() => this.#reading = this.#reading.then(run), TYPING_MS);
   }
 
+  /** @param {ChosenFile} file @param {() => boolean} isLatest */
   async #dryRun(file, isLatest) {
     try {
+      /** @type {api.JobFile} */
       const body = {
-        ...readFields(this.#options),
+        .../** @type {Omit<api.JobFile, "content">} */ (readFields(this.#options)),
         fields: file.fields,
         content: await file.content,
       };
@@ -171,6 +182,7 @@ class Import {
     }
   }
 
+  /** @param {api.JobFileRead | null} read */
   #offer(read) {
     this.#read = read;
     this.#button.disabled = !read?.jobs.length;
@@ -180,9 +192,11 @@ class Import {
     );
   }
 
+  /** @param {api.JobFileRead["columns"]} columns @param {ChosenFile} file */
   #columnsCard(columns, file) {
     // Rows stay where they were when a column is left out.
     if (file.titles.length === 0) file.titles = columns.map(({ column }) => column);
+    /** @param {{column: string}} one */
     const place = ({ column }) => file.titles.indexOf(column);
     const rows = columns.toSorted((a, b) => place(a) - place(b)).map(
       ({ column, field, type, first }) => {
@@ -211,7 +225,11 @@ class Import {
   }
 }
 
-/** What a column becomes, and its name if that is a field of the payload. `choose` gets the field as the API takes it. */
+/**
+ * What a column becomes, and its name if that is a field of the payload. `choose` gets the field as the API takes it.
+ * @param {{column: string, field: string}} one
+ * @param {(field: string) => void} choose
+ */
 function fieldControls({ column, field }, choose) {
   const usualName = column.replace(/^payload\./, "");
   const isInPayload = field.startsWith(IN_PAYLOAD);

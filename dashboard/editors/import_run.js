@@ -10,6 +10,8 @@ import { el, link, show } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
 import { code } from "../browse/code.js";
 
+/** @import * as api from "../api_types.ts" */
+
 /** Of one request. */
 const BATCH = { jobs: 500, chars: 250_000 };
 const ERRORS_SHOWN = 100;
@@ -43,11 +45,11 @@ export function sheetsIn(message) {
 }
 
 /**
- * @param {any} read the answer of `POST /files/jobs`
+ * @param {api.JobFileRead} read the answer of `POST /files/jobs`
  * @param {string[]} handlers those of this node
  */
 export function dryRunReport({ jobs, errors, warnings }, handlers) {
-  const unknown = [...new Set(jobs.map(({ job }) => job.name))].filter((name) =>
+  const unknown = [...new Set(jobs.map(({ job }) => String(job.name)))].filter((name) =>
     !handlers.includes(name)
   );
   const missing =
@@ -64,6 +66,7 @@ export function dryRunReport({ jobs, errors, warnings }, handlers) {
   ];
 }
 
+/** @param {api.JobFileRead["errors"]} errors */
 function wrongLines(errors) {
   if (errors.length === 0) return null;
   const lines = errors.slice(0, ERRORS_SHOWN).map(({ line, why }) =>
@@ -78,13 +81,14 @@ function wrongLines(errors) {
 
 /**
  * Submits the jobs of a dry run, and tells in `report` how far it is. It goes on when another page is opened.
- * @param {any} read
+ * @param {api.JobFileRead} read
  * @param {{tag: string, queue?: string}} all what every job gets
  * @param {Element} report
  */
 export async function submitJobs({ jobs, errors }, all, report) {
   const done = { sent: 0, accepted: 0, existing: 0, errors: [...errors] };
   const bar = el("progress", { max: jobs.length, value: 0, "aria-label": "Submitted" });
+  /** @param {Event} event */
   const stay = (event) => event.preventDefault();
   show(report, el("p", { class: "figure" }, "Submitting…"), bar);
   addEventListener("beforeunload", stay);
@@ -122,12 +126,20 @@ export async function submitJobs({ jobs, errors }, all, report) {
   }
 }
 
-/** Jobs that share a key have no id of their own. */
-function requestOf({ digest, job }, all) {
+/**
+ * Jobs that share a key have no id of their own.
+ * @param {api.JobFileRead["jobs"][number]} item
+ * @param {{tag: string, queue?: string}} all
+ * @returns {api.JobRequest}
+ */
+function requestOf({ digest, job: read }, all) {
+  // The node validates it when it is submitted.
+  const job = /** @type {api.JobRequest} */ (read);
   const id = job.unique ?? job.debounce ?? job.throttle ? undefined : `${all.tag}-${digest}`;
   return { id, queue: all.queue, ...job, tags: [...job.tags ?? [], all.tag] };
 }
 
+/** @param {api.JobFileRead["jobs"]} jobs */
 function* batches(jobs) {
   let from = 0;
   let chars = 0;

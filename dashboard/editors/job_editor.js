@@ -9,9 +9,20 @@ import { card, el, show } from "../parts/dom.js";
 import { editorPage, randomKey, section } from "./editor.js";
 import { code } from "../browse/code.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @type {(keyof api.Job & keyof api.JobRequest)[]} */
 const COPIED = [
-  ...["name", "payload", "queue", "priority", "retry", "timeout", "tags", "concurrencyKey"],
-  ...["delivery", "retention"],
+  "name",
+  "payload",
+  "queue",
+  "priority",
+  "retry",
+  "timeout",
+  "tags",
+  "concurrencyKey",
+  "delivery",
+  "retention",
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -42,6 +53,7 @@ export function newJobPage(page) {
       ],
       preview: requestPreview(),
       confirm: "Submit the job",
+      /** @param {api.JobRequest} body */
       async submit(body) {
         const { schedule, id: own, unique, debounce, throttle } = body;
         const headers = (schedule ?? own ?? unique ?? debounce ?? throttle) === undefined
@@ -58,31 +70,39 @@ export function newJobPage(page) {
   });
 }
 
-/** Deadlines count from the time that was asked for. `runAt` is another after a retry or an early run. */
+/**
+ * Deadlines count from the time that was asked for. `runAt` is another after a retry or an early run.
+ * @param {api.Job} job
+ */
 function isDueAsAsked({ state, attempts, runAt, createdAt }) {
   return runAt === createdAt || (state === "scheduled" && attempts.length === 0);
 }
 
+/** @param {api.Job} job */
 function notCopied(job) {
   const { startBy, finishBy, succeedBy } = job.sla;
   return (job.expiresAt ?? startBy ?? finishBy ?? succeedBy) !== null && !isDueAsAsked(job) &&
     el("p", { class: "note" }, "Deadlines and expiry are not copied: set them under More options.");
 }
 
+/** @param {api.Job} job */
 function copyOf(job) {
+  /** @type {Partial<api.Writable<api.JobRequest>>} */
   const copy = Object.fromEntries(
     COPIED.filter((name) => job[name] !== null).map((name) => [name, job[name]]),
   );
   if (!isDueAsAsked(job)) return copy;
+  /** @param {string} iso */
   const after = (iso) => Date.parse(iso) - Date.parse(job.runAt);
   if (job.expiresAt !== null) copy.expires = after(job.expiresAt);
-  for (const what of ["start", "finish", "succeed"]) {
+  for (const what of /** @type {const} */ (["start", "finish", "succeed"])) {
     const by = job.sla[`${what}By`];
     if (by !== null) copy.sla = { ...copy.sla, [`${what}Within`]: after(by) };
   }
   return copy;
 }
 
+/** @returns {import("./editor.js").Editor["preview"]} */
 function requestPreview() {
   const text = el("div", {});
   const aside = el("span", { class: "mono" }, "POST /job");

@@ -11,8 +11,10 @@ import {
   textField,
 } from "../forms/fields.js";
 import { readFields, writeFields } from "../forms/form.js";
-import { el } from "../parts/dom.js";
+import { el, mustFind } from "../parts/dom.js";
 import { span } from "../parts/format.js";
+
+/** @import * as api from "../api_types.ts" */
 
 const MODES = [
   ["daily", "Every day"],
@@ -27,13 +29,18 @@ const DAYS = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 const SIMPLE = /^([0-5]?\d) ([01]?\d|2[0-3]) (\*|[1-9]\d?) \* (\*|1-5|[0-7](?:,[0-7])*)$/;
 const USUAL = { time: "02:00", weekdays: DAYS.slice(0, 5), day: 1 };
 
-/** A schedule's rule in the terms of the form. */
-function choiceOf({ cron = "", dialect = "", every = null, rrule = null }) {
-  if (every !== null || rrule !== null) {
-    return { ...USUAL, mode: every === null ? "rrule" : "every" };
+/** @typedef {Pick<api.ScheduleTiming, "cron" | "dialect" | "every" | "rrule">} Rule */
+
+/**
+ * A schedule's rule in the terms of the form.
+ * @param {Rule} rule
+ */
+function choiceOf({ cron = "", dialect, every, rrule }) {
+  if (every != null || rrule != null) {
+    return { ...USUAL, mode: every == null ? "rrule" : "every" };
   }
   const [found, minute = "", hour = "", day, weekday = ""] = SIMPLE.exec(cron) ?? [];
-  if (!found || dialect !== "" || (day !== "*" && weekday !== "*")) {
+  if (!found || dialect || (day !== "*" && weekday !== "*")) {
     return { ...USUAL, mode: "cron" };
   }
   const at = { ...USUAL, time: `${hour.padStart(2, "0")}:${minute.padStart(2, "0")}` };
@@ -43,7 +50,10 @@ function choiceOf({ cron = "", dialect = "", every = null, rrule = null }) {
   return { ...at, mode: "weekly", weekdays: DAYS.filter((_, n) => numbers.includes(`${n + 1}`)) };
 }
 
-/** Empty while something is missing. */
+/**
+ * Empty while something is missing.
+ * @param {{mode: string, time?: string, day?: number, weekdays?: string[]}} choice
+ */
 function cronOf({ mode, time, day, weekdays }) {
   const [hour, minute] = time?.split(":").map(Number) ?? [];
   const numbers = weekdays?.map((name) => (DAYS.indexOf(name) + 1) % 7).join();
@@ -59,11 +69,11 @@ function cronOf({ mode, time, day, weekdays }) {
 
 /**
  * A schedule's rule in words, if it is a simple one; else as it was written.
- * @param {any} schedule
+ * @param {api.Schedule} schedule
  */
 export function ruleText(schedule) {
   const { mode, time, day, weekdays } = choiceOf(schedule);
-  if (mode === "every") return `Every ${span(schedule.every)}`;
+  if (schedule.every !== undefined) return `Every ${span(schedule.every)}`;
   const days = {
     daily: "Every day",
     weekly: weekdays.join(", ").replace(USUAL.weekdays.join(", "), "Mon to Fri"),
@@ -91,6 +101,7 @@ export function ruleFields() {
     hint: "Minute, hour, day, month, weekday.",
     format: (text) => String(text).replaceAll("\n", "; "),
   });
+  const cronInput = mustFind("input", cron);
   const dialect = selectField("Dialect", "dialect", { choices: DIALECTS });
   const every = durationField("Interval", "every", { hint: "Such as 30s, 15m or 6h." });
   const rrule = textField("RRULE", "rrule", {
@@ -98,6 +109,7 @@ export function ruleFields() {
     class: "mono",
     hint: "Such as FREQ=MONTHLY;BYDAY=-1FR;BYHOUR=9.",
   });
+  /** @type {Record<string, HTMLElement[]>} */
   const shown = {
     daily: [time, cron],
     weekly: [time, weekdays, cron],
@@ -107,14 +119,15 @@ export function ruleFields() {
     rrule: [rrule],
   };
   const reveal = () => {
-    const wanted = shown[mode.querySelector("select").value];
+    const wanted = shown[mustFind("select", mode).value];
     for (const field of Object.values(shown).flat()) field.hidden = !wanted.includes(field);
   };
+  /** @param {Rule} body */
   const arrange = (body) => (writeFields(choice, choiceOf(body)), reveal());
   choice.addEventListener("input", () => {
     reveal();
-    if (!time.hidden) cron.querySelector("input").value = cronOf(readFields(choice));
+    if (!time.hidden) cronInput.value = cronOf(readFields(choice));
   });
-  cron.addEventListener("input", ({ target }) => time.hidden || arrange({ cron: target.value }));
+  cron.addEventListener("input", () => time.hidden || arrange({ cron: cronInput.value }));
   return { nodes: [choice, fieldRow(cron, dialect, every, rrule)], arrange };
 }

@@ -26,10 +26,24 @@ import { firesPreview } from "./fires.js";
 import { flowJobsField } from "./flow_editor.js";
 import { ruleFields } from "./rule_fields.js";
 
-/** What the API adds to a schedule as it was asked for. */
+/** @import * as api from "../api_types.ts" */
+
+/**
+ * What the API adds to a schedule as it was asked for.
+ * @type {(keyof api.Schedule)[]}
+ */
 const NOT_ASKED = [
-  ...["id", "state", "pauseNote", "createdAt", "fired", "last", "waiting", "nextAt", "version"],
-  ...["failures", "warnings"],
+  "id",
+  "state",
+  "pauseNote",
+  "createdAt",
+  "fired",
+  "last",
+  "waiting",
+  "nextAt",
+  "version",
+  "failures",
+  "warnings",
 ];
 /** The choices of each policy, by its path; the first is the default. */
 const POLICIES = {
@@ -61,6 +75,7 @@ export function newSchedulePage(page) {
       ? { cron: "0 2 * * *", timezone: LOCAL_ZONE, job: { name } }
       : await requestOf(from),
     confirm: "Create the schedule",
+    /** @param {api.ScheduleRequest} body */
     submit: async (body) => saved(await post("/schedule", { id: body.job?.name, ...body })),
   }));
 }
@@ -71,6 +86,7 @@ export function editSchedulePage(page) {
   editorPage(page, { title: `Edit ${id}`, back: [`/schedules/${part(id)}`, id] }, async () => {
     const [parts, value] = await Promise.all([scheduleForm(id), requestOf(id)]);
     let seen = JSON.stringify(value);
+    /** @param {api.ScheduleRequest} body */
     const submit = async (body) => {
       const before = seen;
       seen = JSON.stringify(await requestOf(id));
@@ -83,16 +99,24 @@ export function editSchedulePage(page) {
   });
 }
 
+/** @param {string} id */
 async function requestOf(id) {
   const members = Object.entries(await get(`/schedule/${part(id)}`));
-  return Object.fromEntries(members.filter(([name]) => !NOT_ASKED.includes(name)));
+  return Object.fromEntries(members.filter(([name]) => !NOT_ASKED.some((one) => one === name)));
 }
 
-/** Its page shows the warnings. */
+/**
+ * Its page shows the warnings.
+ * @param {api.Schedule} schedule
+ */
 function saved({ id }) {
   return { path: `/schedules/${part(id)}`, said: "Saved" };
 }
 
+/**
+ * @param {string | undefined} id
+ * @returns {Promise<Pick<import("./editor.js").Editor, "fields" | "arrange" | "preview">>}
+ */
 async function scheduleForm(id) {
   const names = loadNames();
   const { calendars } = await get("/calendars");
@@ -129,6 +153,7 @@ async function scheduleForm(id) {
         policyFields(),
       ),
     ],
+    /** @param {api.ScheduleRequest} body */
     arrange(body) {
       kind.value = body.flow === undefined ? "job" : "flow";
       reveal();
@@ -138,10 +163,15 @@ async function scheduleForm(id) {
   };
 }
 
+/**
+ * @param {string} label
+ * @param {keyof typeof POLICIES} path
+ */
 function policyField(label, path) {
   return selectField(label, path, { choices: POLICIES[path] });
 }
 
+/** @param {string[]} choices */
 function exclusionFields(choices) {
   return folded(
     "Holidays, start and end",

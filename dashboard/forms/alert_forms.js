@@ -3,7 +3,7 @@
  * @module
  */
 import { ApiError, call, part, post } from "../api.js";
-import { el, show, toast } from "../parts/dom.js";
+import { el, findAll, show, toast } from "../parts/dom.js";
 import { clock } from "../parts/format.js";
 import {
   checkField,
@@ -20,7 +20,13 @@ import {
 import { formDialog } from "./form.js";
 import { nameField } from "./name_field.js";
 
-/** Each type of channel: its name, and what it calls its address and its secret. */
+/** @import * as api from "../api_types.ts" */
+/** @import { FieldEvent } from "../parts/dom.js" */
+
+/**
+ * Each type of channel: its name, and what it calls its address and its secret.
+ * @type {Record<api.AlertChannel["type"], {title: string, url: string, example: string, secret?: string}>}
+ */
 export const CHANNEL_TYPES = {
   slack: { title: "Slack", url: "Webhook URL", example: "https://hooks.slack.com/services/…" },
   pagerduty: {
@@ -48,6 +54,7 @@ export const CHANNEL_TYPES = {
     secret: "Token (optional)",
   },
 };
+/** @type {api.AlertRule["on"]} */
 const USUAL_EVENTS = [
   "job.failed",
   "sla.start",
@@ -58,6 +65,7 @@ const USUAL_EVENTS = [
   "node.lost",
   "store.down",
 ];
+/** @type {api.AlertRule["on"]} */
 const EVENTS = [
   ...USUAL_EVENTS,
   "queue.backlog",
@@ -66,21 +74,22 @@ const EVENTS = [
   "shard.quarantined",
 ];
 
-/** @typedef {{channels: any[], rules: any[]}} Settings */
+/** @typedef {{channels: readonly api.AlertChannel[], rules: readonly api.AlertRule[]}} Settings */
 
 /**
  * Creates a channel, with a rule for it if that is wanted, or changes `channel`.
  * @param {Settings} settings
- * @param {any} channel undefined: a new one
+ * @param {api.AlertChannel | undefined} channel undefined: a new one
  * @param {() => unknown} tested called when its test has ended
  */
 export async function editChannel({ channels, rules }, channel, tested) {
   const { name, type = "slack", from, to, requireTls = true } = channel ?? {};
   const own = el("div", { class: "form" }, channelFields(type, channel));
   const choices = Object.entries(CHANNEL_TYPES).map(([key, { title }]) => [key, title]);
+  /** @param {FieldEvent} event */
   const onchange = ({ target }) => {
-    show(own, channelFields(target.value));
-    for (const box of own.querySelectorAll("[type=checkbox]")) box.checked = true;
+    show(own, channelFields(/** @type {api.AlertChannel["type"]} */ (target.value)));
+    for (const box of findAll("input", own)) if (box.type === "checkbox") box.checked = true;
   };
   const saved = await formDialog(channel ? `Edit the channel ${name}` : "New channel", {
     fields: [
@@ -104,6 +113,9 @@ export async function editChannel({ channels, rules }, channel, tested) {
       ...(type === "email" && { from, to, requireTls }),
     },
     confirm: "Save",
+    /**
+     * @param {api.AlertChannelRequest & {name: string} & Record<"withRule" | "withTest" | "withoutSecret", boolean>} values
+     */
     async submit({ name, withRule, withTest, withoutSecret, ...body }) {
       if (!channel) assertFree(name, withRule ? [...channels, ...rules] : channels);
       await call("PUT", `/alerts/channels/${part(name)}`, {
@@ -123,6 +135,10 @@ export async function editChannel({ channels, rules }, channel, tested) {
   return true;
 }
 
+/**
+ * @param {api.AlertChannel["type"]} type
+ * @param {api.AlertChannel} [channel]
+ */
 function channelFields(type, channel) {
   const { url, example, secret } = CHANNEL_TYPES[type];
   const kept = channel ? "Leave it empty to keep the present one." : "It is not shown again.";
@@ -141,7 +157,11 @@ function channelFields(type, channel) {
   ];
 }
 
-/** `PUT` would replace it without a word. */
+/**
+ * `PUT` would replace it without a word.
+ * @param {string | undefined} name
+ * @param {readonly {name: string}[]} taken
+ */
 function assertFree(name, taken) {
   if (name !== undefined && !taken.some((one) => one.name === name)) return;
   throw new ApiError(409, {
@@ -155,6 +175,7 @@ function assertFree(name, taken) {
  */
 export async function testChannel(channel) {
   const { delivered, error } = await post("/alerts/test", { channel }).catch((error) => ({
+    delivered: false,
     error,
   }));
   if (delivered) toast(`The test was delivered to ${channel}`);
@@ -164,7 +185,7 @@ export async function testChannel(channel) {
 /**
  * Creates a rule, or changes `rule`.
  * @param {Settings} settings
- * @param {any} [rule]
+ * @param {api.AlertRule} [rule]
  */
 export async function editRule({ channels, rules }, rule) {
   const names = channels.map(({ name }) => name);
@@ -173,13 +194,17 @@ export async function editRule({ channels, rules }, rule) {
       !rule && nameField("name", { required: true, placeholder: "billing-failures" }),
       choicesField("Events", "on", { choices: EVENTS }),
       choicesField("Channels", "channels", { choices: names }),
-      fieldRow([["Queues", "queue"], ["Handlers", "name"], ["Schedules", "schedule"]]
-        .map(([label, name]) => listField(label, `match.${name}`, { placeholder: "All" }))),
+      fieldRow(
+        listField("Queues", "match.queue", { placeholder: "All" }),
+        listField("Handlers", "match.name", { placeholder: "All" }),
+        listField("Schedules", "match.schedule", { placeholder: "All" }),
+      ),
       el("small", {}, "Put commas between several; * stands for any text."),
       moreRuleFields(rule),
     ],
     value: rule ?? { on: ["job.failed"], channels: names.length === 1 ? names : undefined },
     confirm: "Save",
+    /** @param {api.AlertRuleRequest & Pick<api.AlertRule, "name" | "source">} values */
     async submit({ source: _, ...body }) {
       if (!rule) assertFree(body.name, rules);
       return await call("PUT", `/alerts/rules/${part(body.name)}`, { body });
@@ -189,7 +214,9 @@ export async function editRule({ channels, rules }, rule) {
   return saved !== null;
 }
 
+/** @param {api.AlertRule | undefined} rule */
 function moreRuleFields(rule) {
+  /** @param {string} placeholder @param {string} [hint] */
   const like = (placeholder, hint = "") => ({ placeholder, hint });
   return [
     folded(
@@ -234,7 +261,7 @@ function moreRuleFields(rule) {
 /**
  * Asks how long something is to be silent; `silence` is the present one.
  * @param {string} title
- * @param {{text: string, silence: {until: string, note: string | null} | null, submit: (body: any) => Promise<any>}} options
+ * @param {{text: string, silence: api.Alert["silence"], submit: (body: api.AlertSilence) => Promise<unknown>}} options
  */
 export async function askSilence(title, { text, silence, submit }) {
   const hint = silence === null
@@ -248,6 +275,7 @@ export async function askSilence(title, { text, silence, submit }) {
     ],
     value: { for: "2h", note: silence?.note },
     confirm: "Silence",
+    /** @param {api.AlertSilence} body */
     submit: (body) =>
       submit(body).then(() => body.for === 0 ? "No longer silent" : `Silent for ${body.for}`),
   });

@@ -9,6 +9,9 @@ import { count, many } from "../parts/format.js";
 import { fieldRow, folded, listField } from "./fields.js";
 import { readFields } from "./form.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @type {[name: keyof NonNullable<api.CalendarFile["include"]>, label: string][]} */
 const FIELDS = [
   ["summary", "Title"],
   ["category", "Category"],
@@ -21,7 +24,7 @@ const SHOWN_MAX = 500;
 /**
  * The filter and the list of events; `dates` resolves with those of the chosen events, or rejects with the reason.
  * @param {{fileName: string, content: string}} file
- * @param {any} first the answer of `POST /files/calendar` without a filter
+ * @param {api.CalendarFileRead} first the answer of `POST /files/calendar` without a filter
  */
 export function eventChoice(file, first) {
   const result = el("div", { class: "stack", "aria-live": "polite" }, preview(first));
@@ -41,7 +44,14 @@ export function eventChoice(file, first) {
       fields,
     ),
   );
-  const read = (more) => post("/files/calendar", { ...file, ...readFields(filter), ...more });
+  /** @param {Pick<api.CalendarFile, "preview">} more */
+  const read = (more) =>
+    post("/files/calendar", {
+      ...file,
+      .../** @type {Pick<api.CalendarFile, "include" | "exclude">} */ (readFields(filter)),
+      ...more,
+    });
+  /** @type {number | undefined} */
   let timer;
   let reading = Promise.resolve();
   const update = async () => {
@@ -58,8 +68,10 @@ export function eventChoice(file, first) {
   };
 }
 
+/** @param {Partial<api.CalendarFileRead>} read */
 function preview({ dates = [], events = [], problem = "" }) {
   const chosen = events.filter((event) => event.chosen).length;
+  /** @param {typeof events[number]} event */
   const line = ({ start, summary, categories, location, description, chosen }) =>
     el(
       "li",

@@ -5,20 +5,28 @@
  * @module
  */
 import { parseJson } from "../api.js";
-import { el, select, show } from "../parts/dom.js";
+import { el, findAll, select, show } from "../parts/dom.js";
 import { clock, LOCAL_ZONE } from "../parts/format.js";
 import { bind, newId } from "./form.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Attributes, Child } from "../parts/dom.js" */
+/** @import { FormValue } from "./form.js" */
 
 /**
  * `hint` stands below the control; `suggest` is offered while one types; `parse` and `format` convert between a text
  * that isn't empty and the value. All else are attributes of the control.
  * @typedef {{hint?: import("../parts/dom.js").Child, suggest?: string[] | Promise<string[]>,
- *   parse?: (text: string) => any, format?: (value: any) => string} & import("../parts/dom.js").Attributes} Options
+ *   parse?: (text: string) => unknown, format?: (value: FormValue) => string} & Attributes} Options
  */
 
 /** @type {[unit: string, ms: number][]} */
 const UNITS = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1_000]];
 
+/**
+ * @param {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} control
+ * @param {{label: string, path: api.FieldPath, hint: Child} & Required<Pick<Options, "parse" | "format">>} options
+ */
 function labelled(control, { label, path, hint, parse, format }) {
   const id = control.id = newId();
   if (hint) control.setAttribute("aria-describedby", `${id}-hint`);
@@ -33,7 +41,9 @@ function labelled(control, { label, path, hint, parse, format }) {
   return bind(node, path, {
     write(value) {
       control.value = value === undefined ? "" : format(value);
-      if (control.selectedIndex === -1) control.selectedIndex = 0;
+      if (control instanceof HTMLSelectElement && control.selectedIndex === -1) {
+        control.selectedIndex = 0;
+      }
       Object.assign(set, { text: control.value, value });
     },
     read() {
@@ -46,7 +56,7 @@ function labelled(control, { label, path, hint, parse, format }) {
 /**
  * Text; with `rows`, of several lines.
  * @param {string} label
- * @param {string} path
+ * @param {api.FieldPath} path
  * @param {Options} [options]
  */
 export function textField(label, path, options = {}) {
@@ -57,6 +67,7 @@ export function textField(label, path, options = {}) {
   if (suggest !== undefined) {
     const list = node.appendChild(el("datalist", { id: newId() }));
     control.setAttribute("list", list.id);
+    /** @param {string[]} values */
     const offer = (values) => show(list, values.map((value) => el("option", { value })));
     // Without suggestions one can still type.
     Promise.resolve(suggest).then(offer, () => {});
@@ -100,6 +111,7 @@ export const momentField = (label, path, options) =>
 /** A time zone; a city's name is enough. @type {typeof textField} */
 export const zoneField = (label, path, options) => {
   const suggest = ["UTC", ...Intl.supportedValuesOf("timeZone")];
+  /** @param {string} text */
   const parse = (text) => {
     const city = `/${text.toLowerCase().replaceAll(" ", "_")}`;
     return suggest.find((zone) => zone.toLowerCase().endsWith(city)) ?? text;
@@ -134,7 +146,7 @@ export const jsonField = (label, path, options) =>
 /**
  * One of `choices`, which are `[value, label]`; the value "" is left out of the body.
  * @param {string} label
- * @param {string} path
+ * @param {api.FieldPath} path
  * @param {{choices: string[][]} & Options} options
  */
 export function selectField(label, path, { choices, hint, ...attributes }) {
@@ -145,7 +157,7 @@ export function selectField(label, path, { choices, hint, ...attributes }) {
 /**
  * True or false.
  * @param {string} label
- * @param {string} path
+ * @param {api.FieldPath} path
  * @param {{hint?: string, omitted?: boolean}} [options] `omitted`: false is left out of the body
  */
 export function checkField(label, path, { hint = "", omitted = false } = {}) {
@@ -161,22 +173,27 @@ export function checkField(label, path, { hint = "", omitted = false } = {}) {
 /**
  * Any number of `choices`, as a list; none is left out of the body. Values that it is set to become choices too.
  * @param {string} label
- * @param {string} path
- * @param {{choices: string[], hint?: import("../parts/dom.js").Child}} options
+ * @param {api.FieldPath} path
+ * @param {{choices: readonly string[], hint?: import("../parts/dom.js").Child}} options
  */
 export function choicesField(label, path, { choices, hint }) {
   const boxes = el("div", { class: "choices" });
+  /** @type {string | string[] | undefined} */
   let set;
+  /** @param {string | string[]} [values] */
   const write = (values) => {
     set = values;
     const ticked = [values ?? []].flat();
+    /** @param {string} value */
     const box = (value) =>
       el("input", { type: "checkbox", value, checked: ticked.includes(value) });
     const all = [...new Set([...choices, ...ticked])];
     show(boxes, all.map((one) => el("label", { class: "choice" }, box(one), el("b", {}, one))));
   };
   const read = () => {
-    const values = [...boxes.querySelectorAll(":checked")].map(({ value }) => value);
+    const values = findAll("input", boxes).filter(({ checked }) => checked).map(({ value }) =>
+      value
+    );
     if (new Set(values).symmetricDifference(new Set([set ?? []].flat())).size === 0) return set;
     return values.length === 0 ? undefined : values;
   };

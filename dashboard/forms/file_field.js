@@ -6,6 +6,8 @@ import { ApiError } from "../api.js";
 import { el } from "../parts/dom.js";
 import { newId } from "./form.js";
 
+/** @import { FieldEvent } from "../parts/dom.js" */
+
 /** As much as the node takes. */
 const BYTES_MAX = 4 * 1024 * 1024;
 
@@ -16,8 +18,10 @@ const BYTES_MAX = 4 * 1024 * 1024;
  */
 export function fileField(label, { hint, chosen }) {
   const id = newId();
-  const onchange = ({ target }) => target.files.length > 0 && chosen(target.files[0]);
+  /** @param {FieldEvent} event */
+  const onchange = ({ target }) => target.files?.[0] && chosen(target.files[0]);
   // So that a file that was mended can be chosen again.
+  /** @param {FieldEvent} event */
   const onclick = ({ target }) => target.value = "";
   return el(
     "div",

@@ -7,11 +7,19 @@
  */
 import { ApiError } from "../api.js";
 import { modal } from "../parts/dialogs.js";
-import { button, el, show } from "../parts/dom.js";
+import { button, el, find, findAll, mustFind, show } from "../parts/dom.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Child, FieldEvent } from "../parts/dom.js" */
+
+/**
+ * What fields hold. It is put together from their paths at run time, so only the paths are checked (`api.FieldPath`).
+ * @typedef {any} FormValue
+ */
 
 /**
  * How a field is read and set; undefined: empty. `read` throws an error that says what it can't read.
- * @typedef {{read: () => any, write: (value: any) => void}} Binding
+ * @typedef {{read: () => FormValue, write: (value: FormValue) => void}} Binding
  */
 
 /** @type {WeakMap<Element, Binding>} */
@@ -25,8 +33,9 @@ export function newId() {
 
 /**
  * Makes `node` the field of `path`. Paths of fields within it are relative to it.
- * @param {any} node
- * @param {string} path
+ * @template {HTMLElement} Field
+ * @param {Field} node
+ * @param {api.FieldPath} path
  * @param {Binding} binding
  */
 export function bind(node, path, binding) {
@@ -35,29 +44,42 @@ export function bind(node, path, binding) {
   return node;
 }
 
-/** @returns {any[]} the fields of `root`, without those within other fields */
+/**
+ * The fields of `root`, without those within other fields.
+ * @param {Element} root
+ */
 function fieldsOf(root) {
   const owner = root.closest("[data-path]");
-  return [...root.querySelectorAll("[data-path]")]
-    .filter((node) => node.parentElement.closest("[data-path]") === owner);
+  return findAll("[data-path]", root).filter((node) =>
+    node.parentElement?.closest("[data-path]") === owner
+  );
 }
 
+/** @param {Element} node */
+function pathOf(node) {
+  return node.getAttribute("data-path") ?? "";
+}
+
+/**
+ * @param {Element} node
+ * @returns {string}
+ */
 function fullPath(node) {
   const owner = node.parentElement?.closest("[data-path]");
-  return owner ? `${fullPath(owner)}.${node.dataset.path}` : node.dataset.path;
+  return owner ? `${fullPath(owner)}.${pathOf(node)}` : pathOf(node);
 }
 
 /**
  * `base` with what the fields say; empty and hidden ones are left out. Throws {@link ApiError}.
  * @param {Element} root
- * @param {any} [base]
- * @returns {any}
+ * @param {FormValue} [base]
+ * @returns {FormValue}
  */
 export function readFields(root, base = {}) {
   return fieldsOf(root).reduce((body, node) => {
     try {
       const value = node.closest("[hidden]") ? undefined : bindings.get(node)?.read();
-      return withValue(body, node.dataset.path.split("."), value);
+      return withValue(body, pathOf(node).split("."), value);
     } catch (error) {
       if (error instanceof ApiError) throw error;
       throw new ApiError(400, { errors: [{ path: fullPath(node), message: error.message }] });
@@ -65,7 +87,13 @@ export function readFields(root, base = {}) {
   }, base) ?? {};
 }
 
-/** A copy with `value` at the path; undefined if that leaves nothing. */
+/**
+ * A copy with `value` at the path; undefined if that leaves nothing.
+ * @param {FormValue} object
+ * @param {string[]} path
+ * @param {FormValue} value
+ * @returns {FormValue}
+ */
 function withValue(object, path, value) {
   const [name, ...rest] = path;
   const inner = rest.length === 0 ? value : withValue(object?.[name], rest, value);
@@ -77,11 +105,11 @@ function withValue(object, path, value) {
 /**
  * Sets every field to what `body` has at its path.
  * @param {Element} root
- * @param {any} body
+ * @param {FormValue} body
  */
 export function writeFields(root, body) {
   for (const node of fieldsOf(root)) {
-    const value = node.dataset.path.split(".").reduce((inner, name) => inner?.[name], body);
+    const value = pathOf(node).split(".").reduce((inner, name) => inner?.[name], body);
     bindings.get(node)?.write(value ?? undefined);
   }
 }
@@ -93,6 +121,7 @@ export function writeFields(root, body) {
  * @returns {HTMLFormElement}
  */
 export function form({ fields, buttons, submit }) {
+  /** @param {Event} event */
   const onsubmit = async (event) => {
     event.preventDefault();
     if (node.ariaBusy === "true") return;
@@ -101,11 +130,13 @@ export function form({ fields, buttons, submit }) {
     await submit().catch((error) => showRefusal(node, error));
     node.ariaBusy = null;
   };
+  /** @param {KeyboardEvent} event */
   const onkeydown = (event) => {
     if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
     node.requestSubmit();
   };
+  /** @param {FieldEvent} event */
   const oninput = ({ target }) => clearRefusal(target.closest("[data-path]") ?? target);
   const foot = el(
     "div",
@@ -115,14 +146,16 @@ export function form({ fields, buttons, submit }) {
   );
   const node = el("form", { class: "form", onsubmit, onkeydown, oninput }, fields, foot);
   // Browsers can't point at a field that is folded away.
-  node.addEventListener("invalid", ({ target }) => unfold(target), true);
+  node.addEventListener("invalid", ({ target }) => unfold(/** @type {Element} */ (target)), true);
   return node;
 }
 
+/** @param {Element} control */
 function unfold(control) {
   control.closest("details")?.setAttribute("open", "");
 }
 
+/** @param {Element} root */
 function clearRefusal(root) {
   for (const node of root.querySelectorAll(".field-error, .refusal > *")) node.remove();
   for (const node of root.querySelectorAll("[aria-invalid]")) {
@@ -133,8 +166,8 @@ function clearRefusal(root) {
 
 /**
  * Puts each message of `error` beside its field, and the rest above the form's buttons.
- * @param {any} root made by {@link form}
- * @param {Error & {fields?: {path: string, message: string}[]}} error
+ * @param {Element} root made by {@link form}
+ * @param {Error & {fields?: api.Problem["errors"]}} error
  */
 export function showRefusal(root, error) {
   clearRefusal(root);
@@ -145,7 +178,7 @@ export function showRefusal(root, error) {
     const dotted = `${path.replaceAll(/\[(\d+)\]/g, ".$1")}.`;
     const node = fields.findLast((one) => dotted.startsWith(`${fullPath(one)}.`));
     const control = node?.querySelector("input, select, textarea");
-    if (!control) {
+    if (!node || !control) {
       rest.push(`${path} ${message}`);
       continue;
     }
@@ -155,19 +188,21 @@ export function showRefusal(root, error) {
     control.setAttribute("aria-errormessage", id);
     unfold(control);
   }
-  show(root.querySelector(".refusal"), rest.map((text) => el("p", {}, text)));
-  root.querySelector("[aria-invalid]")?.focus();
+  show(mustFind(".refusal", root), rest.map((text) => el("p", {}, text)));
+  find("[aria-invalid]", root)?.focus();
 }
 
 /**
  * A dialog with fields, set to `value`. It stays open until `submit` has succeeded, and resolves with what that
  * returned; with null when it is left.
+ * @template Answer
  * @param {string} title
- * @param {{text?: string, fields: import("../parts/dom.js").Child, value?: any, confirm: string,
- *   submit: (body: any) => Promise<any>}} options
- * @returns {Promise<any>}
+ * @param {{text?: string, fields: Child, value?: object, confirm: string,
+ *   submit: (body: FormValue) => Promise<Answer>}} options
+ * @returns {Promise<Answer | null>}
  */
 export function formDialog(title, { text, fields, value = {}, confirm, submit }) {
+  /** @type {PromiseWithResolvers<Answer | null>} */
   const { promise, resolve } = Promise.withResolvers();
   const node = form({
     fields,

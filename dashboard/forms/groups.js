@@ -2,12 +2,15 @@
  * Groups: fields that hold other fields: an object, and a list of objects.
  * @module
  */
-import { button, el, show } from "../parts/dom.js";
+import { button, el, mustFind, show } from "../parts/dom.js";
 import { bind, readFields, writeFields } from "./form.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { FormValue } from "./form.js" */
 
 /**
  * An object, whose members without a field are kept.
- * @param {string} path
+ * @param {api.FieldPath} path
  * @param {...import("../parts/dom.js").Child} fields
  */
 export function groupField(path, ...fields) {
@@ -22,17 +25,17 @@ export function groupField(path, ...fields) {
 /**
  * A list of objects. `noun` is what one is called, `fields` makes its fields, and `next` the value of a new one.
  * `expand` makes an object of a short form. `kind` is "boxes" or "rows".
- * @param {string} path
- * @param {{noun: string, kind: string, fields: () => import("../parts/dom.js").Child, next?: () => any,
- *   expand?: (value: any) => any}} options
+ * @param {api.FieldPath} path
+ * @param {{noun: string, kind: string, fields: () => import("../parts/dom.js").Child, next?: () => object,
+ *   expand?: (value: FormValue) => object}} options
  */
 export function repeatedField(path, { noun, kind, fields, next = () => ({}), expand = Object }) {
   const items = el("div", { class: `form ${kind}` });
   const number = () =>
     [...items.children].forEach((one, at) => {
-      one.dataset.path = at;
+      one.setAttribute("data-path", String(at));
       one.ariaLabel = `${noun} ${at + 1}`;
-      one.lastChild.ariaLabel = `Remove ${noun} ${at + 1}`;
+      mustFind(":scope > button", one).ariaLabel = `Remove ${noun} ${at + 1}`;
     });
   const changed = () => items.dispatchEvent(new Event("input", { bubbles: true }));
   const item = () => {
@@ -46,7 +49,7 @@ export function repeatedField(path, { noun, kind, fields, next = () => ({}), exp
     writeFields(one, next());
     items.append(one);
     number();
-    one.querySelector("input").focus();
+    mustFind("input", one).focus();
     changed();
   });
   return bind(el("div", { class: "repeated" }, items, add), path, {

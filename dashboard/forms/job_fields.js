@@ -14,6 +14,9 @@ import {
   textField,
 } from "./fields.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { FieldEvent } from "../parts/dom.js" */
+
 /** @typedef {{handlers: Promise<string[]>, queues: Promise<string[]>}} Names */
 
 /**
@@ -21,7 +24,9 @@ import {
  * @returns {Names}
  */
 export function loadNames() {
+  /** @param {readonly {name: string}[]} list */
   const names = (list) => list.map(({ name }) => name);
+  /** @param {api.Handlers["handlers"]} list */
   const ownFirst = (list) => list.toSorted((a, b) => b.kind.localeCompare(a.kind));
   return {
     handlers: get("/handlers").then(({ handlers }) => names(ownFirst(handlers)), () => []),
@@ -36,9 +41,11 @@ export function loadNames() {
  */
 export function handlerField({ handlers }, placeholder = "Choose or type") {
   const warning = el("small", { class: "caution", role: "status" });
+  /** @param {FieldEvent} event */
   const oninput = async ({ target }) => {
     const known = await handlers;
     const isTyping = target === document.activeElement || target.value === "";
+    /** @param {string} name */
     const fits = (name) => isTyping ? name.includes(target.value) : name === target.value.trim();
     warning.textContent = known.length === 0 || known.some(fits)
       ? ""

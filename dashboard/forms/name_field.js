@@ -5,12 +5,15 @@
 import { button, el, show } from "../parts/dom.js";
 import { textField } from "./fields.js";
 
+/** @import { FieldEvent } from "../parts/dom.js" */
+
 /**
- * @param {string} path
+ * @param {"name" | "id"} path
  * @param {import("./fields.js").Options} [options]
  */
 export function nameField(path, options = {}) {
   const offer = el("small", { class: "caution", role: "status" });
+  /** @param {FieldEvent} event */
   const oninput = ({ target }) => {
     const name = suggestedName(target.value.trim());
     const take = () => {
@@ -28,7 +31,10 @@ export function nameField(path, options = {}) {
   return node;
 }
 
-/** Empty if `text` needs none, or nothing is left of it. */
+/**
+ * Empty if `text` needs none, or nothing is left of it.
+ * @param {string} text
+ */
 function suggestedName(text) {
   if (/^[\w.:~+=-]*$/.test(text)) return "";
   return text.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase().replaceAll("ß", "ss")

@@ -8,6 +8,8 @@ import { durationText, fieldRow, numberField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
 import { nameField } from "./name_field.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const RATE = /^(\d+|\d{1,3}(?:,\d{3})+) *(?:jobs? *)?(?:\/|per|an? |every) *(.+)$/i;
 const NONE = { concurrency: null, rate: null };
 
@@ -19,12 +21,17 @@ export function rateText({ limit, per }) {
   return `${limit} per ${durationText(per)}`;
 }
 
+/** @param {string} text */
 function parseRate(text) {
   const [, limit, per] = RATE.exec(text) ?? [];
   if (limit === undefined) throw new Error("must be like 100/min, 600 per hour or 5 per 10s");
   return { limit: Number(limit.replaceAll(",", "")), per };
 }
 
+/**
+ * @param {"" | "perKey."} [prefix]
+ * @param {string} [whose]
+ */
 function limitFields(prefix = "", whose = "") {
   return fieldRow(
     numberField(`Concurrency${whose}`, `${prefix}concurrency`, {
@@ -40,6 +47,10 @@ function limitFields(prefix = "", whose = "") {
   );
 }
 
+/**
+ * @param {string} name
+ * @param {api.Body<"PUT", "/queue/{id}">} body
+ */
 async function put(name, body) {
   await call("PUT", `/queue/${part(name)}`, { body });
   toast(`${name} is changed`);
@@ -47,7 +58,7 @@ async function put(name, body) {
 
 /**
  * The limits of a queue, and of each of its tenants.
- * @param {any} queue null: a new one
+ * @param {api.Queue | null} queue null: a new one
  * @param {string[]} [taken] names that a new one can't have
  */
 export function editLimits(queue, taken = []) {
@@ -61,6 +72,7 @@ export function editLimits(queue, taken = []) {
     ],
     value: queue ?? {},
     confirm: "Set",
+    /** @param {api.QueueUpdate & {name?: string}} values */
     submit({ name = "", concurrency = null, rate = null, perKey }) {
       if (taken.includes(name)) throw new Error(`There is a queue ${name} already.`);
       return put(name, { concurrency, rate, perKey: { ...NONE, ...perKey } });
@@ -70,7 +82,7 @@ export function editLimits(queue, taken = []) {
 
 /**
  * The limits of one tenant.
- * @param {any} queue
+ * @param {api.Queue} queue
  * @param {{key?: string, known?: string[]}} which without `key` it is asked for, and `known` ones are offered
  */
 export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
@@ -89,12 +101,13 @@ export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
     ],
     value: isNew ? {} : { key, ...(Object.hasOwn(keys, key) && keys[key]) },
     confirm: "Set",
+    /** @param {NonNullable<api.QueueUpdate["perKey"]> & {key?: string}} values */
     async submit({ key = "", ...limits }) {
       if (isNew && Object.keys(limits).length === 0) throw new Error("Give at least one limit.");
       try {
         await put(name, { keys: { [key]: isNew ? limits : { ...NONE, ...limits } } });
       } catch (error) {
-        if (!error.fields?.length) throw error;
+        if (!(error instanceof ApiError) || error.fields.length === 0) throw error;
         // The API names the fields as keys.TENANT.rate.per.
         const errors = error.fields.map(({ path, message }) => ({
           path: /\.(concurrency|rate)(\.limit|\.per)?$/.exec(path)?.[1] ?? "key",

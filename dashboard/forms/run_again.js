@@ -8,13 +8,15 @@ import { checkField, jsonField } from "./fields.js";
 import { formDialog } from "./form.js";
 import { payloadField } from "./payload_field.js";
 
+/** @import * as api from "../api_types.ts" */
+
 /**
  * Opens it, and says how it went.
  * @param {string} id of a completed, failed or cancelled job
  * @returns {Promise<boolean>} whether the job runs again
  */
 export async function editAndRunAgain(id) {
-  const path = `/job/${part(id)}`;
+  const path = /** @type {const} */ (`/job/${part(id)}`);
   const job = await get(path).catch((error) => toast(error.message, "bad"));
   if (job === undefined) return false;
   const completed = job.state === "completed";
@@ -33,6 +35,7 @@ export async function editAndRunAgain(id) {
     ],
     value: { payload: job.payload, fromStart: completed },
     confirm: "Run it again",
+    /** @param {api.JobRetryRequest} values */
     submit: ({ payload = null, fromStart }) =>
       post(`${path}/retry`, { fromStart, ...(payload !== job.payload && { payload }) }),
   });

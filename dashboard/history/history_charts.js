@@ -6,13 +6,27 @@ import { chart, roundSpan } from "../parts/chart.js";
 import { card, el } from "../parts/dom.js";
 import { count, span } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
 const TIME = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
 const DAY = new Intl.DateTimeFormat("en-GB", { weekday: "short", day: "numeric" });
 const WEEKDAY = new Intl.DateTimeFormat("en-GB", { weekday: "short" });
 
+/** @typedef {import("../parts/chart.js").Series & {of: (stats: api.JobStats) => number | null}} Series */
+
+/**
+ * @param {string} name
+ * @param {string} kind
+ * @param {"completed" | "failed" | "cancelled" | "retried"} field
+ * @returns {Series}
+ */
 const counted = (name, kind, field) => ({ name, kind, of: (stats) => stats[field] });
+/**
+ * @param {"runTime" | "lag"} field
+ * @returns {Series[]}
+ */
 const percentiles = (field) => [
   { name: "median", kind: "p50", of: (stats) => stats[field]?.p50 ?? null },
   { name: "p95", kind: "p95", of: (stats) => stats[field]?.p95 ?? null },
@@ -23,7 +37,9 @@ const percentiles = (field) => [
 const CHARTS = [
   {
     title: "Throughput",
-    series: ["completed", "failed", "cancelled"].map((state) => counted(state, state, state)),
+    series: /** @type {const} */ (["completed", "failed", "cancelled"]).map((state) =>
+      counted(state, state, state)
+    ),
   },
   {
     title: "Failures",
@@ -38,7 +54,7 @@ const CHARTS = [
 
 /**
  * The four charts; `node` is for showing once they are drawn.
- * @returns {{node: HTMLElement, draw(history: import("./range.js").JobHistory): void}}
+ * @returns {{node: HTMLElement, draw(history: api.JobHistory): void}}
  */
 export function historyCharts() {
   const charts = CHARTS.map((one) => ({
@@ -61,6 +77,7 @@ export function historyCharts() {
   };
 }
 
+/** @param {number} minutes */
 function stepText(minutes) {
   if (minutes === 1) return "minute";
   return minutes < 60 ? `${minutes} minutes` : `${minutes / 60} hours`;
@@ -68,7 +85,7 @@ function stepText(minutes) {
 
 /**
  * Labels at round times of the local clock, which may change within the range.
- * @param {import("./range.js").JobHistory} history
+ * @param {api.JobHistory} history
  * @returns {import("../parts/chart.js").TimeAxis}
  */
 function axisOf({ from, step, points }) {
@@ -81,6 +98,7 @@ function axisOf({ from, step, points }) {
     if ((date.getHours() * 60 + date.getMinutes()) % every !== 0) continue;
     marks.push([(ms - fromMs) / spanMs, (every === DAY_MINUTES ? WEEKDAY : TIME).format(ms)]);
   }
+  /** @param {number} point */
   const nameOf = (point) => {
     const ms = fromMs + point * step;
     const until = point === points.length - 1 ? "now" : TIME.format(ms + step);

@@ -48,21 +48,30 @@ export function liveCharts() {
   return { node, draw };
 }
 
+/**
+ * @template {string} Field
+ * @param {(Record<NoInfer<Field>, number> | null | undefined)[]} seconds
+ * @param {Field[]} fields
+ * @param {(row: (number | null)[]) => string} summary
+ */
 function dataOf(seconds, fields, summary) {
   const rows = fields.map((field) => seconds.map((second) => second?.[field] ?? null));
   return { rows, shown: rows.map(summary), axis: AXIS };
 }
 
+/** @param {number} value */
 function perSecond(value) {
   return `${short(value)}/s`;
 }
 
+/** @param {(number | null)[]} row */
 function meanRate(row) {
   const known = row.slice(-LATELY_S).filter((value) => value !== null);
   const sum = known.reduce((total, value) => total + value, 0);
   return known.length === 0 ? "–" : perSecond(sum / known.length);
 }
 
+/** @param {(number | null)[]} row */
 function lastSpan(row) {
   const latest = row.findLast((value) => value !== null);
   return latest === undefined ? "–" : span(latest);

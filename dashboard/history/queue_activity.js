@@ -7,6 +7,8 @@ import { sparkline } from "../parts/chart.js";
 import { link } from "../parts/dom.js";
 import { count } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const EVERY_MS = 30_000;
 
 /**
@@ -16,6 +18,7 @@ const EVERY_MS = 30_000;
  * @returns {(queue: string) => HTMLElement}
  */
 export function queueActivity(page, changed) {
+  /** @type {readonly api.HistoryGroup[]} */
   let groups = [];
   page.every(EVERY_MS, async () => {
     // The page says so itself when the node does not answer.

@@ -24,7 +24,7 @@ export function queueSelect(page) {
   // The page says so itself when the node does not answer.
   get("/jobs/counts", {}, page.signal).then(({ queues }) => {
     const names = [...new Set([queue, ...Object.keys(queues)])].filter(Boolean).sort();
-    node.replaceChildren(node.firstChild, ...names.map((name) => el("option", {}, name)));
+    node.replaceChildren(node.options[0], ...names.map((name) => el("option", {}, name)));
     node.value = queue;
   }, () => {});
   return node;

@@ -6,9 +6,14 @@ import { get } from "../api.js";
 import { pausedUntil } from "./pace.js";
 import { button, el, failure, isSelecting, show } from "../parts/dom.js";
 
-/** @typedef {import("../../sdk/typescript/client/api_types.ts").JobHistory} JobHistory */
+/** @import * as api from "../api_types.ts" */
 
-/** The ranges, and how often each is read again, ms. Beside live charts, tables show the last hour. */
+/** @typedef {"live" | "hour" | "day" | "week"} Range */
+
+/**
+ * The ranges, and how often each is read again, ms. Beside live charts, tables show the last hour.
+ * @type {Map<Range, {label: string, everyMs: number}>}
+ */
 const RANGES = new Map([
   ["live", { label: "Live", everyMs: 10_000 }],
   ["hour", { label: "Hour", everyMs: 5_000 }],
@@ -20,7 +25,7 @@ const REMEMBERED = "orrery.range";
 /**
  * Keeps the history of the chosen range read. The choice is in the address, and goes along to other pages.
  * @param {import("../app.js").Page} page
- * @param {{query: Record<string, string | undefined>, live?: boolean, draw: (history: JobHistory, range: string) =>
+ * @param {{query: api.Query<"GET", "/history">, live?: boolean, draw: (history: api.JobHistory, range: Range) =>
  *   unknown}} options `query`: for `GET /history`; `live`: the page has live charts
  * @returns {{picker: HTMLElement, problem: HTMLElement, load: () => Promise<void>}}
  */
@@ -34,7 +39,9 @@ export function followHistory(page, { query, live = false, draw }) {
     const asked = range;
     const beganMs = Date.now();
     nextMs = beganMs + (RANGES.get(asked)?.everyMs ?? 0);
-    buttons.forEach((one, at) => one.setAttribute("aria-pressed", offered[at][0] === asked));
+    buttons.forEach((one, at) =>
+      one.setAttribute("aria-pressed", String(offered[at][0] === asked))
+    );
     try {
       const found = await get("/history", { ...query, range: storedRange(asked) }, page.signal);
       if (asked !== range) return;
@@ -45,6 +52,7 @@ export function followHistory(page, { query, live = false, draw }) {
       if (!page.signal.aborted && asked === range) show(problem, failure(error, load));
     }
   };
+  /** @param {Range} name */
   const choose = (name) => {
     range = page.query.range = name;
     sessionStorage.setItem(REMEMBERED, name);
@@ -64,7 +72,7 @@ export function followHistory(page, { query, live = false, draw }) {
 
 /**
  * The range of the API for one of the page.
- * @param {string} range
+ * @param {Range} range
  */
 export function storedRange(range) {
   return range === "live" ? "hour" : range;

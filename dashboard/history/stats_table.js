@@ -6,8 +6,9 @@ import { sparkline } from "../parts/chart.js";
 import { el, link, table } from "../parts/dom.js";
 import { count, span } from "../parts/format.js";
 
-/** @typedef {import("../../sdk/typescript/client/api_types.ts").HistoryGroup} HistoryGroup */
-/** @typedef {import("../../sdk/typescript/client/api_types.ts").JobStats} JobStats */
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {Partial<api.HistoryGroup> & {note?: Node | null}} StatsRow */
 
 const COLUMNS = [
   { label: "Activity", kind: "bare full" },
@@ -22,7 +23,7 @@ const COLUMNS = [
 /**
  * The table. A row without `total` had no work; `note` stands beside its name.
  * @param {"Handler" | "Queue"} what
- * @param {readonly (Partial<HistoryGroup> & {note?: Node | null})[]} groups
+ * @param {readonly StatsRow[]} groups
  * @param {(key: string) => string} hrefOf
  */
 export function statsTable(what, groups, hrefOf) {
@@ -35,7 +36,7 @@ export function statsTable(what, groups, hrefOf) {
     }
     const cells = [
       name,
-      sparkline({ completed: [...completed], failed: [...failed] }),
+      sparkline({ completed, failed }),
       count(total.completed),
       el("span", { class: total.failed > 0 ? "failures" : "muted" }, count(total.failed)),
       failureRateText(total),
@@ -50,7 +51,7 @@ export function statsTable(what, groups, hrefOf) {
 
 /**
  * The share of failed jobs among those that completed or failed; only none is 0 %, and only all are 100 %.
- * @param {JobStats} stats
+ * @param {api.JobStats} stats
  */
 export function failureRateText({ completed, failed }) {
   if (failed === 0) return completed === 0 ? "–" : "0 %";

@@ -23,6 +23,8 @@ import {
 } from "../parts/dom.js";
 import { clock, count, many, moment } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
 /** Incidents of a list of their own, and those that are over on the first page. */
 const LIMIT = 100;
 const PAST_LIMIT = 10;
@@ -33,15 +35,16 @@ const TITLES = { firing: "Firing", resolved: "Resolved" };
 /** @param {import("../app.js").Page} page */
 export function alertsPage(page) {
   const view = el("div", { class: "stack" }, loading());
-  const { status, cursor } = page.query;
+  const { status, cursor } = /** @type {api.Query<"GET", "/alerts">} */ (page.query);
   show(
     page.view,
     page.head("Alerts", status && link("/alerts", "All alerts, channels and rules")),
     view,
   );
-  const read = (path, query) => get(path, query, page.signal);
-  const only = async () => {
-    const found = await read("/alerts", { status, cursor, limit: LIMIT });
+  const { signal } = page;
+  /** @param {api.Alert["status"]} status */
+  const only = async (status) => {
+    const found = await get("/alerts", { status, cursor, limit: LIMIT }, signal);
     const pager = pagerOf(page, many(found.alerts.length, "incident"), found.cursor);
     return [
       incidents(status, { ...found, cursor: null }, load),
@@ -50,10 +53,10 @@ export function alertsPage(page) {
   };
   const all = async () => {
     const [firing, past, { channels }, { rules }] = await Promise.all([
-      read("/alerts", { status: "firing", limit: LIMIT }),
-      read("/alerts", { status: "resolved", limit: PAST_LIMIT }),
-      read("/alerts/channels"),
-      read("/alerts/rules"),
+      get("/alerts", { status: "firing", limit: LIMIT }, signal),
+      get("/alerts", { status: "resolved", limit: PAST_LIMIT }, signal),
+      get("/alerts/channels", {}, signal),
+      get("/alerts/rules", {}, signal),
     ]);
     return [
       rules.length + firing.alerts.length > 0 && incidents("firing", firing, load),
@@ -63,7 +66,7 @@ export function alertsPage(page) {
   };
   const load = async () => {
     try {
-      refresh(view, await (status ? only() : all()));
+      refresh(view, await (status ? only(status) : all()));
     } catch (error) {
       if (!page.signal.aborted) show(view, failure(error, load));
     }
@@ -75,9 +78,15 @@ export function alertsPage(page) {
   );
 }
 
-/** Of those that fire the worst come first, and silenced ones last. */
+/**
+ * Of those that fire the worst come first, and silenced ones last.
+ * @param {api.Alert["status"]} status
+ * @param {api.AlertPage} page
+ * @param {() => unknown} load
+ */
 function incidents(status, { alerts, cursor }, load) {
   const isFiring = status === "firing";
+  /** @param {api.Alert} one */
   const rank = (one) =>
     SEVERITIES.indexOf(one.severity) + (one.silence === null ? 0 : SEVERITIES.length);
   const sorted = isFiring ? alerts.toSorted((one, other) => rank(one) - rank(other)) : alerts;
@@ -102,6 +111,10 @@ function incidents(status, { alerts, cursor }, load) {
   );
 }
 
+/**
+ * @param {api.Alert} alert
+ * @param {() => unknown} load
+ */
 function row(alert, load) {
   const { id, kind, last, silence } = alert;
   const href = pathOf(alert);
@@ -141,7 +154,11 @@ function row(alert, load) {
   };
 }
 
-/** How far an incident's notification to one channel is. */
+/**
+ * How far an incident's notification to one channel is.
+ * @param {string} name
+ * @param {api.Alert["channels"][string]} channel
+ */
 function delivery(name, { state, error, jobId }) {
   const text = `${name}: ${state}`;
   return el(
@@ -152,16 +169,24 @@ function delivery(name, { state, error, jobId }) {
   );
 }
 
-/** The page on which it is mended. */
+/**
+ * The page on which it is mended.
+ * @param {api.Alert} alert
+ */
 function pathOf({ kind, labels: { queue, schedule }, subjects, first, open }) {
   const ofQueue = queue === undefined ? "" : `?queue=${part(queue)}`;
   const subject = subjects.at(-1) ?? first?.subject ?? "";
   if (kind === "failure-rate" || (kind === "job.failed" && open > 1)) return `/failures${ofQueue}`;
   if (/^(job|sla)\./.test(kind)) return `/jobs/${part(subject)}`;
   if (kind.startsWith("schedule.")) return `/schedules/${part(schedule ?? subject)}`;
-  return { "queue.backlog": "/queues", "webhook.paused": "/webhooks" }[kind] ?? "/cluster";
+  if (kind === "queue.backlog") return "/queues";
+  return kind === "webhook.paused" ? "/webhooks" : "/cluster";
 }
 
+/**
+ * @param {api.Alert} alert
+ * @param {() => unknown} load
+ */
 async function close(alert, load) {
   const values = await ask("Close this alert?", {
     text:

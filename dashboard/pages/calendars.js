@@ -20,11 +20,14 @@ import {
   failure,
   link,
   loading,
+  mustFind,
   show,
   table,
   toast,
 } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
+
+/** @import * as api from "../api_types.ts" */
 
 const needs = "write cluster";
 const SOURCES = { api: "Made here or by the API", file: "A file of the configuration" };
@@ -51,6 +54,7 @@ export function calendarsPage(page) {
     label: "Source",
     kind: "full",
   }];
+  /** @param {api.Calendars["calendars"][number]} calendar */
   const row = ({ name, dates, source }) => {
     const href = `/calendars/${part(name)}`;
     return { href, cells: [link(href, name), count(dates), SOURCES[source]] };
@@ -89,6 +93,7 @@ export function calendarPage(page) {
         ],
       );
       head.prepend(crumb("/calendars", "Calendars"));
+      /** @param {string} date */
       const day = (date) => el("div", {}, DAY.format(new Date(date)));
       const years = Map.groupBy(dates, (date) => String(date).slice(0, 4));
       const aside = el("span", {}, SOURCES[source]);
@@ -109,17 +114,21 @@ export function calendarPage(page) {
   load();
 }
 
-/** Null: a new one. */
+/**
+ * Null: a new one.
+ * @param {api.Calendar | null} calendar
+ */
 function editCalendar(calendar) {
   const dates = listField("Dates", "dates", {
     rows: 4,
     class: "mono",
     hint: "Such as 2027-12-25, with commas or line breaks between them.",
   });
-  const text = dates.querySelector("textarea");
+  const text = mustFind("textarea", dates);
   const eventsPlace = el("div", {});
   /** @type {ReturnType<typeof eventChoice> | null} of the .ics file that was chosen last */
   let events = null;
+  /** @param {api.CalendarFileRead} read */
   const addDates = ({ dates, problem }) => {
     if (problem !== undefined) {
       throw new ApiError(400, { errors: [{ path: "content", message: problem }] });
@@ -127,18 +136,21 @@ function editCalendar(calendar) {
     text.value = [text.value.trim(), ...dates].filter(Boolean).join(", ");
     toast(`Added ${many(dates.length, "date")}`);
   };
+  /** @param {File} file */
   const add = async (file) => {
-    text.form.ariaBusy = "true";
+    const { form } = text;
+    if (form === null) return;
+    form.ariaBusy = "true";
     try {
       const sent = { fileName: file.name, content: await contentOf(file) };
       const read = await post("/files/calendar", { ...sent, preview: true });
-      events = read.events?.length > 0 ? eventChoice(sent, read) : null;
+      events = read.events?.length ? eventChoice(sent, read) : null;
       show(eventsPlace, events?.node);
       if (events === null) addDates(read);
     } catch (error) {
-      showRefusal(text.form, error);
+      showRefusal(form, error);
     }
-    text.form.ariaBusy = null;
+    form.ariaBusy = null;
   };
   return formDialog(calendar === null ? "New calendar" : `Edit ${calendar.name}`, {
     fields: [
@@ -149,6 +161,7 @@ function editCalendar(calendar) {
     ],
     value: calendar ?? {},
     confirm: "Save",
+    /** @param {api.CalendarRequest & {name?: string}} values */
     async submit({ name, dates }) {
       const others = calendar === null ? (await get("/calendars")).calendars : [];
       if (others.some((one) => one.name === name)) {
@@ -160,6 +173,7 @@ function editCalendar(calendar) {
   });
 }
 
+/** @param {string} name */
 async function remove(name) {
   const agreed = await ask(`Delete ${name}?`, {
     text: "Schedules that name it go on, and fire on these dates too.",

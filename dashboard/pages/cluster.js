@@ -19,6 +19,8 @@ import {
 import { count } from "../parts/format.js";
 import { colourOf, ring } from "../parts/ring.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const EVERY_MS = 3_000;
 const NODE_COLUMNS = [
   { label: "Node", kind: "lead" },
@@ -46,6 +48,10 @@ export function clusterPage(page) {
   page.every(EVERY_MS, load);
 }
 
+/**
+ * @param {HTMLElement} body
+ * @param {api.Cluster & {load: () => unknown}} cluster
+ */
 function draw(body, { nodes, shards, load }) {
   const orphans = shards.filter(({ owner }) => owner === null).length;
   const note = orphans === 0 ? null : el("span", {}, `${count(orphans)} belong to nobody yet`);
@@ -57,6 +63,10 @@ function draw(body, { nodes, shards, load }) {
   refresh(body, el("div", { class: "cluster" }, ringCard, nodesCard));
 }
 
+/**
+ * @param {api.Cluster["nodes"][number]} node
+ * @param {{colour: string, load: () => unknown}} options
+ */
 function nodeRow(node, { colour, load }) {
   const { running, slots } = node.load;
   const bar = el("i", {});

@@ -25,8 +25,14 @@ import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { Ticks } from "../parts/ticks.js";
 import { code } from "../browse/code.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+
+/** @typedef {(work: Promise<boolean>) => unknown} After reads again if `work` has changed anything */
+
 const EVERY_MS = 5_000;
 const NOTE_EVERY_MS = 30_000;
+/** @type {Record<string, [label: string, emptyTitle: string, emptyHint: string]>} */
 const VIEWS = {
   open: [
     "Open",
@@ -64,7 +70,9 @@ export function failuresPage(page) {
   const view = Object.hasOwn(VIEWS, page.query.view) ? page.query.view : "open";
   const list = el("div", {}, loading());
   const summary = el("p", { class: "pager" });
+  /** @type {api.FailureGroup[]} */
   let groups = [];
+  /** @type {After} */
   const after = async (work) => await work && (ticks.clear(), load());
   const ticks = new Ticks(
     "group",
@@ -72,6 +80,7 @@ export function failuresPage(page) {
   );
   const load = async () => {
     try {
+      /** @type {api.Query<"GET", "/failures">} */
       const query = { dismissed: view === "dismissed", queue: page.query.queue };
       const { failures, unlisted } = await get("/failures", query, page.signal);
       groups = failures.filter((one) => viewOf(one) === view);
@@ -127,8 +136,8 @@ export function failuresNote(page) {
   const { queue } = page.query;
   page.every(NOTE_EVERY_MS, async () => {
     // That page says it when the node does not answer.
-    const { failures = [], unlisted = 0 } = await get("/failures", { queue }, page.signal).catch(
-      () => ({}),
+    const { failures, unlisted } = await get("/failures", { queue }, page.signal).catch(
+      () => ({ failures: [], unlisted: 0 }),
     );
     const jobs = failures.reduce((sum, one) => sum + (one.silence ? 0 : one.count), unlisted);
     const there = link(queue ? `/failures?queue=${part(queue)}` : "/failures", "Open the inbox");
@@ -138,13 +147,19 @@ export function failuresNote(page) {
   return node;
 }
 
+/** @param {api.FailureGroup} group */
 function viewOf({ dismissed, silence }) {
   return dismissed ? "dismissed" : silence === null ? "open" : "silenced";
 }
 
+/**
+ * @param {Page} page
+ * @param {(search: string) => unknown} go
+ */
 function searchForm({ query }, go) {
   const input = searchInput(query, "Search payloads and errors");
   input.ariaLabel = input.placeholder;
+  /** @param {Event} event */
   const onsubmit = (event) => {
     event.preventDefault();
     go(input.value.trim());
@@ -152,6 +167,10 @@ function searchForm({ query }, go) {
   return el("form", { role: "search", onsubmit }, input);
 }
 
+/**
+ * @param {api.FailureGroup} group
+ * @param {After} after
+ */
 function groupRow(group, after) {
   const { id, error, name, queue, location, silence } = group;
   const href = `/failures/${part(id)}`;
@@ -181,21 +200,28 @@ function groupRow(group, after) {
   };
 }
 
-/** The buttons for whole groups, or for those of their jobs that have the text `search`. */
+/**
+ * The buttons for whole groups, or for those of their jobs that have the text `search`.
+ * @param {api.FailureGroup[]} groups
+ * @param {After} after
+ * @param {{suffix?: string, search?: string}} [options]
+ */
 function actions(groups, after, { suffix = "", search = "" } = {}) {
   const [{ dismissed, error, silence }] = groups;
   const which = groups.length > 1
     ? `Those of ${groups.length} errors.`
     : errorText(error).slice(0, 300);
+  /** @type {import("../parts/job_actions.js").Filter[]} */
   const filters = groups.map(({ id }) => ({
     failure: id,
     state: "failed",
     ...(search && { search }),
   }));
+  /** @param {string} label @param {() => Promise<boolean>} work */
   const offer = (label, work) => button(label, () => after(work()), { needs: "write" });
-  const commands = ["retry", dismissed ? "restore" : "dismiss"].map((command) =>
-    offer(`${COMMANDS[command].verb}${suffix}…`, () => actOn(command, { filters, which }))
-  );
+  const commands = /** @type {const} */ (["retry", dismissed ? "restore" : "dismiss"]).map((
+    command,
+  ) => offer(`${COMMANDS[command].verb}${suffix}…`, () => actOn(command, { filters, which })));
   const quiet = () =>
     askSilence(`Silence ${many(groups.length, "error")}`, {
       text: "Jobs that fail this way raise no alert, and are listed under Silenced.",
@@ -225,6 +251,7 @@ export function failurePage(page) {
       if (!page.signal.aborted) show(about, failure(error, load));
     }
   };
+  /** @type {JobList} */
   const list = new JobList(page, {
     filter: () => ({ failure: id, ...(search && { search }) }),
     columns: JOB_COLUMNS,
@@ -256,9 +283,10 @@ export function failurePage(page) {
   page.every(EVERY_MS, () => about.querySelector(".loading, [open]") || isInUse(about) || load());
 }
 
+/** @param {api.FailureGroup} group */
 function groupCard({ error, name, queue, location, silence, ...group }) {
   const stacks = [];
-  for (let one = error; one; one = one.cause) stacks.push(one.stack ?? errorText(one));
+  for (let one = error; one; one = one.cause ?? null) stacks.push(one.stack ?? errorText(one));
   return card(
     group.dismissed ? "Latest error, dismissed" : "Latest error",
     {},

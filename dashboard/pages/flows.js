@@ -32,10 +32,14 @@ import { errorText, excerpt } from "../parts/job_list.js";
 import { Zoom } from "../browse/zoom.js";
 import { paced } from "../history/pace.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+
 const LIMIT = 50;
 const EVERY_MS = 3_000;
 const STATES = ["running", "completed", "failed", "cancelling", "cancelled"];
 
+/** @param {Page} page */
 export function flowsPage(page) {
   const { query } = page;
   const list = el("div", {}, loading());
@@ -48,6 +52,7 @@ export function flowsPage(page) {
     placeholder: "Flow id, then Enter",
     "data-search": true,
   });
+  /** @param {Event} event */
   const open = (event) => {
     event.preventDefault();
     if (id.value.trim() !== "") location.hash = `/flows/${part(id.value.trim())}`;
@@ -76,6 +81,7 @@ export function flowsPage(page) {
   page.live(EVERY_MS, () => document.querySelector("tr.at") === null ? load() : undefined);
 }
 
+/** @param {readonly api.FlowSummary[]} flows */
 function flowsTable(flows) {
   const columns = [
     { label: "Flow", kind: "lead" },
@@ -109,11 +115,13 @@ function flowsTable(flows) {
   );
 }
 
+/** @param {Page} page */
 export function flowPage(page) {
   const [id] = page.params;
   const zoom = new Zoom();
   /** @type {number[] | null} */
   let drawn = null;
+  /** @type {Map<string, api.Job>} */
   let timed = new Map();
   const readTimes = async () => timed = await readTimedJobs(id, page.signal);
   const readTimesAtPace = paced(readTimes);
@@ -137,9 +145,14 @@ export function flowPage(page) {
   page.live(EVERY_MS, load);
 }
 
+/**
+ * @param {Page} page
+ * @param {api.Flow} flow
+ * @param {{timed: Map<string, api.Job>, load: () => unknown, zoom: Zoom}} options
+ */
 function draw(page, flow, { timed, load, zoom }) {
   const head = page.head(flow.id, actions(flow, load));
-  head.firstChild.after(badge(flow.state));
+  head.children[0].after(badge(flow.state));
   head.prepend(crumb("/flows", "Flows"));
   const { counts } = flow;
   const details = facts([
@@ -169,6 +182,10 @@ function draw(page, flow, { timed, load, zoom }) {
   keepingFocus(page.view, () => show(page.view, head, body()));
 }
 
+/**
+ * @param {api.Flow} flow
+ * @param {Zoom} zoom
+ */
 function graphCard({ jobs }, zoom) {
   const drawing = graph(jobs);
   if (!(drawing instanceof SVGSVGElement)) return card("Graph", {}, drawing);
@@ -176,6 +193,10 @@ function graphCard({ jobs }, zoom) {
   return card("Graph", { aside }, zoom.draw(drawing));
 }
 
+/**
+ * @param {api.Flow} flow
+ * @param {Map<string, api.Job>} timed
+ */
 function jobsCard(flow, timed) {
   const columns = [
     { label: "Key", kind: "lead" },
@@ -187,13 +208,14 @@ function jobsCard(flow, timed) {
   ];
   const rows = flow.jobs.map((job) => {
     const href = job.jobId === null ? null : `/jobs/${part(job.jobId)}`;
-    const error = job.error ?? timed.get(job.jobId)?.error;
+    const run = job.jobId === null ? undefined : timed.get(job.jobId);
+    const error = job.error ?? run?.error;
     const cells = [
       href === null ? job.key : link(href, job.key),
       badge(job.state, job.state === "active" ? "running" : job.state),
       [job.name, error && excerpt(errorText(error), { kind: "error" })],
       job.dependsOn.map(({ key }) => key).join(", ") || "–",
-      ...timelineCells(timed.get(job.jobId), flow),
+      ...timelineCells(run, flow),
     ];
     return { href, cells };
   });
@@ -201,8 +223,12 @@ function jobsCard(flow, timed) {
   return card("Jobs", { aside }, table("Jobs of the flow", columns, rows));
 }
 
+/**
+ * @param {api.Flow} flow
+ * @param {() => unknown} load
+ */
 function actions(flow, load) {
-  const path = `/flow/${part(flow.id)}`;
+  const path = /** @type {const} */ (`/flow/${part(flow.id)}`);
   const cancel = async () => {
     const agreed = await ask("Cancel this flow?", {
       text: "Running jobs are stopped, and nothing begins any more, compensations neither.",

@@ -27,8 +27,15 @@ import {
 import { count, moment, span } from "../parts/format.js";
 import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+/** @import { Child } from "../parts/dom.js" */
+
+/** @typedef {{name: string, queue?: string}} Filter */
+
 const EVERY_MS = 5_000;
 const ROWS = 8;
+/** @type {api.JobStateName[]} */
 const WAITING = ["pending", "retrying", "scheduled"];
 const RUN_COLUMNS = [
   { label: "Job", kind: "lead mono" },
@@ -85,7 +92,7 @@ export function handlerPage(page) {
   page.every(EVERY_MS, () => isSelecting() || loadAtPace());
 }
 
-/** @param {import("../history/stats_table.js").JobStats} total */
+/** @param {api.JobStats} total */
 function tilesOf(total) {
   return [
     [count(total.completed), "completed"],
@@ -100,9 +107,14 @@ function tilesOf(total) {
   );
 }
 
+/**
+ * @param {string} name
+ * @param {api.Handlers} loaded
+ */
 function aboutCards(name, loaded) {
   const problems = problemsOf(name, loaded).map((one) => problemNote(one, loaded.node));
   const handler = loaded.handlers.find((one) => one.name === name);
+  /** @param {string} text */
   const note = (text) => el("p", { class: "note wrap" }, text);
   if (handler === undefined) {
     if (problems.length > 0 || name.startsWith("orrery.")) return problems;
@@ -121,7 +133,12 @@ function aboutCards(name, loaded) {
   return [known, problems, warnings.map(note)];
 }
 
-/** The first jobs of each of these states; `more`: the store has others, or has not looked at all of them. */
+/**
+ * The first jobs of each of these states; `more`: the store has others, or has not looked at all of them.
+ * @param {Page} page
+ * @param {api.JobStateName[]} states
+ * @param {api.Query<"GET", "/jobs">} query
+ */
 async function jobsIn(page, states, query) {
   const pages = await Promise.all(
     states.map((state) => get("/jobs", { ...query, state, limit: ROWS }, page.signal)),
@@ -133,9 +150,15 @@ async function jobsIn(page, states, query) {
   };
 }
 
+/**
+ * @param {Page} page
+ * @param {Filter} filter
+ */
 async function runsCard(page, filter) {
   const { jobs, more } = await jobsIn(page, ["running", "completed", "failed"], filter);
-  const rows = jobs.filter(({ startedAt }) => startedAt !== null)
+  const rows = jobs.flatMap(({ startedAt, ...job }) =>
+    startedAt === null ? [] : { ...job, startedAt }
+  )
     .sort((a, b) => b.startedAt.localeCompare(a.startedAt)).slice(0, ROWS).map((job) => {
       const took = job.finishedAt && span(Date.parse(job.finishedAt) - Date.parse(job.startedAt));
       return rowOf(job, [errorText(job) || resultText(job), took ?? "–", moment(job.startedAt)]);
@@ -152,12 +175,16 @@ async function runsCard(page, filter) {
   );
 }
 
+/**
+ * @param {Page} page
+ * @param {Filter} filter
+ */
 async function waitingCard(page, filter) {
   const { jobs, more, pages } = await jobsIn(page, WAITING, { ...filter, order: "oldest" });
   const counts = await Promise.all(
     pages.map(({ jobs, cursor }, at) =>
       cursor === null
-        ? { total: jobs.length }
+        ? { total: jobs.length, cursor }
         : get("/jobs/matches", { ...filter, state: WAITING[at] }, page.signal)
     ),
   );
@@ -177,23 +204,31 @@ async function waitingCard(page, filter) {
   return card("Waiting", { aside: el("span", { class: "links" }, links) }, list);
 }
 
+/**
+ * @param {api.Job} job
+ * @param {Child[]} more
+ */
 function rowOf({ id, state, queue }, more) {
   const href = `/jobs/${part(id)}`;
   return { href, cells: [link(href, id), badge(state), queue, ...more] };
 }
 
+/** @param {api.Job} job */
 function errorText({ error }) {
   return error === null ? "" : el("bdi", {}, clipped(`${error.name}: ${error.message}`));
 }
 
+/** @param {api.Job} job */
 function resultText({ result }) {
   return result === null ? "" : el("bdi", { class: "mono muted" }, clipped(JSON.stringify(result)));
 }
 
+/** @param {string} text */
 function clipped(text) {
   return text.length > 120 ? `${text.slice(0, 120)}…` : text;
 }
 
+/** @param {Record<string, string>} filter */
 function jobsPath(filter) {
   return `/jobs?${new URLSearchParams(filter)}`;
 }

@@ -9,7 +9,9 @@ import { statsTable } from "../history/stats_table.js";
 import { act, badge, button, el, empty, loading, refresh, select, show } from "../parts/dom.js";
 import { code } from "../browse/code.js";
 
-/** @type {Record<string, [label: string, weight: (stats: import("../history/stats_table.js").JobStats) => number]>} */
+/** @import * as api from "../api_types.ts" */
+
+/** @type {Record<string, [label: string, weight: (stats: api.JobStats) => number]>} */
 const ORDERS = {
   jobs: ["Most jobs first", ({ completed, failed }) => completed + failed],
   rate: ["Highest failure rate", ({ completed, failed }) => failed / (completed + failed || 1)],
@@ -22,12 +24,14 @@ const ORDERS = {
 export function handlersPage(page) {
   const { queue } = page.query;
   const [problems, list] = [el("div", { class: "stack" }), el("div", {}, loading())];
+  /** @type {import("../history/stats_table.js").StatsRow[]} */
   let rows = [];
   const drawList = () => {
+    /** @param {typeof rows[number]} row */
     const weight = ({ total }) => total === undefined ? -1 : ORDERS[order.value][1](total);
     const found = rows
       .filter(({ key }) => (key ?? "").toLowerCase().includes(search.value.trim().toLowerCase()))
-      .sort((a, b) => weight(b) - weight(a) || String(a.key).localeCompare(b.key));
+      .sort((a, b) => weight(b) - weight(a) || String(a.key).localeCompare(String(b.key)));
     refresh(
       list,
       found.length === 0
@@ -53,7 +57,7 @@ export function handlersPage(page) {
     draw: async ({ groups }) => {
       const loaded = await get("/handlers", {}, page.signal);
       const idle = new Set(queue === undefined ? namesOf(loaded) : []);
-      for (const { key } of groups) idle.delete(key);
+      for (const { key } of groups) if (key !== null) idle.delete(key);
       rows = [...groups, ...[...idle].map((key) => ({ key }))]
         .map((row) => ({ ...row, note: row.key === null ? null : statusBadge(row.key, loaded) }));
       refresh(
@@ -69,10 +73,12 @@ export function handlersPage(page) {
   show(page.view, head, el("div", { class: "stack" }, problem, problems, filters, list));
 }
 
+/** @param {api.Handlers} loaded */
 function namesOf({ handlers, problems }) {
   return [...handlers.map(({ name }) => name), ...problems.flatMap(({ names }) => names)];
 }
 
+/** @param {api.Handlers} loaded */
 function coming({ loading: files }) {
   return files.length > 0 &&
     el("p", { class: "note wrap" }, `Still being loaded: ${files.join(", ")}`);
@@ -90,7 +96,7 @@ export function handlerPath(name, queue) {
 /**
  * The problems of the files that hold a handler, or held it.
  * @param {string} name
- * @param {any} loaded the answer of `GET /handlers`
+ * @param {api.Handlers} loaded the answer of `GET /handlers`
  */
 export function problemsOf(name, { problems }) {
   return problems.filter(({ handler, names }) => handler === name || names.includes(name));
@@ -99,7 +105,7 @@ export function problemsOf(name, { problems }) {
 /**
  * What is unusual about a handler on the node that answers; null: nothing.
  * @param {string} name
- * @param {any} loaded the answer of `GET /handlers`
+ * @param {api.Handlers} loaded the answer of `GET /handlers`
  */
 export function statusBadge(name, loaded) {
   if (problemsOf(name, loaded).length > 0) return badge("load error", "bad");

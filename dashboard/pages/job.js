@@ -26,6 +26,12 @@ import { errorOf } from "../parts/job_error.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+/** @import { ServerEvent } from "../api.js" */
+
+/** @typedef {Pick<api.Attempt, "number" | "error"> & {node: string | null, outcome: string, from: number, to: number}} Bar */
+
 const AGAIN_MS = 300;
 /** Submitted jobs that are asked for their names. */
 const NAMED_MAX = 20;
@@ -44,12 +50,12 @@ export function jobPage(page) {
   const body = el("div", { class: "stack" }, loading(8));
   const code = keptCode();
   const journals = [stepsCard(id, page.signal), logCard(id, page.signal)];
-  /** @type {{job: any, timer: number | undefined}} */
+  /** @type {{job: api.Job | null, timer: number | undefined}} */
   const at = { job: null, timer: undefined };
   const load = async () => {
     try {
-      at.job = await get(`/job/${part(id)}`, {}, page.signal);
-      keepingFocus(page.view, () => draw(page, { job: at.job, body, journals, code, load }));
+      const job = at.job = await get(`/job/${part(id)}`, {}, page.signal);
+      keepingFocus(page.view, () => draw(page, { job, body, journals, code, load }));
       await Promise.all(journals.map((one) => one.more()));
     } catch (error) {
       if (page.signal.aborted) return;
@@ -59,6 +65,7 @@ export function jobPage(page) {
   show(page.view, page.head(id), body);
   load();
   // Changes that come in a burst are one reading.
+  /** @param {ServerEvent[]} events */
   const soon = (events) => {
     const known = at.job?.version ?? 0;
     if (events.every(({ data }) => data.version !== undefined && data.version <= known)) return;
@@ -68,9 +75,13 @@ export function jobPage(page) {
   followOne(`/job/${part(id)}/events`, { signal: page.signal, onEvents: soon });
 }
 
+/**
+ * @param {Page} page
+ * @param {{job: api.Job, body: HTMLElement, journals: {node: HTMLElement}[], code: ReturnType<typeof keptCode>, load: () => unknown}} options
+ */
 function draw(page, { job, body, journals, code, load }) {
   const head = page.head(job.name, jobCommands(job, load));
-  head.firstChild.after(badge(job.state));
+  head.children[0].after(badge(job.state));
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
   show(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
@@ -93,8 +104,11 @@ function draw(page, { job, body, journals, code, load }) {
   );
 }
 
+/** @param {api.Job} job */
 function details(job) {
+  /** @param {string} path @param {string | null} id */
   const by = (path, id) => id === null ? null : link(`${path}/${part(id)}`, id);
+  /** @param {string | null} iso */
   const when = (iso) => iso && fullMoment(iso);
   const { startBy, finishBy, succeedBy, breached } = job.sla;
   const { backoff, base, max } = job.retry;
@@ -145,13 +159,17 @@ function plainFact([field, value]) {
   return [name[0].toUpperCase() + name.slice(1), text === null ? null : String(text)];
 }
 
+/** @param {number} percent */
 function progress(percent) {
   const bar = el("i", {});
   bar.style.width = `${percent}%`;
   return el("div", { class: "use" }, `${percent} %`, el("div", { class: "meter" }, bar));
 }
 
-/** The id of the trace, and where it is looked at once that is known. */
+/**
+ * The id of the trace, and where it is looked at once that is known.
+ * @param {string} traceId
+ */
 function trace(traceId) {
   const place = el("span", {}, copyable(traceId));
   traceAddress(traceId).then((href) => {
@@ -161,8 +179,12 @@ function trace(traceId) {
   return place;
 }
 
-/** Every attempt as a bar on the job's time, from its first start on. */
+/**
+ * Every attempt as a bar on the job's time, from its first start on.
+ * @param {api.Job} job
+ */
 function timeline(job) {
+  /** @type {Bar[]} */
   const rows = job.attempts.map((one) => ({
     ...one,
     from: new Date(one.startedAt).getTime(),
@@ -175,10 +197,14 @@ function timeline(job) {
   }
   if (rows.length === 0) return empty("No attempt yet", `Due ${clock(job.runAt)}`);
   const start = rows[0].from;
-  const length = Math.max(1, rows.at(-1).to - start);
+  const length = Math.max(1, rows[rows.length - 1].to - start);
   return el("ol", { class: "lines" }, rows.map((one) => attempt(one, { start, length })));
 }
 
+/**
+ * @param {Bar} attempt
+ * @param {{start: number, length: number}} scale
+ */
 function attempt({ number, outcome: ending, node, from, to, error }, { start, length }) {
   const outcome = ending === "interrupted" && error?.name === "Postponed" ? "postponed" : ending;
   const bar = el("i", { class: outcome });
@@ -200,7 +226,11 @@ function attempt({ number, outcome: ending, node, from, to, error }, { start, le
   );
 }
 
-/** Other jobs by their ids; the first ones with their names and states, once those are known. */
+/**
+ * Other jobs by their ids; the first ones with their names and states, once those are known.
+ * @param {readonly string[]} ids
+ * @param {AbortSignal} signal
+ */
 function others(ids, signal) {
   return el(
     "ul",
@@ -208,6 +238,7 @@ function others(ids, signal) {
     ids.map((id, place) => {
       const path = `/jobs/${part(id)}`;
       const line = el("li", { class: "other" }, link(path, id));
+      /** @param {api.Job} job */
       const tell = ({ name, state }) =>
         show(line, link(path, name), badge(state), el("span", { class: "mono" }, id));
       // One that was deleted is still told by its id.

@@ -11,6 +11,10 @@ import { savedViewsBar } from "../browse/saved_views.js";
 import { stateTabs } from "../browse/state_tabs.js";
 import { chooseColumns, chosenColumns } from "../browse/job_columns.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+/** @import { Command } from "../parts/job_actions.js" */
+
 /** @param {import("../app.js").Page} page */
 export function jobsPage(page) {
   const filter = () => conditions(page.query);
@@ -21,6 +25,7 @@ export function jobsPage(page) {
     none: () => none(page),
     changed: tabs.load,
   });
+  /** @param {Command} command */
   const act = (command) => () => {
     const words = Object.entries(filter()).map(([key, value]) => `${key} = ${value}`).join(", ");
     const which = words === "" ? "There is no filter: this means every job." : `Filter: ${words}.`;
@@ -53,6 +58,7 @@ export function jobsPage(page) {
   );
 }
 
+/** @param {Page} page */
 function none({ query }) {
   return Object.keys(query).length > 0
     ? empty("No job matches", link("/jobs", "Clear the filter"))
@@ -66,7 +72,10 @@ function none({ query }) {
     );
 }
 
-/** @param {Record<string, string>} query */
+/**
+ * @param {Record<string, string>} query
+ * @returns {Pick<import("../parts/job_list.js").Options, "columns" | "cells">}
+ */
 function layout({ search }) {
   const chosen = chosenColumns();
   return {
@@ -75,6 +84,10 @@ function layout({ search }) {
   };
 }
 
+/**
+ * @param {api.Job} job
+ * @param {string | undefined} search
+ */
 function leadOf(job, search) {
   return [
     link(`/jobs/${part(job.id)}`, job.name),

@@ -23,8 +23,12 @@ import {
 import { count, moment, span } from "../parts/format.js";
 import { settings } from "../settings.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {Pick<api.Key, "scopes" | "namespaces" | "handlers" | "expires">} Grant */
+
 const EVERY_MS = 5_000;
-/** @type {[name: string, what: string][]} */
+/** @type {[name: api.Key["scopes"][number], what: string][]} */
 const SCOPES = [
   ["read", "jobs, schedules, flows, queues"],
   ["write", "submit, cancel, retry; schedules, flows"],
@@ -71,8 +75,13 @@ export function keysPage(page) {
   page.every(EVERY_MS, load);
 }
 
+/**
+ * @param {api.Key} key
+ * @param {{keys: readonly api.Key[], load: () => unknown}} options
+ */
 function row(key, { keys, load }) {
   const { name, source, scopes, namespaces, expires, lastUsedAt } = key;
+  /** @param {readonly string[]} texts */
   const tags = (texts) => texts.map((text) => el("span", { class: "tag" }, text));
   const changes = [
     button("Change…", () => change(key, load), { "aria-label": `Change ${name}` }),
@@ -98,6 +107,7 @@ function row(key, { keys, load }) {
   };
 }
 
+/** @param {api.Key} key */
 function limits({ rate, handlers, queue, waitingMax }) {
   const told = [
     rate === null ? null : `${count(rate.requests)} requests per ${span(rate.per)}`,
@@ -108,9 +118,14 @@ function limits({ rate, handlers, queue, waitingMax }) {
   return told.length === 0 ? el("span", { class: "muted" }, "none") : told.join("; ");
 }
 
-/** The form's part that says what a key may do. */
+/**
+ * The form's part that says what a key may do.
+ * @param {Grant} grant
+ */
 function grantFields({ scopes, namespaces, handlers, expires }) {
+  /** @param {readonly string[] | null} list */
   const listed = (list) => (list ?? []).join(", ");
+  /** @param {typeof SCOPES[number]} scope */
   const box = ([name, what]) =>
     el(
       "label",
@@ -140,9 +155,15 @@ async function isOpen() {
   return (await settings())?.key.name === "anyone";
 }
 
-/** What the form says, in the terms of the API. */
+/**
+ * What the form says, in the terms of the API.
+ * @param {Record<string, string>} values
+ * @returns {Grant}
+ */
 function grantOf(values) {
+  /** @param {string} text */
   const names = (text) => text.split(/[\s,]+/).filter((name) => name !== "");
+  /** @param {string} text */
   const listed = (text) => names(text).length === 0 ? null : names(text);
   return {
     scopes: SCOPES.map(([name]) => name).filter((name) => values[name] !== undefined),
@@ -152,8 +173,10 @@ function grantOf(values) {
   };
 }
 
+/** @param {() => unknown} load */
 async function create(load) {
   const isFirst = await isOpen();
+  /** @type {Grant["scopes"]} */
   const scopes = isFirst ? ["read", "write", "admin"] : ["read", "write"];
   const nothing = { namespaces: null, handlers: null, expires: null };
   const values = await ask(isFirst ? "The first key" : "New key", {
@@ -182,7 +205,11 @@ async function create(load) {
   await load();
 }
 
-/** Only what was changed is sent. */
+/**
+ * Only what was changed is sent.
+ * @param {api.Key} key
+ * @param {() => unknown} load
+ */
 async function change(key, load) {
   const { name } = key;
   const values = await ask(`Change ${name}`, {
@@ -192,13 +219,20 @@ async function change(key, load) {
   });
   if (values === null) return;
   const changed = Object.entries(grantOf(values))
-    .filter(([field, value]) => JSON.stringify(value) !== JSON.stringify(key[field]));
+    .filter(([field, value]) =>
+      JSON.stringify(value) !== JSON.stringify(key[/** @type {keyof Grant} */ (field)])
+    );
   if (changed.length === 0) return;
   const body = Object.fromEntries(changed);
   await act(() => call("PUT", `/key/${part(name)}`, { body }), `${name} is changed`, load);
 }
 
+/**
+ * @param {api.Key} key
+ * @param {{keys: readonly api.Key[], load: () => unknown}} options
+ */
 async function revoke({ name }, { keys, load }) {
+  /** @param {api.Key} key */
   const isAdmin = ({ scopes, namespaces }) => scopes.includes("admin") && namespaces === null;
   const others = keys.filter((one) => one.name !== name && isAdmin(one));
   const isOwn = (await settings())?.key.name === name;

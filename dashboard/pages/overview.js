@@ -17,6 +17,7 @@ import {
   failure,
   link,
   loading,
+  mustFind,
   refresh,
   show,
   table,
@@ -26,6 +27,10 @@ import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
 import { failuresNote } from "./failures.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+
+/** @type {api.JobStateName[]} */
 const STATES = ["running", "pending", "scheduled", "retrying", "completed", "failed", "cancelled"];
 const DRAW_MS = 1_000;
 const COUNTS_MS = 2_000;
@@ -69,11 +74,15 @@ export function overviewPage(page) {
   page.every(FAILED_MS, () => showFiring(page, firing));
 }
 
-/** The charts of the chosen range, and its busiest handlers. Live charts are of all queues. */
+/**
+ * The charts of the chosen range, and its busiest handlers. Live charts are of all queues.
+ * @param {Page} page
+ */
 function pastOf(page) {
   const { queue } = page.query;
   const [charts, handlers] = [el("div", {}, loading(12)), el("div", {})];
   const [stored, live] = [historyCharts(), liveCharts()];
+  /** @param {api.JobHistory} history @param {import("../history/range.js").Range} range */
   const draw = (history, range) => {
     const chosen = range === "live" ? live : stored;
     chosen.draw(history);
@@ -85,17 +94,31 @@ function pastOf(page) {
     refresh(handlers, busiest.length > 0 && card(title, { aside }, rows));
   };
   page.every(DRAW_MS, () => live.node.isConnected && live.draw());
-  const options = { query: { by: "name", queue }, live: queue === undefined, draw };
-  return { charts, handlers, ...followHistory(page, options) };
+  const followed = followHistory(page, {
+    query: { by: "name", queue },
+    live: queue === undefined,
+    draw,
+  });
+  return { charts, handlers, ...followed };
 }
 
-/** The address of another page, narrowed to the same queue as this one. */
+/**
+ * The address of another page, narrowed to the same queue as this one.
+ * @param {Page} page
+ * @param {string} path
+ * @param {Record<string, string>} [filter]
+ */
 function inQueue(page, path, filter = {}) {
   const { queue } = page.query;
   const search = new URLSearchParams({ ...filter, ...(queue !== undefined && { queue }) });
   return search.size === 0 ? path : `${path}?${search}`;
 }
 
+/**
+ * @param {Page} page
+ * @param {HTMLElement} problem
+ * @param {() => Promise<unknown>} work
+ */
 async function guarded(page, problem, work) {
   try {
     await work();
@@ -105,14 +128,19 @@ async function guarded(page, problem, work) {
   }
 }
 
+/**
+ * @param {Page} page
+ * @param {HTMLElement} tiles
+ */
 async function showCounts(page, tiles) {
   const { states } = await get("/jobs/counts", { queue: page.query.queue }, page.signal);
   if (tiles.childElementCount > 0) {
     STATES.forEach((state, at) => {
-      tiles.children[at].firstChild.textContent = count(states[state]);
+      mustFind("b", tiles.children[at]).textContent = count(states[state]);
     });
     return;
   }
+  /** @param {api.JobStateName} state */
   const tile = (state) => {
     const name = el("span", {}, el("i", { class: state }), state);
     return link(inQueue(page, "/jobs", { state }), [el("b", {}, count(states[state])), name], {
@@ -122,7 +150,11 @@ async function showCounts(page, tiles) {
   show(tiles, STATES.map(tile));
 }
 
-/** What is wrong now, where the key may know. */
+/**
+ * What is wrong now, where the key may know.
+ * @param {Page} page
+ * @param {HTMLElement} node
+ */
 async function showFiring(page, node) {
   const { alerts } = await get("/alerts", { status: "firing", limit: 3 }, page.signal)
     .catch(() => ({ alerts: [] }));
@@ -140,6 +172,10 @@ async function showFiring(page, node) {
   show(node, el("div", { class: "note bad row" }, el("div", {}, lines), all));
 }
 
+/**
+ * @param {Page} page
+ * @param {HTMLElement} node
+ */
 async function showFailed(page, node) {
   const { queue } = page.query;
   const { jobs } = await get("/jobs", { state: "failed", queue, limit: 5 }, page.signal);

@@ -24,6 +24,8 @@ import { pauseAllButton, pauseNotes } from "../parts/queue_pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { queueActivity } from "../history/queue_activity.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const EVERY_MS = 3_000;
 const NO_JOBS = { running: 0, pending: 0, retrying: 0, scheduled: 0, failed: 0 };
 const COLUMNS = [
@@ -43,12 +45,13 @@ const COLUMNS = [
 /** @param {import("../app.js").Page} page */
 export function queuesPage(page) {
   const list = el("div", { class: "stack" }, loading());
+  /** @type {string[]} */
   let names = [];
   const activity = queueActivity(page, () => load());
   const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
   show(page.view, page.head("Queues", [pauseAllButton(() => load()), add]), list);
-  /** @type {any} the latest answers */
+  /** @type {api.Queues & {counts: api.JobCounts}} the latest answers */
   let shown;
   const draw = () => {
     const { queues, paused, counts } = shown;
@@ -72,9 +75,10 @@ export function queuesPage(page) {
   };
   const load = async () => {
     try {
-      const [{ queues, paused }, counts] = await Promise.all(
-        ["/queues", "/jobs/counts"].map((path) => get(path, {}, page.signal)),
-      );
+      const [{ queues, paused }, counts] = await Promise.all([
+        get("/queues", {}, page.signal),
+        get("/jobs/counts", {}, page.signal),
+      ]);
       names = queues.map(({ name }) => name);
       shown = { queues, paused, counts };
       draw();
@@ -87,7 +91,12 @@ export function queuesPage(page) {
   page.live(EVERY_MS, load);
 }
 
+/**
+ * @param {string} name
+ * @param {{states: typeof NO_JOBS, settings: api.Queue, activity: (queue: string) => HTMLElement, tenants: Tenants, load: () => unknown}} options
+ */
 function row(name, { states, settings, activity, tenants, load }) {
+  /** @param {api.JobStateName} state @param {number} value */
   const at = (state, value) => link(`/jobs?queue=${part(name)}&state=${state}`, count(value));
   return {
     key: name,
@@ -105,7 +114,10 @@ function row(name, { states, settings, activity, tenants, load }) {
   };
 }
 
-/** What is in use of each limit. */
+/**
+ * What is in use of each limit.
+ * @param {api.Queue} settings
+ */
 function limits(settings) {
   const { concurrency, rate, perKey, inUse } = settings;
   const none = () => el("span", { class: "muted" }, "no limit");
@@ -120,6 +132,11 @@ function limits(settings) {
   ];
 }
 
+/**
+ * @param {number} used
+ * @param {number} limit
+ * @param {string} [more]
+ */
 function use(used, limit, more = "") {
   const bar = el("i", {});
   bar.style.width = `${Math.min(100, used / limit * 100)}%`;
@@ -127,8 +144,14 @@ function use(used, limit, more = "") {
   return el("div", { class: "use" }, `${count(used)} of ${count(limit)}${more}`, meter);
 }
 
+/**
+ * @param {api.Queue} settings
+ * @param {Tenants} tenants
+ * @param {() => unknown} load
+ */
 function changes(settings, tenants, load) {
   const { name, paused } = settings;
+  /** @param {api.QueueUpdate} body @param {string} said */
   const put = (body, said) => act(() => call("PUT", `/queue/${part(name)}`, { body }), said, load);
   const pause = async () => {
     const agreed = await ask(`Pause ${name}?`, {

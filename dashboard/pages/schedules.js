@@ -30,6 +30,10 @@ import {
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 import { code } from "../browse/code.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+/** @import { Child } from "../parts/dom.js" */
+
 const LIMIT = 50;
 const EVERY_MS = 5_000;
 const NEXT = 10;
@@ -42,10 +46,12 @@ const OVERLAPS = {
   allow: "run beside it",
   "cancel-previous": "cancel it",
 };
+/** @type {Partial<Record<api.Schedule["dst"]["gap"], string>>} */
 const GAPS = {
   "run-after": "a skipped time runs after the jump",
   skip: "a skipped time doesn't run",
 };
+/** @type {Partial<Record<api.Schedule["dst"]["overlap"], string>>} */
 const REPEATS = {
   first: "a repeated time runs the first time",
   last: "a repeated time runs the second time",
@@ -103,11 +109,16 @@ export function schedulesPage(page) {
   page.live(EVERY_MS, () => document.querySelector("tr.at") === null ? load() : undefined);
 }
 
-/** A search finds few in each request: it reads on. */
+/**
+ * A search finds few in each request: it reads on.
+ * @param {Page} page
+ */
 async function search({ query, signal }) {
   const schedules = [];
-  let { cursor } = query;
+  /** @type {string | null} */
+  let cursor = query.cursor;
   for (let reads = 0; reads < READS_MAX && cursor !== null && schedules.length < LIMIT; reads++) {
+    /** @type {api.SchedulePage} */
     const found = await get("/schedules", { ...query, cursor, limit: LIMIT }, signal);
     schedules.push(...found.schedules);
     cursor = found.cursor;
@@ -115,7 +126,10 @@ async function search({ query, signal }) {
   return { schedules, cursor };
 }
 
-/** How its last run went, as a link to it. */
+/**
+ * How its last run went, as a link to it.
+ * @param {api.Schedule} schedule
+ */
 function lastRun({ last }) {
   if (last === null) return el("span", { class: "muted" }, "none yet");
   const when = el("small", { class: "muted" }, " ", moment(last.nominalAt));
@@ -123,12 +137,22 @@ function lastRun({ last }) {
   return [madeLink(last, badge(last.state)), when];
 }
 
+/**
+ * @param {api.Schedule} schedule
+ * @param {() => unknown} load
+ * @param {string} [kind]
+ */
 function triggerButton({ id }, load, kind = "") {
   const trigger = () => post(`/schedule/${part(id)}/trigger`);
+  /** @param {api.ScheduleTriggered} answer */
   const made = ({ jobId, flowId }) => `Made ${flowId ?? jobId}`;
   return button("Trigger now", () => act(trigger, made, load), { kind, needs: "write" });
 }
 
+/**
+ * @param {api.Schedule[]} schedules
+ * @param {() => unknown} load
+ */
 function schedulesTable(schedules, load) {
   const columns = [
     { label: "Schedule", kind: "lead" },
@@ -167,9 +191,10 @@ function schedulesTable(schedules, load) {
   );
 }
 
+/** @param {Page} page */
 export function schedulePage(page) {
   const [id] = page.params;
-  const path = `/schedule/${part(id)}`;
+  const path = /** @type {const} */ (`/schedule/${part(id)}`);
   let drawn = "";
   const load = async () => {
     try {
@@ -192,9 +217,13 @@ export function schedulePage(page) {
   page.live(EVERY_MS, load);
 }
 
+/**
+ * @param {Page} page
+ * @param {api.ScheduleNext & Pick<api.ScheduleOccurrences, "occurrences"> & {schedule: api.Schedule, runs: readonly api.Job[], load: () => unknown}} options
+ */
 function draw(page, { schedule, next, runs, occurrences, load }) {
   const head = page.head(schedule.id, switches(schedule, load));
-  head.firstChild.after(badge(schedule.state));
+  head.children[0].after(badge(schedule.state));
   head.prepend(crumb("/schedules", "Schedules"));
   const jobs = link(`/jobs?scheduleId=${part(schedule.id)}`, "Its jobs");
   const { error } =
@@ -216,7 +245,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
         card("Next fires", { aside: el("span", {}, schedule.timezone) }, firesList(next)),
         schedule.job
           ? card("Last runs", {}, runsTable(runs, schedule))
-          : card("Graph", {}, planGraph(schedule.flow)),
+          : card("Graph", {}, planGraph(schedule.flow ?? {})),
       ),
       card("Ledger: what happened at each time", {}, ledgerTable(occurrences, schedule)),
       schedule.job
@@ -226,16 +255,22 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
   );
 }
 
-/** Why it is paused, in a sentence. */
+/**
+ * Why it is paused, in a sentence.
+ * @param {string} note
+ */
 function pauseText(note) {
   return note.startsWith("paused ") ? `P${note.slice(1)}` : `Paused: ${note}`;
 }
 
+/** @param {api.Schedule} schedule */
 function details(schedule) {
   const { job, misfire, dst, exclude, alertAfterFailures, pauseAfterFailures, timezone } = schedule;
+  /** @param {number | undefined} limit */
   const inRow = (limit) =>
-    limit && `${many(limit, "failure")} in a row; ${count(schedule.failures)} so far`;
+    limit && `${many(limit, "failure")} in a row; ${count(schedule.failures ?? 0)} so far`;
   // A time that the clocks skip has no zone.
+  /** @param {string | undefined} at */
   const bound = (at) => at && (at.endsWith("Z") ? fullMoment(at, timezone) : at.replace("T", " "));
   return facts([
     ["Last run", lastRun(schedule)],
@@ -266,17 +301,23 @@ function details(schedule) {
   ]);
 }
 
+/** @param {api.Schedule["misfire"]} misfire */
 function missedText({ policy, max, window }) {
   const text = { "fire-once": "run once", skip: "skip", "catch-up": `run each, at most ${max}` };
   const within = window && policy !== "skip" ? `, if missed by up to ${span(window)}` : "";
   return text[policy] + within;
 }
 
+/** @param {api.Schedule["dst"]} dst */
 function clockChangesText({ gap, overlap }) {
   const texts = [GAPS[gap], REPEATS[overlap]].filter(Boolean);
   return texts.length === 0 ? "automatic" : texts.join("; ");
 }
 
+/**
+ * @param {readonly api.Job[]} jobs
+ * @param {api.Schedule} schedule
+ */
 function runsTable(jobs, { timezone }) {
   if (jobs.length === 0) {
     return empty("No runs yet", "Runs are listed until their jobs are deleted.");
@@ -285,6 +326,7 @@ function runsTable(jobs, { timezone }) {
     label: "Took",
     kind: "num",
   }];
+  /** @param {api.Job} job */
   const row = ({ id, runAt, state, startedAt, finishedAt, sla }) => {
     const href = `/jobs/${part(id)}`;
     const took = startedAt && finishedAt && span(Date.parse(finishedAt) - Date.parse(startedAt));
@@ -298,6 +340,10 @@ function runsTable(jobs, { timezone }) {
   return table("Last runs", columns, jobs.map(row));
 }
 
+/**
+ * @param {api.ScheduleOccurrences["occurrences"]} occurrences
+ * @param {api.Schedule} schedule
+ */
 function ledgerTable(occurrences, { timezone }) {
   if (occurrences.length === 0) return empty("No entries yet");
   const columns = [{ label: "Time" }, { label: "Decision" }, { label: "Due" }, { label: "Job" }, {
@@ -318,14 +364,22 @@ function ledgerTable(occurrences, { timezone }) {
   );
 }
 
-/** The job or the flow that came of a time. */
+/**
+ * The job or the flow that came of a time.
+ * @param {api.ScheduleTriggered} made
+ * @param {Child} [label]
+ */
 function madeLink({ jobId, flowId }, label = flowId ?? jobId) {
   if (flowId !== undefined) return link(`/flows/${part(flowId)}`, label);
   return jobId === null ? "–" : link(`/jobs/${part(jobId)}`, label);
 }
 
+/**
+ * @param {api.Schedule} schedule
+ * @param {() => unknown} load
+ */
 function switches(schedule, load) {
-  const path = `/schedule/${part(schedule.id)}`;
+  const path = /** @type {const} */ (`/schedule/${part(schedule.id)}`);
   const pause = async () => {
     const values = await ask("Pause this schedule?", {
       text: "Times that come meanwhile are not made up for.",
@@ -362,6 +416,10 @@ function switches(schedule, load) {
   ];
 }
 
+/**
+ * @param {`/schedule/${api.Placeholder}`} path
+ * @param {() => unknown} load
+ */
 async function backfill(path, load) {
   const values = await ask("Backfill", {
     text: "Creates the missing jobs for past times in this range, in your local time.",
@@ -378,7 +436,10 @@ async function backfill(path, load) {
     async () => {
       const to = new Date(values.to).toISOString();
       let made = 0;
-      for (let from = new Date(values.from).toISOString(); from !== null;) {
+      /** @type {string | null} */
+      let from = new Date(values.from).toISOString();
+      while (from !== null) {
+        /** @type {api.ScheduleBackfilled} */
         const answer = await post(`${path}/backfill`, { from, to });
         made += answer.jobIds.length;
         from = answer.next;

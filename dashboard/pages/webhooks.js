@@ -32,8 +32,12 @@ import {
 } from "../parts/dom.js";
 import { count, moment } from "../parts/format.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const EVERY_MS = 3_000;
+/** @type {api.JobStateName[]} */
 const STATES = ["completed", "failed", "cancelled", "retrying", "running", "pending", "scheduled"];
+/** @type {(keyof api.Webhook & keyof api.WebhookSettings)[]} */
 const SETTINGS = ["url", "description", "states", "queues", "names", "tags", "progress", "batch"];
 
 /** @param {import("../app.js").Page} page */
@@ -63,6 +67,10 @@ export function webhooksPage(page) {
   page.every(EVERY_MS, load);
 }
 
+/**
+ * @param {api.Webhook} webhook
+ * @param {() => unknown} load
+ */
 function webhookCard(webhook, load) {
   const { id, url, description, status, why, lastError } = webhook;
   return card(
@@ -99,11 +107,17 @@ function webhookCard(webhook, load) {
   );
 }
 
+/**
+ * @param {api.Webhook} webhook
+ * @param {() => unknown} load
+ */
 function commands(webhook, load) {
   const { id, status } = webhook;
-  const path = `/webhook/${part(id)}`;
+  const path = /** @type {const} */ (`/webhook/${part(id)}`);
+  /** @param {string} label @param {() => unknown} work @param {string} [kind] */
   const command = (label, work, kind = "") =>
     button(label, work, { kind, "aria-label": `${label.replace("…", "")} ${id}` });
+  /** @type {(said: string) => (answer: api.Webhook | null) => unknown} */
   const done = (said) => (answer) => answer && (toast(said), load());
   const test = async () => {
     const { delivered, error } = await post(`${path}/test`);
@@ -144,6 +158,7 @@ function commands(webhook, load) {
   ];
 }
 
+/** @param {string} secretHint */
 function settingFields(secretHint) {
   const patterns = { placeholder: "All", hint: "Such as mail, billing*" };
   return [

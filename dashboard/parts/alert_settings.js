@@ -8,6 +8,9 @@ import { ask } from "./dialogs.js";
 import { act, button, card, el, empty, table } from "./dom.js";
 import { moment, span } from "./format.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Attributes } from "./dom.js" */
+
 const ACTIONS = { label: "Actions", kind: "bare full acts" };
 const NAME = { label: "Name", kind: "lead wrap" };
 const CHANNEL_COLUMNS = [NAME, { label: "Type" }, { label: "Sends to", kind: "wrap full" }, {
@@ -27,11 +30,17 @@ const RULE_COLUMNS = [
  */
 export function settingsCards(settings, load) {
   const { channels, rules } = settings;
-  const edit = (what, one) => async () =>
-    await (what === "rule" ? editRule(settings, one) : editChannel(settings, one, load)) && load();
+  /** @param {"rule" | "channel"} what @param {string} [name] */
+  const edit = (what, name) => async () => {
+    const saved = what === "rule"
+      ? editRule(settings, rules.find((one) => one.name === name))
+      : editChannel(settings, channels.find((one) => one.name === name), load);
+    return await saved && load();
+  };
+  /** @param {"rule" | "channel"} what @param {api.AlertRule | api.AlertChannel} one */
   const changes = (what, one) =>
     one.source === "api" && [
-      button("Edit…", edit(what, one), {
+      button("Edit…", edit(what, one.name), {
         needs: "admin",
         "aria-label": `Edit the ${what} ${one.name}`,
       }),
@@ -57,6 +66,7 @@ export function settingsCards(settings, load) {
       ],
     ],
   }));
+  /** @param {string} name */
   const isThere = (name) => channels.some((one) => one.name === name);
   const ruleRows = rules.map((one) => ({
     cells: [
@@ -67,6 +77,7 @@ export function settingsCards(settings, load) {
       changes("rule", one),
     ],
   }));
+  /** @param {"rule" | "channel"} what @param {Attributes} more */
   const add = (what, more) => ({
     aside: button(`New ${what}…`, edit(what), { needs: "admin", ...more }),
   });
@@ -88,22 +99,28 @@ export function settingsCards(settings, load) {
   ];
 }
 
-/** It stays until a later delivery succeeds. */
+/**
+ * It stays until a later delivery succeeds.
+ * @param {api.AlertChannel} channel
+ */
 function deliveryError({ lastError }) {
   if (!lastError) return null;
   const { at, message } = lastError;
   return el("p", { class: "note bad" }, "Last delivery failed (", moment(at), "): ", message);
 }
 
+/** @param {string} text */
 function muted(text) {
   return el("span", { class: "muted" }, text);
 }
 
+/** @param {api.AlertRule | api.AlertChannel} setting */
 function nameOf({ name, source }) {
   const title = "It is in the node's configuration file, and is changed there.";
   return [name, " ", source === "file" && el("span", { class: "tag", title }, "from the file")];
 }
 
+/** @param {api.AlertRule} rule */
 function conditionsOf({ on, match, silence, threshold: { count, window, depth, age, rate } }) {
   const backlog = on.includes("queue.backlog");
   return [
@@ -116,6 +133,11 @@ function conditionsOf({ on, match, silence, threshold: { count, window, depth, a
   ].filter(Boolean).join(" · ");
 }
 
+/**
+ * @param {"rule" | "channel"} what
+ * @param {string} name
+ * @param {() => unknown} load
+ */
 async function remove(what, name, load) {
   const text = what === "rule"
     ? "Its open incidents are closed."

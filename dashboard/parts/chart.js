@@ -12,7 +12,10 @@ const HEIGHT = 148;
 const TICKS = [1, 0.5, 0];
 /** The height of the smallest bar: one failure among a million jobs is still seen. */
 const BAR_MIN = 1.5;
-/** How many points a key moves the cursor. */
+/**
+ * How many points a key moves the cursor.
+ * @type {Record<string, number>}
+ */
 const MOVES = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };
 
 /**
@@ -75,7 +78,7 @@ export function chart(title, series, { format = short, top = roundTop, bars = fa
 
 /**
  * Stacked bars as small as a word, beside the numbers that they are made of.
- * @param {Record<string, number[]>} rows by the class of their colour
+ * @param {Record<string, readonly number[]>} rows by the class of their colour
  */
 export function sparkline(rows) {
   const shapes = barShapes(Object.values(rows), Math.max(1, ...sumsOf(Object.values(rows))));
@@ -100,26 +103,42 @@ export function roundSpan(ms) {
   return roundTop(Math.max(10, ms) / unit) * unit;
 }
 
-/** The next round number whose half is whole. */
+/**
+ * The next round number whose half is whole.
+ * @param {number} value
+ */
 function roundTop(value) {
   const power = 10 ** Math.floor(Math.log10(Math.max(1, value)));
   const tops = [1, 1.2, 1.6, 2, 3, 4, 6, 8, 10].map((step) => step * power);
   return tops.find((top) => top >= value && top % 2 === 0) ?? value;
 }
 
+/**
+ * @param {Series[]} series
+ * @param {string[]} texts
+ */
 function legend(series, texts) {
   return series.map(({ name, kind }, at) =>
     el("span", { class: "key" }, el("i", { class: kind }), name, " ", el("b", {}, texts[at]))
   );
 }
 
+/**
+ * @param {string} text
+ * @param {"top" | "left"} side
+ * @param {number} part
+ */
 function placed(text, side, part) {
   const node = el("span", {}, text);
   node.style[side] = `${part * 100}%`;
   return node;
 }
 
-/** A line at the point that is asked about, with its time and values. */
+/**
+ * A line at the point that is asked about, with its time and values.
+ * @param {SVGSVGElement} drawing
+ * @param {{series: Series[], format: (value: number) => string}} options
+ */
 function cursorOn(drawing, { series, format }) {
   const tip = el("div", { class: "tip", role: "status" });
   const node = el("div", { class: "cursor" }, tip);
@@ -127,13 +146,16 @@ function cursorOn(drawing, { series, format }) {
   let data;
   /** @type {number | null} */
   let point = null;
+  /** @param {number | null} to */
   const moveTo = (to) => {
     const points = data.rows[0].length;
     const at = point = to === null ? null : Math.max(0, Math.min(points - 1, to));
     if (at === null) return show(tip);
     node.style.left = `${(at + 0.5) / points * 100}%`;
     tip.style.translate = `${-at / points * 100}% 0`;
-    const values = data.rows.map((row) => row[at] === null ? "–" : format(row[at]));
+    const values = data.rows.map((row) => row[at]).map((value) =>
+      value === null ? "–" : format(value)
+    );
     show(tip, el("b", {}, data.axis.nameOf(at)), legend(series, values));
   };
   drawing.addEventListener("pointermove", ({ clientX }) => {
@@ -147,6 +169,7 @@ function cursorOn(drawing, { series, format }) {
     moveTo((point ?? data.rows[0].length) + MOVES[event.key]);
   });
   for (const gone of ["pointerleave", "blur"]) drawing.addEventListener(gone, () => moveTo(null));
+  /** @param {ChartData} next */
   const update = (next) => {
     data = next;
     moveTo(point);
@@ -154,17 +177,24 @@ function cursorOn(drawing, { series, format }) {
   return { node, update };
 }
 
+/** @param {number} part */
 function yOf(part) {
   return HEIGHT - 2 - part * (HEIGHT - 6);
 }
 
+/** @param {(readonly (number | null)[])[]} rows */
 function sumsOf(rows) {
-  return rows[0].map((_, at) => rows.reduce((sum, row) => sum + row[at], 0));
+  return rows[0].map((_, at) => rows.reduce((sum, row) => sum + (row[at] ?? 0), 0));
 }
 
+/**
+ * @param {(readonly (number | null)[])[]} rows
+ * @param {number} peak
+ */
 function barShapes(rows, peak) {
   const step = WIDTH / rows[0].length;
   const tops = rows[0].map(() => yOf(0));
+  /** @param {number | null} value @param {number} at */
   const bar = (value, at) => {
     if (!value) return "";
     const height = Math.max(BAR_MIN, yOf(0) - yOf(value / peak));
@@ -174,7 +204,11 @@ function barShapes(rows, peak) {
   return rows.map((row) => ({ area: row.map(bar).join(""), line: "" }));
 }
 
-/** One line and the area under it; a gap begins a new stretch, and a stretch of one moment is a dash. */
+/**
+ * One line and the area under it; a gap begins a new stretch, and a stretch of one moment is a dash.
+ * @param {(number | null)[]} row
+ * @param {number} peak
+ */
 function lineShape(row, peak) {
   const step = WIDTH / row.length;
   const shape = { area: "", line: "" };

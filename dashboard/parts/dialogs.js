@@ -14,6 +14,7 @@ import { button, el, field } from "./dom.js";
  */
 export function modal(title, ...children) {
   const attributes = { class: "dialog", "aria-label": title, onclose: () => dialog.remove() };
+  /** @type {HTMLDialogElement} */
   const dialog = el("dialog", attributes, el("h2", {}, title), children);
   document.body.append(dialog);
   dialog.showModal();
@@ -26,14 +27,16 @@ export function modal(title, ...children) {
  * @param {string} title
  * @param {{text?: string, fields?: (Element | {label: string} & Attributes)[], confirm?: string, kind?: string,
  *   cancel?: string | null}} [options]
- * @returns {Promise<any>}
+ * @returns {Promise<Record<string, string> | null>}
  */
 export function ask(
   title,
   { text = "", fields = [], confirm = "OK", kind = "primary", cancel = "Cancel" } = {},
 ) {
+  /** @type {PromiseWithResolvers<Record<string, string> | null>} */
   const { promise, resolve } = Promise.withResolvers();
   const dialog = el("dialog", { class: "dialog", "aria-labelledby": "dialog-title" });
+  /** @param {Record<string, string> | null} value */
   const leave = (value) => {
     dialog.close();
     dialog.remove();
@@ -45,7 +48,7 @@ export function ask(
     {
       onsubmit: (event) => {
         event.preventDefault();
-        leave(Object.fromEntries(new FormData(form)));
+        leave(/** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form))));
       },
     },
     el("h2", { id: "dialog-title" }, title),

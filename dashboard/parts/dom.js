@@ -5,12 +5,24 @@
 
 /**
  * What an element may hold; lists may nest, null and false are left out.
- * @typedef {Node | string | number | null | undefined | false | any[]} Child
+ * @typedef {Node | string | number | null | undefined | false | readonly Child[]} Child
  */
 
 /**
  * Attributes; `on…` are listeners, null and false are left out.
- * @typedef {Record<string, any>} Attributes
+ * @typedef {{[Name in keyof HTMLElementEventMap as `on${Name}`]?:
+ *   (event: HTMLElementEventMap[Name] & FieldEvent) => unknown} & Record<string, unknown>} Attributes
+ */
+
+/**
+ * The event of a form's control; only their listeners read `target`.
+ * @typedef {{target: HTMLInputElement}} FieldEvent
+ */
+
+/**
+ * The element that a selector finds; its kind is known if the selector is a tag's name.
+ * @template {string} Selector
+ * @typedef {Selector extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Selector] : HTMLElement} Found
  */
 
 /**
@@ -28,10 +40,11 @@ const SVG = "http://www.w3.org/2000/svg";
 
 /**
  * An element.
- * @param {string} tag
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
  * @param {Attributes} [attributes]
  * @param {...Child} children
- * @returns {any} typed by its use: a tag's name says more to people than to checkers
+ * @returns {HTMLElementTagNameMap[Tag]}
  */
 export function el(tag, attributes = {}, ...children) {
   return fill(document.createElement(tag), attributes, children);
@@ -39,38 +52,76 @@ export function el(tag, attributes = {}, ...children) {
 
 /**
  * The same within an SVG.
- * @param {string} tag
+ * @template {keyof SVGElementTagNameMap} Tag
+ * @param {Tag} tag
  * @param {Attributes} [attributes]
  * @param {...Child} children
- * @returns {any}
+ * @returns {SVGElementTagNameMap[Tag]}
  */
 export function svg(tag, attributes = {}, ...children) {
   return fill(document.createElementNS(SVG, tag), attributes, children);
 }
 
+/**
+ * @template {Element} Filled
+ * @param {Filled} node
+ * @param {Attributes} attributes
+ * @param {Child[]} children
+ */
 function fill(node, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === null || value === undefined || value === false) continue;
-    if (name.startsWith("on")) node.addEventListener(name.slice(2), value);
-    else if (name === "value") node.value = value;
+    if (name.startsWith("on")) {
+      node.addEventListener(name.slice(2), /** @type {EventListener} */ (value));
+    } else if (name === "value") Object.assign(node, { value });
     else node.setAttribute(name, value === true ? "" : String(value));
   }
   node.append(...flat(children));
   return node;
 }
 
+/**
+ * @param {readonly Child[]} children
+ * @returns {(Node | string)[]}
+ */
 function flat(children) {
-  return children.flat(Infinity).filter((one) => one !== null && one !== undefined && one !== false)
-    .map((one) => one instanceof Node ? one : String(one));
+  return children.flatMap((one) => {
+    if (one === null || one === undefined || one === false) return [];
+    if (Array.isArray(one)) return flat(one);
+    return one instanceof Node ? one : String(one);
+  });
 }
 
 /**
- * The first element of the document that is meant; null when there is none.
+ * The first element that matches; null when there is none.
  * @param {string} selector
- * @returns {any}
+ * @param {ParentNode} [root]
+ * @returns {HTMLElement | null}
  */
-export function find(selector) {
-  return document.querySelector(selector);
+export function find(selector, root = document) {
+  return root.querySelector(selector);
+}
+
+/**
+ * The same for an element that is always there.
+ * @template {string} Selector
+ * @param {Selector} selector
+ * @param {ParentNode} [root]
+ */
+export function mustFind(selector, root = document) {
+  const found = find(selector, root);
+  if (found === null) throw new Error(`The page has no element "${selector}".`);
+  return /** @type {Found<Selector>} */ (found);
+}
+
+/**
+ * All elements that match.
+ * @template {string} Selector
+ * @param {Selector} selector
+ * @param {ParentNode} [root]
+ */
+export function findAll(selector, root = document) {
+  return /** @type {Found<Selector>[]} */ ([...root.querySelectorAll(selector)]);
 }
 
 /**
@@ -155,8 +206,7 @@ export function refresh(node, ...children) {
  * @param {() => unknown} draw
  */
 export function keepingFocus(node, draw) {
-  /** @returns {any[]} */
-  const places = () => [...node.querySelectorAll("a[href], button, [tabindex]")];
+  const places = () => findAll("a[href], button, [tabindex]", node);
   const before = places();
   const at = before.findIndex((one) => one === document.activeElement);
   const marked = node.querySelector("tr.at")?.getAttribute("data-href");
@@ -171,13 +221,14 @@ export function keepingFocus(node, draw) {
 /** Text of the page is selected, which a new drawing would undo. */
 export function isSelecting() {
   const selection = getSelection();
-  return selection?.isCollapsed === false && find("main").contains(selection.anchorNode);
+  return selection?.isCollapsed === false && mustFind("main").contains(selection.anchorNode);
 }
 
 /**
  * Does what was asked for, says how it went, and reads again.
- * @param {() => Promise<unknown>} work
- * @param {string | ((answer: any) => string)} said
+ * @template Answer
+ * @param {() => Promise<Answer>} work
+ * @param {string | ((answer: Answer) => string)} said
  * @param {() => unknown} load
  */
 export async function act(work, said, load) {
@@ -249,7 +300,10 @@ export function table(caption, columns, rows) {
   );
 }
 
-/** What a cell holds as one thing, which stands beside the column's name where it is narrow. */
+/**
+ * What a cell holds as one thing, which stands beside the column's name where it is narrow.
+ * @param {Child} cell
+ */
 function whole(cell) {
   return Array.isArray(cell) ? el("div", {}, cell) : cell;
 }
@@ -343,8 +397,7 @@ export function badge(state, kind = state) {
   return el("span", { class: `badge ${kind}` }, el("i", { "aria-hidden": "true" }), state);
 }
 
-/** @type {any} */
-let toasts = null;
+const toasts = el("div", { class: "toasts", role: "status", "aria-live": "polite" });
 
 /**
  * Says something for some seconds. `kind` is "good" or "bad".
@@ -352,7 +405,6 @@ let toasts = null;
  * @param {string} [kind]
  */
 export function toast(text, kind = "good") {
-  toasts ??= el("div", { class: "toasts", role: "status", "aria-live": "polite" });
   // An open dialog covers all else.
   const top = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body;
   if (top !== document.body) top.addEventListener("close", () => document.body.append(toasts));

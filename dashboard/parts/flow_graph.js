@@ -9,6 +9,15 @@
 import { part } from "../api.js";
 import { el, empty, svg } from "./dom.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {Omit<api.FlowJob, "state"> & {state: api.FlowNodeState | "planned"}} DrawnJob */
+/** @typedef {{from: Place, onFailure: api.FlowPolicy}} Line */
+/**
+ * The box of a job or, without one, where a line passes a layer.
+ * @typedef {{job?: DrawnJob, depth: number, x: number, y: number, height: number, parents: Line[]}} Place
+ */
+
 const BOX = { width: 168, height: 46 };
 const GAP = { x: 64, y: 18 };
 const JOBS_MAX = 300;
@@ -22,7 +31,10 @@ export const WAYS = {
   compensate: "only if that fails",
 };
 
-/** The drawing of `jobs`, as `GET /flow/{id}` tells them. */
+/**
+ * The drawing of `jobs`, as `GET /flow/{id}` tells them.
+ * @param {readonly DrawnJob[]} jobs
+ */
 export function graph(jobs) {
   if (jobs.length > JOBS_MAX) {
     return empty("Too many jobs to draw", "They are all in the list below.");
@@ -58,12 +70,17 @@ export function graph(jobs) {
   );
 }
 
-/** What the kinds of lines mean that are drawn. */
+/**
+ * What the kinds of lines mean that are drawn.
+ * @param {readonly DrawnJob[]} jobs
+ */
 export function legend(jobs) {
   const kinds = new Set(
     jobs.flatMap(({ dependsOn }) => dependsOn.map(({ onFailure }) => onFailure)),
   );
-  const names = Object.keys(WAYS).filter((kind) => kinds.has(kind));
+  const names = /** @type {api.FlowPolicy[]} */ (Object.keys(WAYS)).filter((kind) =>
+    kinds.has(kind)
+  );
   return el(
     "div",
     { class: "keys row" },
@@ -75,38 +92,54 @@ export function legend(jobs) {
   );
 }
 
-/** The places of each layer: of jobs, and, without a job, of lines that pass. Null: there is a circle. */
+/**
+ * The places of each layer: of jobs, and, without a job, of lines that pass. Null: there is a circle.
+ * @param {readonly DrawnJob[]} jobs
+ */
 function layersOf(jobs) {
+  /** @type {Place[][]} */
   const layers = [];
-  const places = new Map();
-  /** Where the line from the job `key` leaves the layer `depth`. */
+  /** @type {Record<string, Place>} */
+  const places = Object.create(null);
+  /**
+   * Where the line from the job `key` leaves the layer `depth`.
+   * @param {number} depth
+   * @param {DrawnJob["dependsOn"][number]} parent
+   * @returns {Line}
+   */
   const lineAt = (depth, { key, onFailure }) => {
-    if (places.get(key).depth === depth) return { from: places.get(key), onFailure };
+    if (places[key].depth === depth) return { from: places[key], onFailure };
     const name = `${key} ${onFailure} ${depth}`;
-    if (!places.has(name)) {
-      places.set(name, { height: LANE, parents: [lineAt(depth - 1, { key, onFailure })] });
-      layers[depth].push(places.get(name));
+    if (!(name in places)) {
+      const parents = [lineAt(depth - 1, { key, onFailure })];
+      places[name] = { depth, x: 0, y: 0, height: LANE, parents };
+      layers[depth].push(places[name]);
     }
-    return { from: places.get(name), onFailure };
+    return { from: places[name], onFailure };
   };
-  for (let left = jobs; left.length > 0; left = left.filter(({ key }) => !places.has(key))) {
+  for (let left = jobs; left.length > 0; left = left.filter(({ key }) => !(key in places))) {
     const depth = layers.length;
-    const layer = left.filter(({ dependsOn }) => dependsOn.every(({ key }) => places.has(key)))
+    const layer = left.filter(({ dependsOn }) => dependsOn.every(({ key }) => key in places))
       .map((job) => {
         const parents = job.dependsOn.map((parent) => lineAt(depth - 1, parent));
-        return { job, depth, height: BOX.height, parents };
+        return { job, depth, x: 0, y: 0, height: BOX.height, parents };
       });
     if (layer.length === 0) return null;
-    for (const place of layer) places.set(place.job.key, place);
+    for (const place of layer) places[place.job.key] = place;
     layers.push(layer);
   }
   return layers;
 }
 
-/** Gives every place its `x` and `y`; returns the size of all. */
+/**
+ * Gives every place its `x` and `y`; returns the size of all.
+ * @param {Place[][]} layers
+ */
 function arrange(layers) {
+  /** @param {Place[]} layer */
   const heightOf = (layer) => layer.reduce((sum, { height }) => sum + height + GAP.y, -GAP.y);
   const tallest = Math.max(...layers.map(heightOf));
+  /** @param {Place} place */
   const middle = ({ parents }) =>
     parents.reduce((sum, { from }) => sum + from.y, 0) / Math.max(1, parents.length);
   layers.forEach((layer, column) => {
@@ -119,6 +152,11 @@ function arrange(layers) {
   return { width: layers.length * (BOX.width + GAP.x) - GAP.x + 8, height: tallest + 8 };
 }
 
+/**
+ * @param {Place} from
+ * @param {Place} to
+ * @param {api.FlowPolicy} onFailure
+ */
 function edge(from, to, onFailure) {
   const [x1, y1] = [from.x + BOX.width, from.y + from.height / 2];
   const [x2, y2] = [to.x - 2, to.y + to.height / 2];
@@ -131,7 +169,12 @@ function edge(from, to, onFailure) {
   });
 }
 
+/**
+ * @param {DrawnJob} job
+ * @param {Place} place
+ */
 function box(job, { x, y }) {
+  /** @param {string} text */
   const cut = (text) => text.length > KEY_CHARS ? `${text.slice(0, KEY_CHARS - 1)}…` : text;
   const kind = job.state === "active" ? "running" : job.state;
   const shapes = [

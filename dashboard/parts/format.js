@@ -4,6 +4,8 @@
  */
 import { el, select } from "./dom.js";
 
+/** @import { FieldEvent } from "./dom.js" */
+
 /** The browser's time zone, in which {@link clock} tells times. */
 export const LOCAL_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -81,6 +83,7 @@ export function relative(iso, now = Date.now()) {
  */
 export function clock(iso) {
   const date = new Date(iso);
+  /** @param {number} value */
   const two = (value) => String(value).padStart(2, "0");
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ` +
     `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
@@ -108,6 +111,10 @@ export function moment(iso) {
   return el("time", { datetime: iso, title: `${clock(iso)} (${iso})` }, momentText(iso));
 }
 
+/**
+ * @param {string} iso
+ * @param {number} [now]
+ */
 function momentText(iso, now = Date.now()) {
   if (times === "utc") return `${new Date(iso).toISOString().slice(0, 19).replace("T", " ")} UTC`;
   return times === "local" ? clock(iso) : relative(iso, now);
@@ -115,6 +122,7 @@ function momentText(iso, now = Date.now()) {
 
 /** The choice of how moments are shown, which this browser keeps. */
 export function timesSelect() {
+  /** @param {FieldEvent} event */
   const onchange = ({ target }) => {
     localStorage.setItem(TIMES, times = target.value);
     refreshMoments();

@@ -10,10 +10,18 @@ import { modal } from "./dialogs.js";
 import { button, el, show, toast } from "./dom.js";
 import { count, many } from "./format.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {"retry" | "dismiss" | "restore" | "cancel" | "purge"} Command */
+/** @typedef {Omit<api.JobAction, "cursor" | "limit" | "all">} Filter */
+
 /** Jobs of one request. */
 const STEP = 500;
 
-/** The commands, and the states of the jobs that take them. */
+/**
+ * The commands, and the states of the jobs that take them.
+ * @type {Record<Command, {verb: string, done: string, states: api.JobStateName[], means: string, kind: string}>}
+ */
 export const COMMANDS = {
   retry: {
     verb: "Retry",
@@ -54,8 +62,8 @@ export const COMMANDS = {
 
 /**
  * Asks, and applies `command` to the jobs of `filters` that take it.
- * @param {string} command
- * @param {{filters: Record<string, any>[], which?: string}} jobs `which` says for people what the filters mean
+ * @param {Command} command
+ * @param {{filters: Filter[], which?: string}} jobs `which` says for people what the filters mean
  * @returns {Promise<boolean>} whether anything was tried
  */
 export async function actOn(command, { filters, which }) {
@@ -73,11 +81,16 @@ export async function actOn(command, { filters, which }) {
   dialog.addEventListener("close", () => resolve(false));
   const parts = filters.flatMap((filter) => byState(filter, states))
     .map((filter) => ({ filter, left: 0 }));
+  /** @type {string | undefined} */
   let at;
   let total = 0;
   try {
-    const counts = (query) =>
-      query.ids ? { total: query.ids.length, cursor: null } : get("/jobs/matches", query);
+    /**
+     * @param {Filter & {cursor?: string}} query
+     * @returns {Promise<{total: number, cursor: string | null, at?: string}>}
+     */
+    const counts = async (query) =>
+      query.ids ? { total: query.ids.length, cursor: null } : await get("/jobs/matches", query);
     for (const part of parts) {
       for await (const answer of pages(part.filter, counts, dialog)) {
         at ??= answer.at;
@@ -107,7 +120,11 @@ export async function actOn(command, { filters, which }) {
   return true;
 }
 
-/** A filter for each state, so that the store passes over all other jobs. */
+/**
+ * A filter for each state, so that the store passes over all other jobs.
+ * @param {Filter} filter
+ * @param {api.JobStateName[]} states
+ */
 function byState(filter, states) {
   if (filter.ids) return [filter];
   return states.filter((state) => (filter.state ?? state) === state).map((state) => ({
@@ -116,7 +133,14 @@ function byState(filter, states) {
   }));
 }
 
+/**
+ * @template {{cursor: string | null}} Answer
+ * @param {Filter} filter
+ * @param {(query: Filter & {cursor?: string}) => Promise<Answer>} ask
+ * @param {HTMLDialogElement} dialog
+ */
 async function* pages(filter, ask, dialog) {
+  /** @type {string | null | undefined} */
   let cursor;
   while (cursor !== null && dialog.open) {
     const answer = await ask({ ...filter, cursor });
@@ -125,11 +149,17 @@ async function* pages(filter, ask, dialog) {
   }
 }
 
-/** Applies the command to the `left` jobs that `filter` had at the time `at`; yields how many each request changed. */
+/**
+ * Applies the command to the `left` jobs that `filter` had at the time `at`; yields how many each request changed.
+ * @param {Command} command
+ * @param {{filter: Filter, left: number, at: string | undefined}} part
+ * @param {HTMLDialogElement} dialog
+ */
 async function* steps(command, { filter, left, at }, dialog) {
   // Without a state, jobs that are over match too, and would use up the limit.
   const bounds = () =>
     filter.ids ? {} : { to: at, limit: filter.state ? Math.min(left, STEP) : STEP };
+  /** @param {api.JobAction} body */
   const ask = (body) => post(`/jobs/${command}`, { ...body, ...bounds() });
   for await (const { done } of pages(filter, ask, dialog)) {
     yield done;
@@ -137,6 +167,10 @@ async function* steps(command, { filter, left, at }, dialog) {
   }
 }
 
+/**
+ * @param {Command} command
+ * @param {{parts: {filter: Filter, left: number}[], total: number, at: string | undefined, status: HTMLElement, dialog: HTMLDialogElement}} options
+ */
 async function apply(command, { parts, total, at, status, dialog }) {
   let [done, trouble] = [0, ""];
   const tell = () =>

@@ -12,8 +12,14 @@ import { ask } from "./dialogs.js";
 import { act, button, editorLink, toast } from "./dom.js";
 import { COMMANDS } from "./job_actions.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @type {api.JobStateName[]} */
 const WAITING = ["scheduled", "pending", "retrying"];
-/** What can be changed, and what an empty field means. */
+/**
+ * What can be changed, and what an empty field means.
+ * @type {Partial<Record<keyof api.Job & keyof api.JobUpdate, unknown>>}
+ */
 const EMPTY = {
   runAt: undefined,
   retry: undefined,
@@ -24,19 +30,27 @@ const EMPTY = {
   concurrencyKey: null,
   tags: [],
 };
+/** @type {api.JobStateName[]} */
 const FINISHED = ["completed", "failed", "cancelled"];
 
 /**
  * The buttons that the job's state allows.
- * @param {any} job
+ * @param {api.Job} job
  * @param {() => unknown} load
  */
 export function jobCommands(job, load) {
-  const path = `/job/${part(job.id)}`;
+  const path = /** @type {const} */ (`/job/${part(job.id)}`);
+  /**
+   * @param {api.JobStateName[]} states
+   * @param {string} label
+   * @param {() => unknown} work
+   * @param {string} [kind]
+   */
   const on = (states, label, work, kind = "primary") =>
     states.includes(job.state) ? button(label, work, { kind, needs: "write" }) : null;
   const command = job.failure?.endsWith("~dismissed") ? "restore" : "dismiss";
   const { verb, done } = COMMANDS[command];
+  /** @param {api.JobActionAnswer} answer */
   const said = (answer) => answer.done === 1 ? done : "It has changed meanwhile";
   return [
     on(
@@ -64,6 +78,10 @@ export function jobCommands(job, load) {
   ];
 }
 
+/**
+ * @param {api.Job} job
+ * @param {() => unknown} load
+ */
 async function cancel({ id, name, state }, load) {
   const agreed = await ask("Cancel this job?", {
     text: `${name} ${id} ${
@@ -75,7 +93,11 @@ async function cancel({ id, name, state }, load) {
   if (agreed !== null) await act(() => call("DELETE", `/job/${part(id)}`), "Cancelled", load);
 }
 
-/** Only what was changed is sent. */
+/**
+ * Only what was changed is sent.
+ * @param {api.Job} job
+ * @param {() => unknown} load
+ */
 async function change(job, load) {
   const changed = await formDialog("Change this job", {
     text: "It is changed if it has not started by then.",
@@ -89,8 +111,10 @@ async function change(job, load) {
     value: job,
     confirm: "Change",
     submit(given) {
-      const changes = Object.entries(EMPTY).map(([name, none]) => [name, given[name] ?? none])
-        .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(job[name]));
+      const changes = /** @type {(keyof typeof EMPTY)[]} */ (Object.keys(EMPTY)).flatMap((name) => {
+        const value = given[name] ?? EMPTY[name];
+        return JSON.stringify(value) === JSON.stringify(job[name]) ? [] : [[name, value]];
+      });
       return call("PATCH", `/job/${part(job.id)}`, { body: Object.fromEntries(changes) });
     },
   });
@@ -99,6 +123,10 @@ async function change(job, load) {
   await load();
 }
 
+/**
+ * @param {api.Job} job
+ * @param {() => unknown} load
+ */
 async function purge({ id, name }, load) {
   const agreed = await ask("Delete this job for good?", {
     text: `${name} ${id} goes with its result, its log and its steps. This can't be undone.`,

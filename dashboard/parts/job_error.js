@@ -5,11 +5,17 @@
 import { code } from "../browse/code.js";
 import { el, facts } from "./dom.js";
 
-/** An error with its fields, and below it what led to it and what it gathers. */
+/** @import * as api from "../api_types.ts" */
+
+/**
+ * An error with its fields, and below it what led to it and what it gathers.
+ * @param {api.ErrorReport} error
+ * @returns {HTMLElement}
+ */
 export function errorOf({ name, message, stack, code: known, details, cause, errors = [] }) {
   const below = [
-    ...(cause ? [["Caused by", cause]] : []),
-    ...errors.map((one) => ["One of them", one]),
+    ...(cause ? [{ title: "Caused by", one: cause }] : []),
+    ...errors.map((one) => ({ title: "One of them", one })),
   ];
   const fields = Object.entries({ code: known, ...details });
   return el(
@@ -19,11 +25,15 @@ export function errorOf({ name, message, stack, code: known, details, cause, err
     fields.some(([, value]) => value !== undefined)
       ? facts(fields.map(([field, value]) => [field, factOf(field, value)]))
       : null,
-    below.map(([title, one]) => el("div", { class: "stack" }, el("b", {}, title), errorOf(one))),
+    below.map(({ title, one }) => el("div", { class: "stack" }, el("b", {}, title), errorOf(one))),
   );
 }
 
-/** What a program printed is shown as it stood. */
+/**
+ * What a program printed is shown as it stood.
+ * @param {string} field
+ * @param {unknown} value
+ */
 function factOf(field, value) {
   if (value === undefined) return null;
   const text = String(value);

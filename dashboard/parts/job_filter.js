@@ -8,6 +8,9 @@ import { el, field, link, select } from "./dom.js";
 import { clock, span } from "./format.js";
 import { parseQuery } from "../browse/job_query.js";
 
+/** @import { Page } from "../app.js" */
+/** @import { Attributes } from "./dom.js" */
+
 const SPANS = {
   "": "Any time",
   "900": "Last 15 minutes",
@@ -60,6 +63,7 @@ export function filterBar(page) {
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
   const search = searchInput(query, "Id, text, or state:failed queue:mail");
   search.addEventListener("input", () => search.setCustomValidity(""));
+  /** @param {string} name @param {Attributes} [more] */
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
   const name = text("name", { list: "job-names" });
   const queue = text("queue", { list: "queue-names" });
@@ -68,6 +72,7 @@ export function filterBar(page) {
   const own = query.since === undefined && (query.from || query.to);
   const since = select(spansWith(query.since), query.since ?? (own ? "own" : ""));
   const order = select(ORDERS, query.order ?? "newest");
+  /** @param {Event} event */
   const apply = async (event) => {
     event.preventDefault();
     const sought = search.value.trim();
@@ -114,12 +119,16 @@ export function filterBar(page) {
   return el("div", {}, form, chips(page));
 }
 
+/** @param {string} seconds */
 function spansWith(seconds) {
-  const typed = Number(seconds) > 0 && { [seconds]: `Last ${span(seconds * 1_000)}` };
+  const typed = Number(seconds) > 0 && { [seconds]: `Last ${span(Number(seconds) * 1_000)}` };
   return Object.entries({ ...typed, ...SPANS });
 }
 
-/** Null: the box says what is wrong. */
+/**
+ * Null: the box says what is wrong.
+ * @param {HTMLInputElement} input
+ */
 function termsOf(input) {
   try {
     return parseQuery(input.value);
@@ -140,18 +149,26 @@ export function searchInput({ search: value = "" }, placeholder) {
   return el("input", { ...quiet, name: "search", value, placeholder, "data-search": true });
 }
 
-/** Asked so that "no" is an answer, not an error. */
+/**
+ * Asked so that "no" is an answer, not an error.
+ * @param {string} id
+ */
 async function isId(id) {
   if (!/^[\w.:@/~+=-]+$/.test(id)) return false;
   return await get("/jobs/matches", { id }).then(({ total }) => total > 0, () => false);
 }
 
-/** Names that there are, once somebody is about to type one. */
+/**
+ * Names that there are, once somebody is about to type one.
+ * @param {HTMLElement} form
+ * @param {AbortSignal} signal
+ */
 async function suggest(form, signal) {
   const [counted, loaded] = await Promise.all([
     get("/jobs/counts", {}, signal).catch(() => ({ queues: {} })),
     get("/handlers", {}, signal).catch(() => ({ handlers: [] })),
   ]);
+  /** @param {string} id @param {string[]} names */
   const list = (id, names) =>
     el("datalist", { id }, names.map((name) => el("option", { value: name })));
   form.append(
@@ -160,7 +177,10 @@ async function suggest(form, signal) {
   );
 }
 
-/** Conditions that the form has no field for; each can be left out. */
+/**
+ * Conditions that the form has no field for; each can be left out.
+ * @param {Page} page
+ */
 function chips({ query, path }) {
   const given = Object.entries(CHIPS).filter(([key]) =>
     query[key] && !(key === "from" && query.since)
@@ -179,6 +199,7 @@ function chips({ query, path }) {
   );
 }
 
+/** @param {Record<string, string>} query */
 async function askTimes(query) {
   const values = await ask("Created between", {
     text: "Your local time. What is left empty is open.",
@@ -189,10 +210,12 @@ async function askTimes(query) {
     confirm: "Filter",
   });
   if (values === null) return null;
+  /** @param {string} text */
   const iso = (text) => text === "" ? "" : new Date(text).toISOString();
   return { from: iso(values.from), to: iso(values.to) };
 }
 
+/** @param {string | undefined} iso */
 function localText(iso) {
   if (!iso) return "";
   const date = new Date(iso);

@@ -15,6 +15,11 @@ import { Ticks } from "./ticks.js";
 import { downloadButton } from "../browse/download.js";
 import { Previews } from "../browse/previews.js";
 
+/** @import * as api from "../api_types.ts" */
+/** @import { Page } from "../app.js" */
+/** @import { Child } from "./dom.js" */
+/** @import { Command } from "./job_actions.js" */
+
 const LIMIT = 50;
 const LIVE_MS = 2_000;
 /** Characters that are shown before a match, and of a text in all. */
@@ -24,8 +29,10 @@ const SHOWN_CHARS = 200;
 /**
  * `none` is shown if no job matches; `changed` is called after a command.
  * @typedef {{filter: () => Record<string, string>, columns: import("./dom.js").Column[],
- *   cells: (job: any) => import("./dom.js").Child[], none: () => Element, changed?: () => unknown}} Options
+ *   cells: (job: api.Job) => import("./dom.js").Child[], none: () => Element, changed?: () => unknown}} Options
  */
+
+/** @typedef {api.JobPage & {goesOn: boolean}} Found */
 
 /** The list; it loads itself, and keeps the first page up to date. */
 export class JobList {
@@ -40,7 +47,7 @@ export class JobList {
   #ticks = new Ticks("job", (ids) => this.#actions(ids));
   #previews;
   #reading = new AbortController();
-  /** @type {any[]} */
+  /** @type {readonly api.Job[]} */
   #jobs = [];
   /** The last reading took one request: it may be repeated whenever jobs change. */
   #isCheap = false;
@@ -86,9 +93,14 @@ export class JobList {
     if (this.#rows.querySelector("table") !== null) this.#draw(this.#jobs);
   }
 
+  /**
+   * @param {string[]} ids
+   * @returns {Child}
+   */
   #actions(ids) {
     const ticked = this.#jobs.filter(({ id }) => ids.includes(id));
-    const buttons = Object.entries(COMMANDS).map(([command, { verb, states, kind }]) => {
+    const buttons = /** @type {Command[]} */ (Object.keys(COMMANDS)).map((command) => {
+      const { verb, states, kind } = COMMANDS[command];
       const able = ticked.filter(({ state, failure }) =>
         states.includes(state) &&
         command !== (failure?.endsWith("~dismissed") ? "dismiss" : "restore")
@@ -111,6 +123,7 @@ export class JobList {
     const reading = this.#reading = new AbortController();
     const signal = AbortSignal.any([page.signal, reading.signal]);
     const filter = this.options.filter();
+    /** @type {Found | undefined} */
     let found;
     try {
       for await (const next of search(filter, { query: page.query, signal })) {
@@ -127,6 +140,7 @@ export class JobList {
     if (found !== undefined) await this.#finish(found, filter);
   }
 
+  /** @param {readonly api.Job[]} jobs */
   #draw(jobs) {
     const { columns, cells } = this.options;
     this.#jobs = jobs;
@@ -139,6 +153,7 @@ export class JobList {
     keepingFocus(this.#rows, () => show(this.#rows, this.#previews.attach(table)));
   }
 
+  /** @param {Found} found @param {Record<string, string>} filter */
   async #finish(found, filter) {
     const { before, ...rest } = this.page.query;
     // Fewer than a page before the first one: the first one itself says more.
@@ -159,7 +174,7 @@ export class JobList {
     // Only where the store has the count at hand.
     if (Object.keys(filter).some((name) => !["state", "queue", "failure"].includes(name))) return;
     const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
-    if (counted?.total > 0) told.append(` · ${count(counted.total)} in all`);
+    if (counted !== null && counted.total > 0) told.append(` · ${count(counted.total)} in all`);
   }
 }
 
@@ -172,9 +187,14 @@ export function isInUse(node) {
     String(getSelection()) !== "" || node.querySelector(":focus-visible") !== null;
 }
 
-/** The page so far, after each request. */
+/**
+ * The page so far, after each request.
+ * @param {Record<string, string>} filter
+ * @param {Pick<Page, "query" | "signal">} options
+ */
 async function* search(filter, { query, signal }) {
-  const { order, cursor, before } = query;
+  const { order, cursor, before } = /** @type {api.Query<"GET", "/jobs">} */ (query);
+  /** @param {api.Query<"GET", "/jobs">} place @param {number} limit */
   const ask = (place, limit) => get("/jobs", { ...filter, order, limit, ...place }, signal);
   for (let found = await ask({ cursor, before }, LIMIT);;) {
     const room = LIMIT - found.jobs.length;
@@ -213,14 +233,20 @@ export function excerpt(text, { search = "", kind = "" }) {
   return el("div", { class: `excerpt ${kind}`, title: text.slice(0, 5 * SHOWN_CHARS) }, parts);
 }
 
-/** Paging keeps `from` as it was computed: a cursor belongs to its filter. */
+/**
+ * Paging keeps `from` as it was computed: a cursor belongs to its filter.
+ * @param {Page} page
+ * @param {api.JobPage} found
+ * @param {Record<string, string>} conditions
+ */
 function pagerOf({ query, filter }, { jobs, cursor, previous }, { from }) {
   const { cursor: _, before: __, ...rest } = query;
+  /** @param {Record<string, string | null>} place */
   const go = (place) => () => filter({ ...rest, from, ...place });
   const told = jobs.length === 0
     ? "No jobs"
     : `${many(jobs.length, "job")}, created ${clock(jobs[0].createdAt)} to ${
-      clock(jobs.at(-1).createdAt)
+      clock(jobs[jobs.length - 1].createdAt)
     }`;
   return [
     el("span", {}, told),

@@ -28,8 +28,11 @@ export function logCard(id, signal) {
     at.busy = true;
     try {
       for (let full = true; full && !signal.aborted;) {
-        const query = { after: at.after, limit: LOG_LIMIT };
-        const answer = await get(`/job/${part(id)}/logs`, query, signal);
+        const answer = await get(
+          `/job/${part(id)}/logs`,
+          { after: at.after, limit: LOG_LIMIT },
+          signal,
+        );
         full = answer.lines.length === LOG_LIMIT;
         at.after = answer.next;
         if (answer.lines.length > 0 && !place.contains(lines)) show(place, lines);

@@ -8,6 +8,8 @@ import { formDialog } from "../forms/form.js";
 import { settings } from "../settings.js";
 import { act, button, el } from "./dom.js";
 
+/** @import * as api from "../api_types.ts" */
+
 /**
  * The button that pauses them. A key with namespaces chooses one of its own.
  * @param {() => unknown} load
@@ -32,7 +34,7 @@ export function pauseAllButton(load) {
 
 /**
  * A note for each such pause, with the button that ends it.
- * @param {{all: boolean, namespaces: string[]}} paused as `GET /queues` tells it
+ * @param {api.QueuePauses} paused as `GET /queues` tells it
  * @param {() => unknown} load
  */
 export function pauseNotes({ all, namespaces }, load) {

@@ -4,19 +4,14 @@
  */
 import { svg } from "./dom.js";
 
+/** @import * as api from "../api_types.ts" */
+
 const COLOURS = 8;
 const R = { outer: 152, inner: 118, centre: 160 };
 
 /**
- * As `GET /cluster` tells them.
- * @typedef {{shard: number, owner: string | null, epoch: number}} Shard
- * @typedef {{id: string, state: string, roles: string[], http: string | null, peer: string | null,
- *   load: {running: number, slots: number}, shards: number, version?: string}} Node
- */
-
-/**
  * The class of each node's colour.
- * @param {Node[]} nodes
+ * @param {api.Cluster["nodes"]} nodes
  * @returns {(owner: string | null) => string}
  */
 export function colourOf(nodes) {
@@ -26,8 +21,8 @@ export function colourOf(nodes) {
 
 /**
  * The drawing: an arc for every run of shards of one owner, with a seam at every shard.
- * @param {Shard[]} shards
- * @param {Node[]} nodes
+ * @param {api.Cluster["shards"]} shards
+ * @param {api.Cluster["nodes"]} nodes
  */
 export function ring(shards, nodes) {
   const colour = colourOf(nodes);
@@ -63,12 +58,20 @@ export function ring(shards, nodes) {
   );
 }
 
+/**
+ * @param {number} first
+ * @param {number} last
+ */
 function shardsText(first, last) {
   return first === last ? `shard ${first}` : `shards ${first} to ${last}`;
 }
 
-/** Neighbours of one owner, from (inclusive) and to (exclusive). */
+/**
+ * Neighbours of one owner, from (inclusive) and to (exclusive).
+ * @param {api.Cluster["shards"]} shards
+ */
 function runsOf(shards) {
+  /** @type {{owner: string | null, from: number, to: number}[]} */
   const runs = [];
   shards.forEach(({ owner }, at) => {
     const last = runs.at(-1);
@@ -78,12 +81,20 @@ function runsOf(shards) {
   return runs;
 }
 
+/**
+ * @param {number} radius
+ * @param {number} angle
+ */
 function place(radius, angle) {
   const x = R.centre + radius * Math.sin(angle);
   return `${x.toFixed(2)},${(R.centre - radius * Math.cos(angle)).toFixed(2)}`;
 }
 
-/** A whole circle is drawn just short of one: an arc that ends where it begins is none. */
+/**
+ * A whole circle is drawn just short of one: an arc that ends where it begins is none.
+ * @param {number} from
+ * @param {number} end
+ */
 function arc(from, end) {
   const to = Math.min(end, from + 2 * Math.PI - 0.0001);
   const large = to - from > Math.PI ? 1 : 0;

@@ -11,7 +11,14 @@ import { paced } from "../history/pace.js";
 import { act, button, card, el, link, table } from "./dom.js";
 import { count, many } from "./format.js";
 
-const STATES = ["running", "pending", "retrying", "scheduled"];
+/** @import * as api from "../api_types.ts" */
+
+/**
+ * @typedef {{queue: api.Queue, key: string, own: api.Queue["perKey"] | undefined}
+ *   & Record<typeof STATES[number] | "total", number>} Tenant
+ */
+
+const STATES = /** @type {const} */ (["running", "pending", "retrying", "scheduled"]);
 /** Of those without limits of their own: the ones with the most jobs. */
 const SHOWN_MAX = 50;
 const COLUMNS = [
@@ -27,7 +34,7 @@ const COLUMNS = [
 
 /** The counts, and their card. */
 export class Tenants {
-  /** @type {any[]} as `GET /jobs/matches` gives them; a tenant may be there several times */
+  /** @type {NonNullable<api.JobMatches["keys"]>} a tenant may be there several times */
   #counted = [];
   /** `cut`: more jobs exist. `all`: they were all counted on request, which is too dear to repeat. */
   #extent = "whole";
@@ -52,15 +59,18 @@ export class Tenants {
 
   #countNewest = paced(() => this.#count(false));
 
+  /** @param {boolean} toEnd */
   async #count(toEnd) {
     const counted = [];
     let isCut = false;
     for (const state of STATES) {
+      /** @type {string | null | undefined} */
       let cursor;
       do {
+        /** @type {api.Query<"GET", "/jobs/matches">} */
         const query = { state, by: "concurrencyKey", cursor };
         const page = await get("/jobs/matches", query, this.#signal);
-        counted.push(...page.keys);
+        counted.push(...page.keys ?? []);
         cursor = page.cursor;
       } while (toEnd && cursor !== null);
       isCut ||= cursor !== null;
@@ -72,18 +82,22 @@ export class Tenants {
 
   /**
    * The names of a queue's tenants.
-   * @param {any} queue its settings
+   * @param {api.Queue} queue its settings
    */
   namesIn(queue) {
     return this.#of(queue).map(({ key }) => key);
   }
 
+  /** @param {api.Queue} queue */
   #of(queue) {
+    /** @type {Map<string, Tenant>} */
     const tenants = new Map();
+    /** @param {string} key */
     const tenant = (key) => {
       const none = { running: 0, pending: 0, retrying: 0, scheduled: 0, total: 0 };
-      if (!tenants.has(key)) tenants.set(key, { queue, key, own: undefined, ...none });
-      return tenants.get(key);
+      const one = tenants.get(key) ?? { queue, key, own: undefined, ...none };
+      tenants.set(key, one);
+      return one;
     };
     for (const [key, limits] of Object.entries(queue.keys ?? {})) tenant(key).own = limits;
     for (const { queue: name, concurrencyKey, states } of this.#counted) {
@@ -99,7 +113,7 @@ export class Tenants {
 
   /**
    * False when there is nothing to show.
-   * @param {any[]} queues their settings
+   * @param {readonly api.Queue[]} queues their settings
    */
   card(queues) {
     const all = queues.flatMap((queue) => this.#of(queue))
@@ -113,7 +127,7 @@ export class Tenants {
       this.#extent === "cut" &&
       ["Only the newest jobs are counted. ", button("Count all", countAll)],
       this.#extent === "all" && ["These counts are not updated. ", button("Count again", countAll)],
-    ].filter(Boolean);
+    ].filter((note) => note !== false);
     return card(
       "Tenants",
       { aside: el("span", {}, notes.length > 0 ? notes : "by the concurrency key of their jobs") },
@@ -122,14 +136,25 @@ export class Tenants {
   }
 }
 
+/**
+ * @param {Tenant} tenant
+ * @param {() => unknown} reload
+ */
 function row({ queue, key, own, running, pending, retrying, scheduled }, reload) {
   const jobs = `/jobs?queue=${part(queue.name)}&concurrencyKey=${part(key)}`;
+  /** @param {api.JobStateName} state @param {number} value */
   const at = (state, value) => link(`${jobs}&state=${state}`, count(value));
-  const limit = (name, text) => {
-    if (own?.[name]) return text(own[name]);
-    const usual = queue.perKey[name];
+  /**
+   * @template Limit
+   * @param {Limit | null | undefined} value
+   * @param {Limit | null} usual
+   * @param {(limit: Limit) => string} text
+   */
+  const limit = (value, usual, text) => {
+    if (value) return text(value);
     return el("span", { class: "muted" }, usual === null ? "no limit" : `${text(usual)} (default)`);
   };
+  /** @param {string} verb */
   const named = (verb) => ({ "aria-label": `${verb} of ${key} in ${queue.name}` });
   const remove = () =>
     call("PUT", `/queue/${part(queue.name)}`, { body: { keys: { [key]: null } } });
@@ -151,8 +176,8 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, reload)
       at("running", running),
       at("pending", pending + retrying),
       at("scheduled", scheduled),
-      limit("concurrency", count),
-      limit("rate", rateText),
+      limit(own?.concurrency, queue.perKey.concurrency, count),
+      limit(own?.rate, queue.perKey.rate, rateText),
       buttons,
     ],
   };

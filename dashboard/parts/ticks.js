@@ -2,8 +2,10 @@
  * Ticks: rows of a table that can be ticked, and the bar with what can be done with them.
  * @module
  */
-import { button, el, show, table } from "./dom.js";
+import { button, el, findAll, mustFind, show, table } from "./dom.js";
 import { many } from "./format.js";
+
+/** @import { Attributes } from "./dom.js" */
 
 /** The ticks of one list; they outlast a new drawing of its rows. */
 export class Ticks {
@@ -38,6 +40,7 @@ export class Ticks {
    * @param {(import("./dom.js").Row & {key: string, name?: string})[]} rows
    */
   table(caption, columns, rows) {
+    /** @param {string} name @param {Attributes} more */
     const box = (name, more) =>
       el("input", { type: "checkbox", "aria-label": `Tick ${name}`, tabindex: "0", ...more });
     this.#all = box("all", { onclick: () => this.#set(this.#boxes, this.#all.checked) });
@@ -54,10 +57,10 @@ export class Ticks {
       rows.map((row, at) => ({ ...row, cells: [el("label", {}, this.#boxes[at]), ...row.cells] })),
     );
     show(
-      node.querySelector("th"),
+      mustFind("th", node),
       el("label", {}, this.#all, el("span", { class: "unseen" }, "Ticked")),
     );
-    for (const cell of node.querySelectorAll(".tick")) cell.dataset.needs = "write";
+    for (const cell of findAll(".tick", node)) cell.dataset.needs = "write";
     this.#set([], false);
     return node;
   }
@@ -65,11 +68,15 @@ export class Ticks {
   /** Unticks all. */
   clear() {
     // The bar is about to go, and so may the rows.
-    if (this.bar.matches(":focus-within")) this.bar.closest("main").focus({ preventScroll: true });
+    if (this.bar.matches(":focus-within")) this.bar.closest("main")?.focus({ preventScroll: true });
     this.#set(this.#boxes, false);
   }
 
-  /** With Shift, all rows since the last click. */
+  /**
+   * With Shift, all rows since the last click.
+   * @param {number} at
+   * @param {MouseEvent} event
+   */
   #click(at, { shiftKey }) {
     const from = shiftKey ? this.#last : at;
     this.#last = at;
@@ -79,6 +86,7 @@ export class Ticks {
     );
   }
 
+  /** @param {HTMLInputElement[]} boxes @param {boolean} checked */
   #set(boxes, checked) {
     for (const box of boxes) box.checked = checked;
     const keys = this.#boxes.filter((box) => box.checked).map(({ value }) => value);

@@ -38,7 +38,7 @@ Deno.test("GET /dashboard/… has every file that the page and its modules load,
     assert.equal(file.status, 200, path);
     assert.match(file.headers.get("cache-control") ?? "", /immutable/);
     assert.equal(file.headers.get("x-content-type-options"), "nosniff");
-    for (const [, specifier = ""] of file.text.matchAll(/from "([^"]+)"/g)) {
+    for (const [, specifier = ""] of file.text.matchAll(/from "([^"]+)";/g)) {
       wanted.push(new URL(specifier, `http://a${path}`).pathname);
     }
   }

@@ -72,7 +72,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "dashboard",
     files: ["dashboard/**"],
-    mayImport: ["dashboard/**", "runtime/ring/hash.ts"],
+    mayImport: ["dashboard/**", "runtime/ring/hash.ts", "sdk/typescript/client/api_types.ts"],
   },
   {
     name: "command line",
