@@ -72,7 +72,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "dashboard",
     files: ["dashboard/**"],
-    mayImport: ["dashboard/**", "runtime/ring/hash.ts"],
+    mayImport: ["dashboard/**", "runtime/ring/hash.ts", "sdk/typescript/client/api_types.ts"],
   },
   {
     name: "command line",
@@ -146,7 +146,11 @@ export const LAYERS: readonly Layer[] = [
       DEPS,
     ],
   },
-  { name: "tools", files: ["tools/**"], mayImport: ["tools/**", "config/**", "gateway/docs/*.ts"] },
+  {
+    name: "tools",
+    files: ["tools/**"],
+    mayImport: ["tools/**", "config/**", "gateway/docs/*.ts", "gateway/testing/setup.ts"],
+  },
   {
     name: "examples",
     files: ["examples/handlers/**"],
