@@ -24,7 +24,7 @@ function enter(dir: string): void {
     Deno.chdir(dir);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    console.error(`orrery dev: ${dir} is no folder that can be entered: ${why}`);
+    console.error(`orrery dev: cannot open the folder ${dir}: ${why}`);
     Deno.exit(2);
   }
 }
@@ -51,9 +51,9 @@ function makeOwnDir(): void {
 
 const HELP = `Usage: orrery dev [DIR] [flags]
 
-A node for the project in DIR, or where you stand: it reads ./handlers again when a file of the
-project is saved, takes ./.env, and keeps its jobs in ./.orrery. cluster.json is not read.
-The flags are those of a node:
+Starts a development node for the project in DIR (default: the current folder). It reloads
+./handlers when you save a file, loads ./.env, and stores jobs in ./.orrery. It does not read
+cluster.json. It accepts the same flags as a node:
 `;
 
 async function main(): Promise<void> {
@@ -72,7 +72,7 @@ async function main(): Promise<void> {
   });
   const configured = configure(sources);
   if (configured.config.node.processes !== 1) {
-    console.error("orrery dev runs one process: leave out --processes, or use orrery node");
+    console.error("orrery dev runs a single process: remove --processes, or use orrery node");
     Deno.exit(2);
   }
   if (hasOwnStore) makeOwnDir();
@@ -91,7 +91,9 @@ async function main(): Promise<void> {
   reportJobs({ jobs: node.jobs, clock: systemClock, paint, print });
   const watched = watchProject(Deno.cwd(), { clock: systemClock, changed: () => node.reload() });
   await watched.catch((error) => {
-    log("warn", "saved files can't be noticed: `orrery handlers reload` has them read", { error });
+    log("warn", "cannot watch files for changes: run `orrery handlers reload` after saving", {
+      error,
+    });
   });
 }
 

@@ -10,12 +10,12 @@ import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
 
 const HELP = `Usage: orrery doctor [flags]      (in a checkout: deno task doctor [flags])
 
-Checks a configuration, its store, keys, proxy and this machine, and says what will hurt.
+Checks a configuration, its store, keys, proxy and this machine, and reports problems.
 Run it as the node's user, in its folder, with its flags and variables. Exit code 1: errors.
 
   --json               print the findings as JSON
   --strict             exit with 1 for warnings, too
-  --rollback           also find what the previous version can't read in the store
+  --rollback           also find stored data that the previous version can't read
   --rollback=VERSION   the same for an earlier version`;
 const OWN_FLAGS = ["--json", "--strict", "--rollback"];
 

@@ -142,7 +142,7 @@ export function operandRange({ operands, takes }: CommandForm): readonly [number
 
 /** Said of an option that was given twice. */
 export function lastCounts(name: string): string {
-  return `--${name} is given twice: the last one counts`;
+  return `--${name} is given twice: using the last value`;
 }
 
 /** The fields that were given. */

@@ -57,7 +57,7 @@ export type NoPlan =
 
 const COMPLETION_COMMAND: ProgramCommand = {
   takes: SHELLS.join("|"),
-  summary: "print what makes the shell complete commands and options",
+  summary: "print a shell completion script",
   examples: ["completion bash"],
   run: ({ operands: [asked] }, world) => {
     const shell = SHELLS.find((known) => known === asked);
@@ -84,7 +84,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Nodes", commands: { ...NODE_COMMANDS, bench } },
   { title: "Backups", commands: BACKUP_COMMANDS },
   {
-    title: "Keys and this program",
+    title: "API keys and tools",
     commands: {
       ...KEY_COMMANDS,
       "key create": KEY_COMMAND,
@@ -161,7 +161,9 @@ function plan(
 ): RequestPlan | ProgramPlan {
   const [least, most] = operandRange(command);
   if (operands.length < least || operands.length > most) {
-    const hint = operands.length > most && most > 0 ? ": quote what has spaces" : "";
+    const hint = operands.length > most && most > 0
+      ? ": put values that contain spaces in quotes"
+      : "";
     throw new Error(`${name} takes ${command.takes ?? "no operands"}${hint}`);
   }
   const known: readonly string[] = [...GLOBAL_OPTIONS, ...command.options ?? []];

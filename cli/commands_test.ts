@@ -97,7 +97,10 @@ Deno.test("planCommand() says what is wrong with the arguments", () => {
   assert.match(problem("launch") ?? "", /unknown command: launch/);
   assert.match(problem("constructor") ?? "", /unknown command/);
   assert.match(problem("get") ?? "", /^get takes ID$/);
-  assert.match(problem("get", "a", "b") ?? "", /^get takes ID: quote what has spaces/);
+  assert.match(
+    problem("get", "a", "b") ?? "",
+    /^get takes ID: put values that contain spaces in quotes/,
+  );
   assert.match(problem("get", "a", "--tag", "x") ?? "", /get takes no --tag/);
   assert.match(problem("get", "a", "--nope") ?? "", /nope/);
   assert.match(problem("submit", "mail", "{oops") ?? "", /PAYLOAD is not JSON/);
@@ -158,7 +161,7 @@ Deno.test("of an option that counts once the last one counts, and it is said whe
     const { url, path, notes } = planned("list", "--json", "--json", ...args);
     return [url + path, ...notes];
   };
-  const note = (name: string) => `--${name} is given twice: the last one counts`;
+  const note = (name: string) => `--${name} is given twice: using the last value`;
   assert.deepEqual(last("--url", "http://x", "--url", "http://x"), ["http://x/jobs"]);
   assert.deepEqual(last("--url", "http://x", "--url=http://y"), ["http://y/jobs", note("url")]);
   assert.deepEqual(last("--tag", "a", "--tag", "b"), ["http://node:1/jobs?tag=b", note("tag")]);

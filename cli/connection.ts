@@ -25,7 +25,7 @@ function nodeUrl(given: string): string {
   const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
-    throw new Error(`${given} is no node's address: write http://HOST:PORT`);
+    throw new Error(`${given} is not a valid node URL: use http://HOST:PORT`);
   }
   return url.replace(/[?#].*$/s, "").replace(/\/docs\/?$/, "").replace(/\/+$/, "");
 }
@@ -88,6 +88,6 @@ export function readAnswer(text: string, url: string): Answer {
   try {
     return parseAsWritten(text) as Answer;
   } catch {
-    throw new UnreachableError(url, new Error("what answers there is no node of Orrery"));
+    throw new UnreachableError(url, new Error("the server at that address is not an Orrery node"));
   }
 }

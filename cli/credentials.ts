@@ -26,7 +26,7 @@ export function chosenKey(
   readText: ReadText,
 ): string | undefined {
   if (key !== undefined && keyFile !== undefined) {
-    throw new Error("--key and --key-file exclude each other");
+    throw new Error("--key and --key-file can't be used together");
   }
   if (key !== undefined) return checked(key, "--key");
   if (keyFile !== undefined) return checked(readText(keyFile), keyFile);
@@ -37,6 +37,6 @@ export function chosenKey(
 
 function checked(text: string, source: string): string {
   const key = trimmed(text);
-  if (!KEY.test(key)) throw new Error(`${source} does not hold a key`);
+  if (!KEY.test(key)) throw new Error(`${source} does not contain an API key`);
   return key;
 }

@@ -24,11 +24,11 @@ Deno.test("chosenKey() goes by argument, file, variable and file of a variable, 
 });
 
 Deno.test("chosenKey() says what is wrong without repeating the key", () => {
-  assert.throws(() => choose({ key: "a", keyFile: "b" }), /exclude each other/);
+  assert.throws(() => choose({ key: "a", keyFile: "b" }), /can't be used together/);
   assert.throws(() => choose({ keyFile: "missing" }), /missing/);
-  assert.throws(() => choose({ keyFile: "empty" }), /^Error: empty does not hold a key$/);
-  assert.throws(() => choose({ keyFile: "two" }), /^Error: two does not hold a key$/);
+  assert.throws(() => choose({ keyFile: "empty" }), /^Error: empty does not contain an API key$/);
+  assert.throws(() => choose({ keyFile: "two" }), /^Error: two does not contain an API key$/);
   for (const key of ["", "s3cret s3cret", "s3cret\u00e9", "s3cret\r\nx: y"]) {
-    assert.throws(() => choose({ key }), /^Error: --key does not hold a key$/);
+    assert.throws(() => choose({ key }), /^Error: --key does not contain an API key$/);
   }
 });

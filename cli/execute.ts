@@ -44,7 +44,7 @@ export async function execute(
     return EXIT.done;
   }
   const command = plan.command === null ? "" : `${plan.command} `;
-  world.complain(`${plan.problem}\n${PROGRAM} ${command}--help says more.`);
+  world.complain(`${plan.problem}\nRun ${PROGRAM} ${command}--help for usage.`);
   return EXIT.usage;
 }
 
@@ -88,8 +88,8 @@ async function guarded(
     if (error instanceof UnreachableError) {
       const why = reasonOf(error.cause);
       const hint = /UnknownIssuer|self.signed/i.test(why)
-        ? "DENO_CERT=FILE names the authority behind its certificate, as PEM."
-        : "Is a node running there? --url or ORRERY_URL names another.";
+        ? "To trust its certificate, set DENO_CERT=FILE to the CA certificate (PEM)."
+        : "Is a node running there? Use --url or ORRERY_URL to choose another address.";
       world.complain(withoutPassword(`cannot reach ${url}: ${why}\n${hint}`));
       return EXIT.unreachable;
     }
@@ -122,7 +122,7 @@ function refusalText({ status, title, detail, errors }: ProblemDocument): string
   const fields = (errors ?? []).map(({ path, message }) => `${path || "body"}: ${message}`)
     .filter((field) => !detail?.includes(field)).map((field) => `\n  ${field}`);
   const hint = status === 401
-    ? "\nShow a key: --key-file FILE, $ORRERY_KEY or $ORRERY_KEY_FILE."
+    ? "\nProvide an API key with --key-file FILE, $ORRERY_KEY or $ORRERY_KEY_FILE."
     : "";
   return `${status} ${title}: ${detail ?? ""}${fields.join("")}${hint}`;
 }

@@ -43,8 +43,8 @@ Deno.test("execute() shows help of all and of one, and the version, on stdout", 
 Deno.test("execute() says on stderr what is wrong with the arguments, and where help is", async () => {
   const { code, out, err } = await run(["get"]);
   assert.deepEqual([code, out], [2, ""]);
-  assert.equal(err, "get takes ID\norrery get --help says more.");
-  assert.match((await run(["launch"])).err, /unknown command: launch\norrery --help/);
+  assert.equal(err, "get takes ID\nRun orrery get --help for usage.");
+  assert.match((await run(["launch"])).err, /unknown command: launch\nRun orrery --help/);
 });
 
 Deno.test("execute() shows refusals with their fields, and repeats none of it to machines", async () => {
@@ -67,7 +67,7 @@ Deno.test("execute() tells what may work later from what will not", async () => 
   assert.match(none.err, /^cannot reach http:\/\/127\.0\.0\.1:8080: connection refused\n/);
   const stranger = await run(["get", "a"], answering(() => new Response("<html>")));
   assert.equal(stranger.code, 3);
-  assert.match(stranger.err, /no node of Orrery/);
+  assert.match(stranger.err, /not an Orrery node/);
 });
 
 Deno.test("execute() shows the key to the node and to nobody else", async () => {
@@ -75,7 +75,7 @@ Deno.test("execute() shows the key to the node and to nobody else", async () => 
   const parts = { ...refusing, files: { "k.txt": "orrery_secret\n" } };
   const { err } = await run(["get", "a", "--key-file", "k.txt"], parts);
   assert.equal(refusing.asked[0]?.headers.get("authorization"), "Bearer orrery_secret");
-  assert.match(err, /Show a key: --key-file/);
+  assert.match(err, /Provide an API key with --key-file/);
   assert.doesNotMatch(err, /orrery_secret/);
   const wrong = await run(["get", "a", "--key", "two words"], parts);
   assert.equal(wrong.code, 2);
@@ -148,7 +148,7 @@ Deno.test("execute() asks a node below a path of a proxy, also for ids that prox
 Deno.test("execute() says what to do about a certificate that nobody knows", async () => {
   const cause = new Error("invalid peer certificate: UnknownIssuer");
   const { err } = await run(["get", "a"], { fetch: () => Promise.reject(cause) });
-  assert.match(err, /UnknownIssuer\nDENO_CERT=FILE/);
+  assert.match(err, /UnknownIssuer\nTo trust its certificate, set DENO_CERT=FILE/);
 });
 
 Deno.test("a node is asked below the path of its address, which needs no http://", async () => {
@@ -172,7 +172,7 @@ Deno.test("a node is asked below the path of its address, which needs no http://
   }
   const { world, complaints } = fakeWorld();
   assert.equal(await execute(["get", "j1", "--url", "ftp://x"], world, { version: "1" }), 2);
-  assert.match(complaints[0] ?? "", /^ftp:\/\/x is no node's address: write http:\/\/HOST:PORT/);
+  assert.match(complaints[0] ?? "", /^ftp:\/\/x is not a valid node URL: use http:\/\/HOST:PORT/);
 });
 
 Deno.test("a command exits with 1 when its answer says that it did not happen", async () => {

@@ -16,10 +16,10 @@ export interface Section {
 }
 
 const EXIT_TEXT = `Exit codes:
-  0  done
-  1  refused, even in part, or it ended badly: a watched job or a test failed
-  2  wrong arguments
-  3  no answer, or the node is full or draining: try again`;
+  0  success
+  1  the request was rejected, even in part, or a watched job or a test failed
+  2  invalid arguments
+  3  the node is unreachable, overloaded or draining: try again`;
 
 /** All commands, one line each. */
 export function overview(sections: readonly Section[]): string {
@@ -34,7 +34,7 @@ export function overview(sections: readonly Section[]): string {
     ...lines,
     `Everywhere:\n${optionLines(GLOBAL_OPTIONS, {})}`,
     EXIT_TEXT,
-    `${PROGRAM} COMMAND --help says more, with an example.`,
+    `Run ${PROGRAM} COMMAND --help for a command's options and an example.`,
   ].join("\n\n");
 }
 

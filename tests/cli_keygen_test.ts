@@ -20,7 +20,7 @@ Deno.test("keygen() never overwrites a file", async () => {
   const path = await Deno.makeTempFile();
   const { code, text } = await keygen([path]);
   assert.equal(code, 1);
-  assert.match(text, /exists already/);
+  assert.match(text, /already exists/);
   assert.equal(await Deno.readTextFile(path), "");
   await Deno.remove(path);
 });

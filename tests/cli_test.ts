@@ -185,7 +185,7 @@ nodeSuite("the command line", {
     assert.match(await run("search declined"), /^bad +failed/);
     assert.equal(await run("matches --search declined"), "1");
     assert.match(await run(`failure get ${group}`), /FailError: declined/);
-    assert.match(await run(`failure silence ${group}`), /^silent until/);
+    assert.match(await run(`failure silence ${group}`), /^silenced until/);
     for (
       const line of [
         ...[`failure dismiss ${group}`, `failure restore ${group}~dismissed`],

@@ -58,7 +58,9 @@ Deno.test("orrery dev runs the code saved last, and prints what happens", async 
     await tells(/shout \S+ {2}asked by corner\n.*completed in \d+ ms {2}"hey!"/);
 
     await save("handlers/shout.ts", handler('"!" "?"'));
-    await tells(/shout.ts {2}syntax error: .*\n {2}shout goes on with the code that worked/);
+    await tells(
+      /shout.ts {2}syntax error:\n  .*\n {2}shout keeps running its last working version/,
+    );
     await save("handlers/shout.ts", handler('"?"'));
     // Also modules that a handler imports from elsewhere in the project.
     await save("lib/word.ts", 'export const word = "you";');

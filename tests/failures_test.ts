@@ -228,8 +228,8 @@ Deno.test("the command line triages failures, searches, and sets alerts", async 
   assert.match(await cli("dismiss a c", 1), /1 done {2}1 refused/);
   assert.equal(await cli(`matches --failure ${id}`), "1");
   await cli(`failure restore ${id}~dismissed`);
-  assert.match(await cli(`failure silence ${id}`), /^silent until/);
-  assert.equal(await cli(`failure silence ${id} --for 0s`), "not silent");
+  assert.match(await cli(`failure silence ${id}`), /^silenced until/);
+  assert.equal(await cli(`failure silence ${id} --for 0s`), "not silenced");
   assert.match(await cli(`failure retry ${id}`), /2 done/);
   assert.doesNotMatch(await cli('channel put chat {"url":hidden}', 2), /hidden/);
   await cli('channel put chat {"type":"slack","url":"https://chat.example/hidden"}');

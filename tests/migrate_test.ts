@@ -76,7 +76,7 @@ async function fromBullMq(url: string): Promise<void> {
   const worker = open.adopt(new Worker("mail", null, options), (worker) => worker.close());
   await eventually(async () => await mail.getWorkersCount() > 0 || undefined, { what: "a worker" });
   const refused = await runCli("import", redis.url, "--url", url);
-  assert.match(`${refused.code} ${refused.err}`, /^1 nothing is imported: workers of mail/);
+  assert.match(`${refused.code} ${refused.err}`, /^1 nothing was imported: workers of mail/);
   await worker.close();
   await eventually(async () => await mail.getWorkersCount() === 0 || undefined, { what: "none" });
   // Bull 4 leaves these keys for a queue with two jobs.
@@ -134,7 +134,7 @@ async function fromPgBoss(url: string): Promise<void> {
   });
   await boss.schedule("bill", "0 2 29 2 *", { all: true }, { tz: "Asia/Tokyo", key: "leap" });
   const refused = await runCli("import", postgres.url, "--url", url);
-  assert.match(`${refused.code} ${refused.err}`, /^1 nothing is imported: pg-boss is connected/);
+  assert.match(`${refused.code} ${refused.err}`, /^1 nothing was imported: pg-boss is connected/);
   await runCli("queue", "bill", "--pause", "--url", url);
 
   assert.deepEqual(

@@ -20,10 +20,10 @@ export const FILTER = [
 
 /** What they mean in a filter. */
 export const FILTER_MEANINGS = {
-  queue: "only those of this queue",
-  tag: "only those with this tag",
-  "concurrency-key": "only those with this concurrency key",
-  timezone: "whose days and clock are meant; default: this machine's",
+  queue: "only jobs in this queue",
+  tag: "only jobs with this tag",
+  "concurrency-key": "only jobs with this concurrency key",
+  timezone: "time zone for dates and times; default: this machine's",
 } as const;
 
 /** The API's fields, and how times were understood. Throws when one cannot be read. */

@@ -30,7 +30,7 @@ export function timeRange(
   readonly notes: string[];
 } {
   if (during !== undefined && (from ?? to) !== undefined) {
-    throw new Error("--during is instead of --from and --to");
+    throw new Error("--during can't be combined with --from or --to");
   }
   if (timezone !== undefined) namedZone(timezone);
   const read = (text: string | undefined, side: 0 | 1): string | undefined => {
@@ -38,14 +38,16 @@ export function timeRange(
     const now = Temporal.Instant.fromEpochMilliseconds(nowMs)
       .toZonedDateTimeISO(timezone ?? Temporal.Now.timeZoneId());
     const time = spanOf(text, now)[side];
-    if (time === undefined) throw new Error(`${text} is a moment: give it as --from or --to`);
+    if (time === undefined) {
+      throw new Error(`${text} is a point in time, not a period: use --from or --to`);
+    }
     return time.toString({ timeZoneName: "never" });
   };
   const range = { from: read(during ?? from, 0), to: read(during, 1) ?? read(to, 0) };
   const said = Object.entries(range).flatMap(([name, time]) => time ? [name, time] : []).join(" ");
   if (range.from === from && range.to === to) return { ...range, notes: [] };
   if (Date.parse(range.from ?? "") >= Date.parse(range.to ?? "")) {
-    throw new Error(`there is no time ${said}`);
+    throw new Error(`the range ${said} is empty: --from must be before --to`);
   }
   return { ...range, notes: [said] };
 }
@@ -68,7 +70,10 @@ function spanOf(text: string, now: Temporal.ZonedDateTime): Span {
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
   }
-  throw new Error(`"${text}" is no time, or not exactly one in ${now.timeZoneId}: write ${FORMS}`);
+  throw new Error(
+    `"${text}" is not a valid time, or is ambiguous in ${now.timeZoneId}: use a form such as ` +
+      `${FORMS}`,
+  );
 }
 
 /** Throws a RangeError for a date that doesn't exist, and a time that clocks skip or repeat. */

@@ -23,10 +23,10 @@ Deno.test("timeRange() refuses what is no time, or more than one", () => {
   for (
     const from of ["", "5", "2027-02-30", "yesterday 2:30", "2026-10-25 02:30", "25:00", "1/2"]
   ) {
-    assert.throws(() => read({ from }), /is no time/, from);
+    assert.throws(() => read({ from }), /is not a valid time/, from);
   }
-  assert.throws(() => read({ during: "14:00" }), /is a moment/);
-  assert.throws(() => read({ from: "today", to: "yesterday" }), /there is no time from/);
+  assert.throws(() => read({ during: "14:00" }), /is a point in time, not a period/);
+  assert.throws(() => read({ from: "today", to: "yesterday" }), /the range from .* is empty/);
 });
 
 Deno.test("timeRange() lets the present span hold now, and the one before it end where it begins", () => {

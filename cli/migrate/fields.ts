@@ -45,7 +45,7 @@ export function ranked(levels: Iterable<number>): ReadonlyMap<number, number> {
 
 /** The attempts that are `left`, as far as a job can have them. */
 export function attemptsOf(left: number, notes: string[]): number {
-  if (left > ATTEMPTS_MAX) notes.push(`has ${ATTEMPTS_MAX} attempts, the most there are`);
+  if (left > ATTEMPTS_MAX) notes.push(`is limited to ${ATTEMPTS_MAX} attempts, the maximum`);
   return Math.min(Math.max(left, 1), ATTEMPTS_MAX);
 }
 
@@ -53,7 +53,7 @@ export function attemptsOf(left: number, notes: string[]): number {
 export function zoneOf(own: string | undefined, { timezone }: SourceOptions): string {
   const zone = own || timezone;
   if (zone) return zone;
-  throw new Unsupported("goes by its server's clock: name that, as in --timezone UTC");
+  throw new Unsupported("uses its server's time zone: specify that zone, as in --timezone UTC");
 }
 
 /** A rule of cron-parser or Fugit. Unlike cron, they take a step over all days as a choice of days. */

@@ -24,13 +24,15 @@ const run: RunProgram = async (plan, world) => {
   if (source === undefined) throw new Error(`--source takes ${SOURCES.join(", ")}`);
   const own: readonly string[] = SOURCE_OPTIONS[source];
   const stray = ALL_OPTIONS.find((option) => option in values && !own.includes(option));
-  if (stray !== undefined) throw new Error(`import takes no --${stray} with --source ${source}`);
+  if (stray !== undefined) {
+    throw new Error(`import does not accept --${stray} with --source ${source}`);
+  }
   if (operand.includes("://") && source !== sourceOf(operand)) {
-    throw new Error(`that is no URL of --source ${source}`);
+    throw new Error(`the URL does not match --source ${source}`);
   }
   // It would be taken for a file, and printed as one that is missing.
   if (!operand.includes("://") && /:.*@.*:\d|\bpassword=/.test(operand)) {
-    throw new Error("write a store as a URL that begins with redis://, rediss:// or postgres://");
+    throw new Error("give the source as a URL that begins with redis://, rediss:// or postgres://");
   }
   if (source === "jobs") return await importJobs(plan, world);
   const { migrate } = await import("./migrate.ts");
@@ -51,11 +53,11 @@ export const IMPORT_COMMAND: ProgramCommand = {
   summary: "import jobs from JSON, YAML, CSV, Excel, cron, Sidekiq, BullMQ or pg-boss",
   options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],
   meanings: {
-    "dry-run": "say what becomes what, and what can't; import nothing",
-    "id-prefix": "what ids begin with; with it, a second run of a file of jobs makes none twice",
-    name: "the handler of all jobs; a table's column name is the payload's then",
-    timezone: "whose clock times and rules go by, where they name no zone",
-    queue: "only this queue of BullMQ or pg-boss; the queue for a crontab's jobs",
+    "dry-run": "show what would be imported and skipped, without importing",
+    "id-prefix": "prefix for job ids, so that importing a file again creates no duplicates",
+    name: "handler for all jobs; a column called name then goes into the payload",
+    timezone: "time zone for times and rules that don't specify one",
+    queue: "import only this BullMQ or pg-boss queue; for a crontab, the queue to use",
   },
   examples: [
     "import jobs.ndjson --id-prefix nightly-2027-01-01-",

@@ -35,7 +35,7 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
       if (entry.kind !== "in-use") await importer.add(entry);
       else if (report.dryRun || values.force === true) report.note(source, [entry.text]);
       else {
-        world.complain(`nothing is imported: ${entry.text}\n--force imports all the same.`);
+        world.complain(`nothing was imported: ${entry.text}\nUse --force to import anyway.`);
         return EXIT.refused;
       }
       progress.show({ done: ++read, total: null, note: `${read} read` });
@@ -47,7 +47,7 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
       throw new Error(`${plan.operands[0]}: ${error.message}`);
     }
     if (read > 0 && !report.dryRun) {
-      world.complain(`stopped with ${report.summary()}; the same command goes on from there`);
+      world.complain(`stopped with ${report.summary()}; run the same command again to continue`);
     }
     if (!(error instanceof SourceUnreachable)) throw error;
     world.complain(error.message);
@@ -70,7 +70,9 @@ async function entriesOf(
   switch (source) {
     case "crontab": {
       if (user === undefined && /(^|\/)(etc\/crontab$|cron\.d\/)/.test(operand)) {
-        throw new FileError("names a user in each line: --user NAME imports the lines of one");
+        throw new FileError(
+          "has a user field in each line: use --user NAME to import one user's lines",
+        );
       }
       const login = user ?? world.env("LOGNAME");
       const ownHome = login === world.env("LOGNAME") ? world.env("HOME") : undefined;
@@ -103,7 +105,7 @@ function urlOf(text: string, scheme: string): URL {
   const url = URL.parse(text.trim());
   if (url?.protocol.startsWith(scheme)) return url;
   throw new Error(
-    `the store's URL cannot be read: write ${scheme}://USER:PASSWORD@HOST:PORT/DATABASE, with ` +
-      "signs of the password encoded, as %23 for #",
+    `the store's URL is invalid: use ${scheme}://USER:PASSWORD@HOST:PORT/DATABASE, and ` +
+      "percent-encode special characters in the password, such as %23 for #",
   );
 }

@@ -73,11 +73,11 @@ Deno.test("import refuses what it cannot read, and repeats no password", async (
     const [text, args, expected] of [
       ["", "mysql://a:hunter2@127.0.0.1", /reads files, and URLs/],
       ["", "redis://a:hunter2#@127.0.0.1", /%23 for #/],
-      ["", "redis://a:hunter2@127.0.0.1 --source jobs", /no URL of --source jobs/],
-      ["", "a:hunter2@127.0.0.1:1", /write a store as a URL/],
-      ["", "password=hunter2 --source pg-boss", /write a store as a URL/],
-      ["hunter2", "- --source pg-boss", /URL cannot be read/],
-      ["", `${SIDEKIQ} --force`, /takes no --force with/],
+      ["", "redis://a:hunter2@127.0.0.1 --source jobs", /the URL does not match --source jobs/],
+      ["", "a:hunter2@127.0.0.1:1", /give the source as a URL/],
+      ["", "password=hunter2 --source pg-boss", /give the source as a URL/],
+      ["hunter2", "- --source pg-boss", /URL is invalid/],
+      ["", `${SIDEKIQ} --force`, /does not accept --force with/],
       ["#".repeat(2 ** 21), CRONTAB, /more than 1048576 characters/],
     ] as const
   ) {

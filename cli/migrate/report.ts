@@ -88,7 +88,7 @@ export class Report {
       table(schedules, ["SCHEDULE OF", "HANDLER", "RULE", "NEXT", "ID"]),
       table(queues, ["SETTINGS OF", "QUEUE", "SETTINGS"]),
       section("Notes:", notes),
-      section("Skipped (--json names all):", skipped),
+      section("Skipped (--json lists all):", skipped),
       this.summary(),
     ].filter((part) => part !== "").join("\n\n");
   }

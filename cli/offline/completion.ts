@@ -89,7 +89,7 @@ function zsh(commands: Commands): string {
   const described = (group: string | null) =>
     (group === null ? first : second.get(group)!).map((word) => {
       const name = group === null ? word : `${group} ${word}`;
-      return `    ${quoted(`${word}:${commands[name]?.summary ?? `what ${word}s can do`}`)}`;
+      return `    ${quoted(`${word}:${commands[name]?.summary ?? `${word} commands`}`)}`;
     }).join("\n");
   const specs = Object.keys(commands).map((name) => {
     const options = optionsOf(commands, name).map((option) => {

@@ -41,12 +41,12 @@ const NO_TEST = /no test specified/;
 /** The command. */
 export const INIT_COMMAND: ProgramCommand = {
   takes: "[DIR]",
-  summary: "write a first handler, its test, and what runs them (asks no node)",
+  summary: "create an example handler, its test and npm scripts (works offline)",
   examples: ["init"],
   run: ({ operands: [dir = "."] }, world) => {
     for (const [name, text] of Object.entries(FILES)) {
       const written = writeNew(`${dir}/${name}`, text);
-      world.print(written ? `${name} is written` : `${name} is there already: it stays as it is`);
+      world.print(written ? `created ${name}` : `${name} already exists: left unchanged`);
     }
     world.print(extendManifest(`${dir}/package.json`));
     world.print("`npx orrery dev` starts a node, `node --test` runs the test.");
@@ -76,11 +76,11 @@ function extendManifest(path: string): string {
   const added = Object.entries(SCRIPTS).filter(([name]) =>
     scripts[name] === undefined || NO_TEST.test(scripts[name])
   );
-  if (added.length === 0) return "package.json has scripts of these names: they stay as they are";
+  if (added.length === 0) return "package.json already has these scripts: left unchanged";
   Object.assign(scripts, Object.fromEntries(added));
   const indent = /^[ \t]+/m.exec(before ?? "")?.[0] ?? "  ";
   Deno.writeTextFileSync(path, `${JSON.stringify({ ...manifest, scripts }, null, indent)}\n`);
-  return `package.json has the scripts ${added.map(([name]) => name).join(" and ")}`;
+  return `added scripts to package.json: ${added.map(([name]) => name).join(" and ")}`;
 }
 
 function parseManifest(path: string, text: string) {

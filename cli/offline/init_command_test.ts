@@ -16,12 +16,12 @@ Deno.test("init writes a handler, its test and scripts, and changes nothing that
       scripts: { dev: "vite", test: 'echo "Error: no test specified" && exit 1' },
     };
     await Deno.writeTextFile(`${dir}/package.json`, JSON.stringify(manifest, null, "\t"));
-    assert.match(await init(dir), /hello.mjs is written[^]*has the scripts test/);
+    assert.match(await init(dir), /created handlers.hello.mjs[^]*scripts to package.json: test/);
     const text = await Deno.readTextFile(`${dir}/package.json`);
     assert.deepEqual(JSON.parse(text).scripts, { dev: "vite", test: "node --test" });
     assert.match(text, /^\t"name": "shop"/m);
     await Deno.writeTextFile(`${dir}/handlers/hello.mjs`, "mine");
-    assert.match(await init(dir), /hello.mjs is there already/);
+    assert.match(await init(dir), /hello.mjs already exists/);
     assert.equal(await Deno.readTextFile(`${dir}/handlers/hello.mjs`), "mine");
     assert.equal(await Deno.readTextFile(`${dir}/package.json`), text);
   } finally {
@@ -33,7 +33,7 @@ Deno.test("init reads a package.json that Windows saved, and names one that is b
   const dir = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(`${dir}/package.json`, '\uFEFF{"name": "shop"}');
-    assert.match(await init(dir), /has the scripts dev and test/);
+    assert.match(await init(dir), /scripts to package.json: dev and test/);
     await Deno.writeTextFile(`${dir}/package.json`, "{name: shop}");
     const { world, complaints } = fakeWorld({});
     assert.equal(await execute(["init", dir], world, { version: "1" }), 2);

@@ -17,17 +17,20 @@ const RATE = /^([1-9]\d{0,5})\/(\S+)$/;
 
 /** The command. */
 export const KEY_COMMAND: ProgramCommand = {
-  summary: "make an API key, and the line with its hash for security.keys (asks no node)",
+  summary: "generate an API key and its entry for security.keys (works offline)",
   options: ["name", "scopes", "namespaces", "expires", "rate"],
-  meanings: { name: "whose it is; the audit log names it", rate: "requests per span, like 100/1s" },
+  meanings: {
+    name: "name of the key, as shown in the audit log",
+    rate: "request rate limit, such as 100/1s",
+  },
   examples: ["key create --name ci --scopes read,write --expires 90d"],
   run: ({ values, json }, world) => {
     const { key, entry } = newApiKey(values, world);
     world.print(
       json
         ? JSON.stringify({ key, entry })
-        : `${key}\n\nThis is the key: it is shown once and kept nowhere. ` +
-          `For security.keys in cluster.json:\n\n${JSON.stringify(entry)}`,
+        : `${key}\n\nSave this key now: it is not stored and can't be shown again. Add this to ` +
+          `security.keys in cluster.json:\n\n${JSON.stringify(entry)}`,
     );
     return Promise.resolve(EXIT.done);
   },
@@ -53,7 +56,7 @@ function newApiKey(
 
 function readName(name: string | undefined): string {
   if (name !== undefined && NAME.test(name)) return name;
-  throw new Error("--name takes 1 to 100 of A-Z a-z 0-9 . _ -");
+  throw new Error("--name takes 1 to 100 characters from A-Z a-z 0-9 . _ -");
 }
 
 function readList(
@@ -65,8 +68,8 @@ function readList(
   if (parts.every(isOne)) return [...new Set(parts)];
   throw new Error(
     option === "scopes"
-      ? `--scopes takes ${SCOPES.join(", ")}, divided by commas`
-      : `--${option} takes names of queues, divided by commas`,
+      ? `--scopes takes ${SCOPES.join(", ")}, separated by commas`
+      : `--${option} takes queue names, separated by commas`,
   );
 }
 
@@ -76,7 +79,7 @@ function readExpiry(given: string, nowMs: number): string {
   const ms = spanMs === undefined ? parseInstant(given) : nowMs + spanMs;
   if (ms === undefined || ms <= nowMs) {
     throw new Error(
-      "--expires takes a span like 90d, or a moment to come like 2030-01-01T00:00:00Z",
+      "--expires takes a duration such as 90d, or a future time such as 2030-01-01T00:00:00Z",
     );
   }
   return new Date(ms).toISOString();
@@ -86,7 +89,7 @@ function readRate(given: string): { readonly requests: number; readonly per: str
   const [, requests, per = ""] = RATE.exec(given) ?? [];
   const perMs = parseDuration(per);
   if (requests === undefined || perMs === undefined || perMs < 1) {
-    throw new Error("--rate takes requests per span, like 100/1s");
+    throw new Error("--rate takes requests per interval, such as 100/1s");
   }
   return { requests: Number(requests), per };
 }

@@ -8,7 +8,7 @@ import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts
 /** The command. */
 export const KEYGEN_COMMAND: ProgramCommand = {
   takes: "FILE",
-  summary: "make a key file for the nodes of a cluster (asks no node)",
+  summary: "generate the key file that a cluster's nodes share (works offline)",
   examples: ["keygen cluster.key"],
   run: async ({ operands }, world) => {
     const { code, text } = await keygen(operands);
@@ -37,7 +37,7 @@ export async function keygen(args: readonly string[]): Promise<KeygenResult> {
     await Deno.writeTextFile(path, keyFileText(pair), { createNew: true, mode: MODE });
   } catch (error) {
     const why = error instanceof Deno.errors.AlreadyExists
-      ? "it exists already, and a key is never overwritten"
+      ? "the file already exists, and keys are never overwritten"
       : error instanceof Error
       ? error.message
       : String(error);
@@ -45,7 +45,7 @@ export async function keygen(args: readonly string[]): Promise<KeygenResult> {
   }
   return {
     code: 0,
-    text: `${path} is written: copy it to each node and set security.curve.secretKeyFile.\n` +
-      `public key: ${pair.publicKey}`,
+    text: `created ${path}: copy it to each node and set security.curve.secretKeyFile.\npublic ` +
+      `key: ${pair.publicKey}`,
   };
 }

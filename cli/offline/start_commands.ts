@@ -16,7 +16,8 @@ function start(summary: string, takes: string, example: string): ProgramCommand 
     examples: [example],
     run: (_plan, world) => {
       world.complain(
-        `this is the command line alone: use \`npx orrery ${example}\`, or in a checkout \`deno task ${task}\``,
+        `this entry point can't start a node: use \`npx orrery ${example}\`, or in a ` +
+          `checkout \`deno task ${task}\``,
       );
       return Promise.resolve(EXIT.usage);
     },
@@ -26,10 +27,10 @@ function start(summary: string, takes: string, example: string): ProgramCommand 
 /** The commands. */
 export const START_COMMANDS = {
   dev: start(
-    "start a node for the handlers that you write: reads them again when you save",
+    "start a development node that reloads handlers when you save",
     "[DIR] [FLAG…]",
     "dev",
   ),
-  doctor: start("check a node's configuration and surroundings", "[FLAG…]", "doctor"),
+  doctor: start("check a node's configuration and environment", "[FLAG…]", "doctor"),
   node: start("start a node; node --help lists its flags", "[FLAG…]", "node"),
 } as const;

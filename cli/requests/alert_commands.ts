@@ -8,7 +8,7 @@ import { card, pageText, table } from "../table.ts";
 /** The commands by their names. */
 export const ALERT_COMMANDS: Commands = {
   "alerts": {
-    summary: "list incidents, those that are over too",
+    summary: "list incidents, including resolved ones",
     examples: ["alerts --status firing"],
     options: ["status", "limit", "cursor"],
     request: (_, { status, limit, cursor }) => ({
@@ -18,7 +18,7 @@ export const ALERT_COMMANDS: Commands = {
     }),
   },
   "alert counts": {
-    summary: "count the events that the asked node has raised, by kind",
+    summary: "count this node's alert events by kind",
     examples: ["alert counts"],
     request: () => ({ path: "/alerts/counts", show: ({ raised }) => card(raised as Answer) }),
   },
@@ -30,7 +30,7 @@ export const ALERT_COMMANDS: Commands = {
   },
   "alert silence": {
     takes: "ID",
-    summary: "tell nobody of it for a while, but that it is over",
+    summary: "mute an incident for a while; its resolution is still sent",
     examples: ["alert silence 3f2a --for 2h --note 'known, being repaired'"],
     options: ["for", "note"],
     request: ([id], { for: span, note }) => ({
@@ -42,7 +42,7 @@ export const ALERT_COMMANDS: Commands = {
   },
   "alert close": {
     takes: "ID",
-    summary: "say that it is over, where nothing else does",
+    summary: "resolve an incident manually",
     examples: ["alert close 3f2a --note 'the node was removed'"],
     options: ["note"],
     request: ([id], { note }) => ({
@@ -54,7 +54,7 @@ export const ALERT_COMMANDS: Commands = {
   },
   "alert test": {
     takes: "CHANNEL",
-    summary: "tell a channel something, and wait for what comes of it",
+    summary: "send a test alert to a channel and wait for the result",
     examples: ["alert test ops"],
     request: ([channel]) => ({
       method: "POST",
@@ -76,7 +76,7 @@ function alertRow({ id, status, kind, labels, count, last, silence }: Answer): s
   const named = Object.entries(labels as Record<string, string>)
     .map(([name, value]) => `${name}=${value}`).join(" ");
   const { message } = (last ?? {}) as { readonly message?: string };
-  const silent = silence === null ? "" : `silent until ${(silence as Answer)["until"]}`;
+  const silent = silence === null ? "" : `silenced until ${(silence as Answer)["until"]}`;
   return [...[id, status, kind, named, count].map(String), silent, message ?? ""];
 }
 

@@ -20,9 +20,9 @@ Deno.test("alerts are listed in columns, one line each", () => {
   assert.equal(
     plan.show({ alerts: [ALERT, silent], cursor: null }),
     [
-      "ID   STATUS  KIND        OF                   COUNT  SILENT                                 LAST",
-      "abc  firing  job.failed  queue=mail name=pay  3                                             pay failed",
-      "x    firing  job.failed  queue=mail name=pay  3      silent until 2027-01-01T00:00:00.000Z  pay failed",
+      "ID   STATUS  KIND        OF                   COUNT  SILENT                                   LAST",
+      "abc  firing  job.failed  queue=mail name=pay  3                                               pay failed",
+      "x    firing  job.failed  queue=mail name=pay  3      silenced until 2027-01-01T00:00:00.000Z  pay failed",
     ].join("\n"),
   );
 });

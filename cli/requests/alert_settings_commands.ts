@@ -32,7 +32,7 @@ function commandsOf(what: keyof typeof KINDS): Record<string, RequestCommand> {
   const pathOf = (name = "") => `/alerts/${what}s/${encodeURIComponent(name)}`;
   return {
     [`${what}s`]: {
-      summary: `list the ${what}s of alerts`,
+      summary: `list alert ${what}s`,
       examples: [`${what}s`],
       request: () => ({
         path: `/alerts/${what}s`,

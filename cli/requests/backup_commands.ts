@@ -15,7 +15,7 @@ const storeFiles = () => import("../../runtime/store/sqlite/store_file.ts");
 export const BACKUP_COMMANDS: Commands = {
   backup: {
     takes: "FILE",
-    summary: "save the embedded store of a running node to a new file, and check it",
+    summary: "back up a running node's SQLite store to a new file and verify it",
     examples: ["backup backups/monday.db"],
     run: (plan, world) => {
       const [file, client] = [pathOf(plan.operands[0]), connect(plan, world)];
@@ -34,7 +34,7 @@ export const BACKUP_COMMANDS: Commands = {
   },
   restore: {
     takes: "FILE STORE",
-    summary: "check a backup and make a new embedded store of it (asks no node)",
+    summary: "verify a backup and restore it as a new SQLite store (works offline)",
     examples: ["restore backups/monday.db data/orrery.db"],
     run: ({ operands, json }, world) => {
       const [from, to] = [pathOf(operands[0]), pathOf(operands[1])];
@@ -48,7 +48,7 @@ export const BACKUP_COMMANDS: Commands = {
   },
   vacuum: {
     takes: "STORE",
-    summary: "shrink a backup, or the store of a stopped node (asks no node)",
+    summary: "compact a backup or the store of a stopped node (works offline)",
     examples: ["vacuum data/orrery.db"],
     run: ({ operands, json }, world) => {
       const file = pathOf(operands[0]);
@@ -66,7 +66,7 @@ async function* download(content: ReadableStream<Uint8Array>): AsyncGenerator<Ui
   try {
     yield* content;
   } catch (cause) {
-    throw new Error("the download broke off; see the node's log, and try again", { cause });
+    throw new Error("the download was interrupted; check the node's log and try again", { cause });
   }
 }
 
@@ -74,7 +74,7 @@ async function* download(content: ReadableStream<Uint8Array>): AsyncGenerator<Ui
 function pathOf(operand = ""): string {
   const path = operand.replace(/^sqlite:/, "");
   if (!/^(-|:memory:|)$|^[\w+-]+:\/\//.test(path)) return path;
-  throw new Error("this takes the path of a file; for Redis see docs/backups.md");
+  throw new Error("expected the path of a SQLite file; for Redis see docs/backups.md");
 }
 
 /** Prints what `work` returns, or `failure` with its reason. */

@@ -19,7 +19,7 @@ import { table } from "../table.ts";
 
 const FILTER = {
   options: ["include", "exclude"],
-  meanings: { exclude: "FIELD=TEXT: no events of an .ics file that have this text" },
+  meanings: { exclude: "FIELD=TEXT: skip events of an .ics file that contain this text" },
 } as const;
 
 const showEvents: RunProgram = ({ operands: [path = ""], values, json }, { print, readText }) => {
@@ -57,7 +57,7 @@ export const CALENDAR_COMMANDS: Commands = {
   "calendar put": {
     operands: [2, CALENDAR_DATES_MAX + 1],
     takes: "NAME DATE\u2026|FILE",
-    summary: "make one, or give it other dates; FILE ends in .ics, .json, .csv or .txt",
+    summary: "create a calendar or replace its dates; FILE is .ics, .json, .csv or .txt",
     examples: ["calendar put de-holidays 2027-12-25 2027-12-26"],
     ...FILTER,
     request: ([name, ...given], values, readText) => ({
@@ -69,14 +69,14 @@ export const CALENDAR_COMMANDS: Commands = {
   },
   "calendar events": {
     takes: "FILE",
-    summary: "list the events of an .ics file, and which of them the options choose",
+    summary: "list the events of an .ics file and show which ones the filters select",
     examples: ["calendar events holidays.ics --include location=Bayern"],
     ...FILTER,
     run: showEvents,
   },
   "calendar get": {
     takes: "NAME",
-    summary: "show its dates",
+    summary: "show a calendar's dates",
     examples: ["calendar get de-holidays"],
     request: ([name]) => ({
       path: calendar(name),
@@ -85,7 +85,7 @@ export const CALENDAR_COMMANDS: Commands = {
   },
   "calendar delete": {
     takes: "NAME",
-    summary: "delete it: nothing is excluded by it any more",
+    summary: "delete a calendar; its dates are no longer excluded",
     examples: ["calendar delete de-holidays"],
     request: ([name]) => ({ method: "DELETE", path: calendar(name), show: line }),
   },
@@ -100,7 +100,7 @@ function datesOf(given: readonly string[], values: Values, readText: ReadText): 
   const [path = ""] = given;
   if (given.length > 1 || isDate(path)) {
     if (values.include === undefined && values.exclude === undefined) return given;
-    throw new Error("--include and --exclude choose events of an .ics file, not dates");
+    throw new Error("--include and --exclude only apply to an .ics file, not to a list of dates");
   }
   const read = readCalendar(path, plainly(() => readText(path)), filterOf(values));
   if (!read.ok) throw new Error(`${path}: ${read.problem}`);

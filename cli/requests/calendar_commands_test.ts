@@ -58,6 +58,6 @@ Deno.test("calendar put chooses events of an .ics file", () => {
   assert.match(problem(...put, "--include", "Bayern"), /takes FIELD=TEXT/);
   assert.match(
     problem("calendar", "put", "de", "2027-01-01", "--exclude", "summary=x"),
-    /not dates/,
+    /not to a list of dates/,
   );
 });

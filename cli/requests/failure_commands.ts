@@ -44,12 +44,12 @@ const search: RunProgram = async (plan, world) => {
     }
     left -= jobs.length;
     if (cursor === null) {
-      if (left === limit) world.complain("no job has this text");
+      if (left === limit) world.complain("no job contains this text");
       return EXIT.done;
     }
     query = { ...query, cursor };
   }
-  world.complain(`stopped after ${limit}: --limit asks for more`);
+  world.complain(`stopped after ${limit} results: raise --limit to see more`);
   return EXIT.done;
 };
 
@@ -67,19 +67,19 @@ export const FAILURE_COMMANDS: Commands = {
   },
   "failure get": {
     takes: "GROUP",
-    summary: "show a group, with the stack of its latest error",
+    summary: "show a failure group and its latest stack trace",
     examples: [`failure get ${GROUP}`],
     request: ([id = ""]) => ({
       path: `/failures/${encodeURIComponent(id)}`,
       show: ({ error, ...fields }) => `${card(fields)}\n\n${errorBlock(error)}`,
     }),
   },
-  "failure retry": onGroup("retry", "run all jobs of a group again"),
-  "failure dismiss": onGroup("dismiss", "take all jobs of a group out of the inbox"),
-  "failure restore": onGroup("restore", "put a dismissed group back into the inbox"),
+  "failure retry": onGroup("retry", "retry all jobs in a failure group"),
+  "failure dismiss": onGroup("dismiss", "dismiss a failure group from the inbox"),
+  "failure restore": onGroup("restore", "restore a dismissed failure group to the inbox"),
   "failure silence": {
     takes: "GROUP",
-    summary: "raise no alerts for this error for a while; --for 0s ends that",
+    summary: "mute alerts for a failure group; --for 0s unmutes it",
     options: ["for", "note"],
     examples: [`failure silence ${GROUP} --for 2h`],
     request: ([id = ""], { for: span = "1h", note }) => ({
@@ -87,13 +87,13 @@ export const FAILURE_COMMANDS: Commands = {
       path: `/failures/${encodeURIComponent(id)}/silence`,
       ...jsonBody({ for: span, note }),
       show: ({ silence }) =>
-        silence === null ? "not silent" : `silent until ${(silence as Answer)["until"]}`,
+        silence === null ? "not silenced" : `silenced until ${(silence as Answer)["until"]}`,
     }),
   },
   "dismiss": {
     operands: [1, 500],
     takes: "ID…",
-    summary: "take failed jobs out of the inbox",
+    summary: "dismiss failed jobs from the failure inbox",
     options: ["undo"],
     examples: ["dismiss order-7 order-8"],
     request: (ids, { undo }) => ({
@@ -106,14 +106,14 @@ export const FAILURE_COMMANDS: Commands = {
   },
   "search": {
     takes: "TEXT",
-    summary: "find jobs by a part of their payload or error; Ctrl-C stops it",
+    summary: "search job payloads and errors; Ctrl-C stops the search",
     options: ["state", ...FILTER.filter((name) => name !== "search"), "limit"],
     meanings: FILTER_MEANINGS,
     examples: ["search c-17 --state failed"],
     run: search,
   },
   "matches": {
-    summary: "count the jobs of a filter",
+    summary: "count the jobs that match a filter",
     options: ["state", ...FILTER],
     meanings: FILTER_MEANINGS,
     examples: ["matches --state failed --search c-17"],
@@ -126,7 +126,7 @@ export const FAILURE_COMMANDS: Commands = {
 };
 
 function filterOf({ values, json }: ProgramPlan, world: World): Query {
-  if (new Set(values.tag).size > 1) throw new Error("only one --tag can be asked for at a time");
+  if (new Set(values.tag).size > 1) throw new Error("only one --tag can be given at a time");
   const { filter, notes } = jobFilter(values);
   for (const note of json ? [] : notes) world.complain(note);
   return given(filter) as Query;

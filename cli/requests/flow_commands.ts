@@ -22,7 +22,7 @@ export const FLOW_COMMANDS: Commands = {
   },
   "flow create": {
     takes: "REQUEST",
-    summary: "submit jobs that wait for one another; REQUEST is JSON, @FILE or -",
+    summary: "submit jobs with dependencies; REQUEST is JSON, @FILE or -",
     examples: [
       `flow create '{"jobs":[{"key":"a","job":{"name":"echo"}},{"key":"b","job":{"name":"echo"},"dependsOn":["a"]}]}' --id order-7`,
     ],
@@ -51,13 +51,13 @@ export const FLOW_COMMANDS: Commands = {
   },
   "flow cancel": {
     takes: "ID",
-    summary: "cancel all of it",
+    summary: "cancel a flow and its unfinished jobs",
     examples: ["flow cancel order-7"],
     request: ([id]) => ({ method: "DELETE", path: flow(id), show: flowLine }),
   },
   "flow retry": {
     takes: "ID",
-    summary: "run again what did not complete",
+    summary: "retry the jobs of a flow that did not complete",
     examples: ["flow retry order-7"],
     request: ([id]) => ({ method: "POST", path: `${flow(id)}/retry`, show: flowLine }),
   },

@@ -14,7 +14,7 @@ export const HISTORY_COMMAND: RequestCommand = {
   takes: "[hour|day|week]",
   summary: "show throughput, failures, run times and start lag of the last hour, day or week",
   options: ["name", "queue", "by"],
-  meanings: { queue: "only those of this queue" },
+  meanings: { queue: "only jobs in this queue" },
   examples: ["history", "history week --name send-mail --by queue"],
   request: ([range = "hour"], { name, queue, by = "name" }) => ({
     path: `/history${queryText({ range, name, queue, by })}`,

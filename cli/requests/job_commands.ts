@@ -78,7 +78,7 @@ export const JOB_COMMANDS: Commands = {
   },
   "logs": {
     takes: "ID",
-    summary: "show what a job has logged",
+    summary: "show a job's log",
     options: ["after", "limit", "follow"],
     examples: ["logs order-7 --follow"],
     request: ([id = ""], { after, limit, follow }) => ({
@@ -118,7 +118,7 @@ export const JOB_COMMANDS: Commands = {
     takes: "ID",
     summary: "run a finished job again",
     options: ["payload", "from-start"],
-    meanings: { payload: "with this payload from now on; JSON, @FILE or -" },
+    meanings: { payload: "replace the payload; JSON, @FILE or -" },
     examples: ["retry order-7", `retry order-7 --from-start --payload '{"customer":"c-18"}'`],
     request: ([id], { payload, "from-start": fromStart }, readText) => {
       const asked = givenAny({
@@ -132,7 +132,7 @@ export const JOB_COMMANDS: Commands = {
   "update": UPDATE_COMMAND,
   "purge": {
     takes: "ID",
-    summary: "delete a finished job for good, with its log and its steps",
+    summary: "permanently delete a finished job, its log and its steps",
     examples: ["purge order-7"],
     request: ([id]) => ({
       method: "POST",
@@ -140,10 +140,10 @@ export const JOB_COMMANDS: Commands = {
       show: ({ id }) => `${id}  deleted`,
     }),
   },
-  "cancel-all": onMany("cancel", "cancel all jobs of a filter"),
-  "retry-all": onMany("retry", "run all failed or cancelled jobs of a filter again"),
-  "dismiss-all": onMany("dismiss", "take all failed jobs of a filter out of the inbox"),
-  "purge-all": onMany("purge", "delete all finished jobs of a filter for good"),
+  "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
+  "retry-all": onMany("retry", "retry all failed or cancelled jobs that match a filter"),
+  "dismiss-all": onMany("dismiss", "dismiss all failed jobs that match a filter"),
+  "purge-all": onMany("purge", "permanently delete all finished jobs that match a filter"),
 };
 
 function onOne(
@@ -174,13 +174,13 @@ function onMany(
       ...["limit", "cursor"] as const,
     ],
     meanings: FILTER_MEANINGS,
-    summary: `${summary}, a bounded number at a time`,
+    summary: `${summary}, in batches`,
     examples: [`${command}-all --queue mail --tag batch-7`],
     request: (_, values) => {
       const { all, "from-start": fromStart, cursor, limit, state, tag } = values;
       const ids = values.ids?.split(",");
       // Jobs of one tag may not have the others.
-      if (new Set(tag).size > 1) throw new Error("only one --tag can be asked for at a time");
+      if (new Set(tag).size > 1) throw new Error("only one --tag can be given at a time");
       const { filter, notes } = jobFilter(values);
       return {
         method: "POST",

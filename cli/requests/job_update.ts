@@ -19,17 +19,17 @@ export function jobLine({ id, state, name, runAt }: Answer): string {
 /** `update`. */
 export const UPDATE_COMMAND: RequestCommand = {
   takes: "ID",
-  summary: "change a job that waits; what is not given stays",
+  summary: "update a waiting job; options that you omit stay unchanged",
   options: [
     ...["run-at", "delay", "payload", "queue", "priority", "attempts", "timeout"] as const,
     ...["expires", "tag", "concurrency-key", "backoff"] as const,
     ...JOB_OPTIONS.filter((option) => option.startsWith("retry-")),
   ],
   meanings: {
-    delay: "start that much later than now",
-    timeout: "the longest that an attempt may take; none: no limit of its own",
-    expires: "cancel it unless it has begun by then; none: never",
-    tag: "a tag, instead of those that it has; may be repeated",
+    delay: "start after this delay from now",
+    timeout: "timeout per attempt; none removes the job's own timeout",
+    expires: "cancel the job if it has not started by then; none removes the expiry",
+    tag: "replace the job's tags; may be repeated",
   },
   examples: [
     "update order-7 --delay 2h --priority 9",

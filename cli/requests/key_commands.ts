@@ -23,10 +23,10 @@ const GRANT: readonly OptionName[] = [
   ...["burst", "audit-reads"] as const,
 ];
 const MEANINGS = {
-  expires: "when it ends, 90d or a time; none: never",
-  rate: "requests per span, like 100/1s; none: no limit",
-  queue: "the queue of its jobs that name none",
-  "waiting-max": "so many jobs at most may wait when the key submits one; none: any number",
+  expires: "when the key expires: 90d or a time; none: never",
+  rate: "request rate limit, such as 100/1s; none: no limit",
+  queue: "default queue for jobs submitted with this key",
+  "waiting-max": "reject the key's submissions once this many jobs are waiting; none: no limit",
 };
 
 /** The commands by their names. */
@@ -39,18 +39,18 @@ export const KEY_COMMANDS: Commands = {
       show: ({ keys, usesSince }) => {
         const rows = (keys as Answer[]).map(row);
         if (rows.length === 0) return "There are no keys.";
-        return `${table(rows, COLUMNS)}\n\nUses are known since ${usesSince}.`;
+        return `${table(rows, COLUMNS)}\n\nKey usage has been tracked since ${usesSince}.`;
       },
     }),
   },
   "whoami": {
-    summary: "show whose key is used, and what it may do",
+    summary: "show the current API key's name and permissions",
     examples: ["whoami"],
     request: () => ({ path: "/me", show: card }),
   },
   "key add": {
     takes: "NAME",
-    summary: "make an API key that all nodes take at once; prints it, once",
+    summary: "create an API key, valid on all nodes at once; it is printed only once",
     examples: ["key add ci --scopes read,write --namespaces billing --expires 90d"],
     options: GRANT,
     meanings: MEANINGS,
@@ -64,19 +64,21 @@ export const KEY_COMMANDS: Commands = {
   },
   "key change": {
     takes: "NAME",
-    summary: "let a key do more or less, or give it an end: what the options name",
+    summary: "change a key's permissions, limits or expiry",
     examples: ["key change ci --scopes read --expires 7d"],
     options: GRANT,
     meanings: MEANINGS,
     request: ([name], values) => {
       const changes = grantOf(values);
-      if (Object.keys(changes).length === 0) throw new Error("key change takes what is to change");
+      if (Object.keys(changes).length === 0) {
+        throw new Error("key change needs at least one option to change");
+      }
       return { method: "PUT", path: key(name), ...jsonBody(changes), show: line };
     },
   },
   "key revoke": {
     takes: "NAME",
-    summary: "refuse a key on all nodes at once, and end what it has opened",
+    summary: "revoke a key on all nodes and close its sessions and streams",
     examples: ["key revoke ci"],
     request: ([name]) => ({ method: "DELETE", path: key(name), show: () => `${name}  revoked` }),
   },
@@ -84,7 +86,7 @@ export const KEY_COMMANDS: Commands = {
 
 /** Beside the key, so that stdout can go into a key file. */
 const tellOnce: RunProgram = ({ json }, world) => {
-  if (!json) world.complain("This is the key: it is shown once and kept nowhere.");
+  if (!json) world.complain("Save this key now: it is not stored and can't be shown again.");
   return Promise.resolve(EXIT.done);
 };
 

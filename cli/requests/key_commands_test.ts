@@ -39,7 +39,7 @@ Deno.test("key add prints the key alone, so that a file of it is a key file", as
   const args = ["key", "add", "ci", "--scopes", "read"];
   assert.equal(await execute(args, world, { version: "1" }), 0);
   assert.deepEqual(printed, ["orrery_x"]);
-  assert.match(complaints.join(), /shown once/);
+  assert.match(complaints.join(), /can't be shown again/);
 });
 
 Deno.test("key change names what changes, and nothing else", () => {
@@ -49,7 +49,7 @@ Deno.test("key change names what changes, and nothing else", () => {
     ...["key", "change", "ci", "--expires", "none", "--rate", "none", "--waiting-max", "none"],
   ]);
   assert.deepEqual(JSON.parse(none.body ?? ""), { expires: null, rate: null, waitingMax: null });
-  assert.match(problemOf(["key", "change", "ci"]) ?? "", /what is to change/);
+  assert.match(problemOf(["key", "change", "ci"]) ?? "", /needs at least one option to change/);
 });
 
 Deno.test("keys are listed and revoked", () => {

@@ -15,7 +15,7 @@ export const NODE_COMMANDS: Commands = {
     request: () => ({ path: "/cluster", show: nodeTable }),
   },
   "health": {
-    summary: "tell whether the asked node is ready, and if not, why",
+    summary: "check whether the node is ready, and show why if it is not",
     examples: ["health"],
     run: async (plan, world) => {
       const { response, text } = await exchange({ ...plan, path: "/readyz" }, world);
@@ -26,7 +26,7 @@ export const NODE_COMMANDS: Commands = {
     },
   },
   "metrics": {
-    summary: "print the asked node's metrics, as Prometheus reads them",
+    summary: "print the node's metrics in Prometheus format",
     examples: ["metrics"],
     run: async (plan, world) => {
       const { response, text } = await exchange({ ...plan, path: "/metrics" }, world);
@@ -37,7 +37,7 @@ export const NODE_COMMANDS: Commands = {
   },
   "drain": {
     takes: "NODE",
-    summary: "let a node finish its work and leave",
+    summary: "let a node finish its running jobs and leave the cluster",
     examples: ["drain a"],
     request: ([id = ""]) => ({
       method: "POST",
@@ -47,7 +47,7 @@ export const NODE_COMMANDS: Commands = {
   },
   "delete-unreadable": {
     takes: "ID",
-    summary: "delete a stored record that can't be read, as the doctor or the log names it",
+    summary: "delete an unreadable stored record, by the id that the doctor or the log reports",
     examples: ["delete-unreadable holidays@calendar"],
     request: ([id = ""]) => ({
       method: "DELETE",
@@ -56,12 +56,12 @@ export const NODE_COMMANDS: Commands = {
     }),
   },
   "handlers": {
-    summary: "list the handlers that the asked node has loaded, and what is wrong with its files",
+    summary: "list the node's handlers and any errors in their files",
     examples: ["handlers"],
     request: () => ({ path: "/handlers", show: handlerTable }),
   },
   "handlers reload": {
-    summary: "have the asked node read its handlers folder again",
+    summary: "reload the node's handlers folder",
     examples: ["handlers reload"],
     request: () => ({
       method: "POST",
@@ -81,7 +81,7 @@ function handlerTable({ node, handlers, problems, loading }: Answer): string {
   // Nodes of earlier versions tell the handlers alone.
   const wrong = (problems as HandlerProblemRow[] | undefined ?? []).map(
     ({ file, problem, handler }) => {
-      const still = handler === null ? "" : `\n  ${handler} goes on with the code that worked`;
+      const still = handler === null ? "" : `\n  ${handler} keeps running its last working version`;
       return `${file} on ${node} cannot be used: ${problem}${still}`;
     },
   );

@@ -25,7 +25,7 @@ Deno.test("handlers shows what is loaded, and what is wrong with which file", ()
     "mail  module   mail.ts",
     "mail.ts on a: timeout: 30 is 30 milliseconds",
     "mail.ts on a cannot be used: syntax error",
-    "  mail goes on with the code that worked",
+    "  mail keeps running its last working version",
     "new.ts on a cannot be used: it has no default export",
     "slow.ts on a is still being loaded",
   ]);

@@ -10,8 +10,8 @@ export const QUEUES_COMMAND: RequestCommand = {
   summary: "list the queues and their limits, or pause or resume all of them",
   examples: ["queues", "queues --pause", "queues --resume", "queues --pause --namespace billing"],
   meanings: {
-    pause: "start no more jobs in any queue",
-    resume: "undo --pause; queues that were paused one by one stay paused",
+    pause: "pause all queues",
+    resume: "undo --pause; individually paused queues stay paused",
   },
   options: ["pause", "resume", "namespace"],
   request: (_, values) => {
@@ -27,7 +27,8 @@ export const QUEUES_COMMAND: RequestCommand = {
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ namespace }),
       show: (pauses) =>
-        pausesLines(pauses).join("\n") || "queues run, unless they were paused one by one",
+        pausesLines(pauses).join("\n") ||
+        "queues resumed, except those that were paused individually",
     };
   },
 };
@@ -35,7 +36,7 @@ export const QUEUES_COMMAND: RequestCommand = {
 /** One queue. */
 export const QUEUE_COMMAND: RequestCommand = {
   takes: "NAME",
-  summary: "show a queue, or set what the options name",
+  summary: "show a queue or change its settings",
   examples: [
     "queue mail --concurrency 10 --rate 600/minute",
     "queue mail",
@@ -43,8 +44,8 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue mail --for-key acme --concurrency 2",
   ],
   meanings: {
-    concurrency: "so many jobs at once; none: any number",
-    rate: "so many starts per span; none: any number",
+    concurrency: "maximum number of jobs running at once; none: no limit",
+    rate: "rate limit: job starts per interval; none: no limit",
   },
   options: ["pause", "resume", "concurrency", "rate", "key-concurrency", "key-rate", "for-key"],
   request: ([name = ""], values) => {
@@ -71,7 +72,7 @@ function settingsOf(values: Values): Record<string, unknown> {
     throw new Error("--for-key needs --concurrency or --rate");
   }
   if (key !== undefined && paused !== undefined) {
-    throw new Error("--pause and --resume are for the whole queue: leave --for-key out");
+    throw new Error("--pause and --resume apply to the whole queue: remove --for-key");
   }
   return {
     ...(paused !== undefined && { paused }),
@@ -82,7 +83,9 @@ function settingsOf(values: Values): Record<string, unknown> {
 
 /** Undefined: neither --pause nor --resume was given. */
 function pausedOf({ pause, resume }: Values): boolean | undefined {
-  if (pause === true && resume === true) throw new Error("--pause and --resume exclude each other");
+  if (pause === true && resume === true) {
+    throw new Error("--pause and --resume can't be used together");
+  }
   return pause === true ? true : resume === true ? false : undefined;
 }
 
@@ -139,12 +142,12 @@ function queueText(answer: Answer): string {
       return `key ${key}  ${limitsText(limits)}`;
     }),
     `in use  ${inUse.running} running` +
-    (inUse.starts === null ? "" : `, ${inUse.starts} starts of its rate`),
+    (inUse.starts === null ? "" : `, ${inUse.starts} starts counted toward the rate limit`),
   ].join("\n");
 }
 
 function limitsText({ concurrency, rate }: LimitsAnswer): string {
-  const pace = rate === null ? "any rate" : `${rate.limit}/${rate.per}`;
+  const pace = rate === null ? "no rate limit" : `${rate.limit}/${rate.per}`;
   return `${concurrency === null ? "any number" : `at most ${concurrency}`} at once, ${pace}`;
 }
 

@@ -49,8 +49,8 @@ export const SCHEDULE_COMMANDS: Commands = {
     examples: ["schedules --state active"],
     options: ["state", "name", "search", "limit", "cursor"],
     meanings: {
-      state: "here: active, paused or ended",
-      search: "a part of its id, or of its job's name",
+      state: "filter by state: active, paused or ended",
+      search: "text in the schedule's id or job name",
     },
     request: (_, { state, name, search, limit, cursor }) => ({
       path: `/schedules${queryText({ state, name, search, limit, cursor })}`,
@@ -60,7 +60,7 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule create": {
     takes: "NAME [PAYLOAD]",
-    summary: "create one whose job is NAME; PAYLOAD is JSON, @FILE or -",
+    summary: "create a schedule for the job NAME; PAYLOAD is JSON, @FILE or -",
     examples: [
       `schedule create send-report '{"to":"ops"}' --id nightly --cron '0 2 * * *' --timezone Europe/Berlin`,
     ],
@@ -73,7 +73,7 @@ export const SCHEDULE_COMMANDS: Commands = {
     },
   },
   "schedule preview": {
-    summary: "show when one would fire",
+    summary: "preview the run times of a rule without saving it",
     examples: ["schedule preview --cron '0 2 * * *' --timezone Europe/Berlin"],
     options: [...TIMING, "limit", "after"],
     meanings: { after: AFTER },
@@ -92,7 +92,7 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule next": {
     takes: "ID",
-    summary: "show when it fires next",
+    summary: "show a schedule's next run times",
     examples: ["schedule next nightly --count 3"],
     options: ["count", "after"],
     meanings: { after: AFTER },
@@ -103,7 +103,7 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule occurrences": {
     takes: "ID",
-    summary: "show what was decided about each of its times",
+    summary: "show a schedule's past run times and the outcome of each",
     examples: ["schedule occurrences nightly --limit 20"],
     options: ["after", "limit", "order"],
     request: ([id], { after, limit, order }) => ({
@@ -114,7 +114,7 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule pause": {
     takes: "ID",
-    summary: "stop it from firing",
+    summary: "pause a schedule",
     examples: ["schedule pause nightly --note stocktaking"],
     options: ["note"],
     request: ([id], { note }) =>
@@ -122,20 +122,20 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule resume": {
     takes: "ID",
-    summary: "let it fire again",
+    summary: "resume a paused schedule",
     examples: ["schedule resume nightly"],
     request: ([id]) => post(`${schedule(id)}/resume`, scheduleLine),
   },
   "schedule trigger": {
     takes: "ID",
-    summary: "fire now",
+    summary: "run a schedule now",
     examples: ["schedule trigger nightly"],
     request: ([id]) =>
       post(`${schedule(id)}/trigger`, ({ jobId, flowId }) => String(flowId ?? jobId)),
   },
   "schedule backfill": {
     takes: "ID FROM TO",
-    summary: "make the jobs of past times that have none",
+    summary: "create jobs for past run times that have no job",
     examples: [
       "schedule backfill nightly 2027-01-01T00:00:00Z 2027-01-08T00:00:00Z",
       "schedule backfill nightly monday now",
@@ -145,7 +145,7 @@ export const SCHEDULE_COMMANDS: Commands = {
     request: ([id, from, to], { timezone }) => {
       const { notes, ...range } = lenientRange({ from, to, timezone });
       const request = post(`${schedule(id)}/backfill`, ({ jobIds, next }) => {
-        const more = next === null ? [] : [`not all of it: go on from ${next}`];
+        const more = next === null ? [] : [`backfill is incomplete: continue from ${next}`];
         return [...jobIds as string[], ...more].join("\n");
       }, range);
       return { ...request, notes };
@@ -153,7 +153,7 @@ export const SCHEDULE_COMMANDS: Commands = {
   },
   "schedule delete": {
     takes: "ID",
-    summary: "delete it; its jobs stay",
+    summary: "delete a schedule; its jobs are kept",
     examples: ["schedule delete nightly"],
     request: ([id]) => ({ method: "DELETE", path: schedule(id), show: scheduleLine }),
   },

@@ -141,7 +141,7 @@ Deno.test("triggers and backfills show the jobs that they made", () => {
   assert.equal(show({ jobIds: ["a@x", "a@y"], next: null }), "a@x\na@y");
   assert.equal(
     show({ jobIds: ["a@x"], next: "2027-01-01T00:00:00.000Z" }),
-    "a@x\nnot all of it: go on from 2027-01-01T00:00:00.000Z",
+    "a@x\nbackfill is incomplete: continue from 2027-01-01T00:00:00.000Z",
   );
 });
 

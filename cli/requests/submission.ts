@@ -15,7 +15,7 @@ export const JOB_OPTIONS: readonly OptionName[] = (Object.keys(JOB_FIELD_OPTIONS
 
 /** What they mean for a job, where that is not what they mean elsewhere. */
 export const JOB_MEANINGS = {
-  expires: "cancel it unless it has begun by then, from when it is due",
+  expires: "cancel the job if it has not started this long after it is due",
 } as const;
 
 /** What a submission is made of. */

@@ -26,13 +26,13 @@ const SETTINGS = {
     ...["states", "queues", "names", "tag", "progress", "batch", "description"],
     ...["secret", "secret-env", "secret-file"],
   ],
-  meanings: { tag: "jobs with this tag", batch: "events in one request" },
+  meanings: { tag: "only jobs with this tag", batch: "maximum events per request" },
 } as const;
 
 /** The commands by their names. */
 export const WEBHOOK_COMMANDS: Commands = {
   "webhooks": {
-    summary: "list the webhooks, and how far their receivers are",
+    summary: "list webhooks and their delivery status",
     examples: ["webhooks"],
     request: () => ({
       path: "/webhooks",
@@ -41,7 +41,7 @@ export const WEBHOOK_COMMANDS: Commands = {
   },
   "webhook create": {
     takes: "ID URL",
-    summary: "have the events of jobs sent there; prints the secret that signs them, once",
+    summary: "send job events to a URL; prints the signing secret once",
     examples: ["webhook create billing https://example.com/in --states completed,failed"],
     ...SETTINGS,
     request: ([id, url], values, readText) => ({
@@ -54,7 +54,7 @@ export const WEBHOOK_COMMANDS: Commands = {
   },
   "webhook put": {
     takes: "ID URL",
-    summary: "replace all its settings; the secret stays unless one is given",
+    summary: "replace a webhook's settings; keeps the secret unless you give one",
     examples: ["webhook put billing https://example.com/in --states failed"],
     ...SETTINGS,
     request: ([id, url], values, readText) => ({
@@ -72,7 +72,7 @@ export const WEBHOOK_COMMANDS: Commands = {
   },
   "webhook test": {
     takes: "ID",
-    summary: "send an event that is none, and say what came of it",
+    summary: "send a test event and show the result",
     examples: ["webhook test billing"],
     request: ([id]) => ({
       method: "POST",
@@ -81,15 +81,15 @@ export const WEBHOOK_COMMANDS: Commands = {
       failed: ({ delivered }) => delivered !== true,
     }),
   },
-  "webhook pause": plain("pause", "send nothing for a while; events wait"),
-  "webhook resume": plain("resume", "send what waits, and what comes"),
+  "webhook pause": plain("pause", "pause delivery; events are kept until you resume"),
+  "webhook resume": plain("resume", "resume delivery, starting with the waiting events"),
   "webhook replay": {
     takes: "ID",
-    summary: "go on with an earlier event, or a later one",
+    summary: "replay events from an earlier point, or skip ahead",
     examples: ["webhook replay billing --from 2027-01-01T00:00:00Z"],
     options: ["from", "timezone", "sequence"],
     meanings: {
-      from: "with the first event since then: 2h, yesterday, a date or a time",
+      from: "start at the first event since: 2h (ago), yesterday, a date or a time",
       timezone: FILTER_MEANINGS.timezone,
     },
     request: ([id], values) => {
@@ -120,7 +120,9 @@ function webhook(id = ""): string {
 function settingsOf(values: Values, readText: ReadText): Record<string, unknown> {
   const { states, queues, names, tag = [], batch, progress, description, secret } = values;
   if (secret !== undefined && !/^(@|-$)/.test(secret)) {
-    throw new Error("--secret takes @FILE or -: others on the machine can see arguments");
+    throw new Error(
+      "--secret takes @FILE or -, because other users of this machine can see arguments",
+    );
   }
   return {
     states: listed(states),

@@ -69,7 +69,10 @@ Deno.test("apply sends nothing when a file is wrong", async () => {
     [{ "a.json": "" }, /^a\.json: is not JSON/],
     [{ "a.json": [NIGHTLY, nameless] }, /^a\.json: schedule 2 has no id/],
     [{ "a.json": [NIGHTLY, NIGHTLY] }, /^nightly is in the files twice/],
-    [{ "a.json": "# m h dom\n17 *\t* * *\tcd / && run" }, /^a\.json: is a crontab: orrery import/],
+    [
+      { "a.json": "# m h dom\n17 *\t* * *\tcd / && run" },
+      /^a\.json: is a crontab: use orrery import/,
+    ],
     [{ "a.json": "MAILTO=ops\n@daily renew" }, /is a crontab/],
     [{}, /no such file/],
   ];

@@ -98,7 +98,7 @@ function reportText({ submitted, done, requestMs, startWaitMs, ...rest }: BenchR
     submitted: pace(submitted),
     done: pace(done),
     requests: `${spread(requestMs)}  (${requestMs.jobsPerRequest} jobs each)`,
-    starts: `${spread(startWaitMs)} after their time  (the last ${startWaitMs.jobsRead})`,
+    starts: `${spread(startWaitMs)} after they were due  (the last ${startWaitMs.jobsRead})`,
   });
 }
 

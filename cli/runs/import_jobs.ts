@@ -150,7 +150,7 @@ function tell(report: ImportReport, { json, world }: Telling): void {
   if (json) return;
   const { accepted, existing, refused, unknown = 0, errors, warnings = [] } = report;
   const failed = refused + unknown;
-  if (accepted + existing + failed === 0) world.complain("there are no jobs in it");
+  if (accepted + existing + failed === 0) world.complain("contains no jobs");
   for (const warning of warnings) world.complain(warning);
   for (const { line, why } of errors) world.complain(`line ${line}: ${why}`);
   if (failed > errors.length) world.complain(`and ${failed - errors.length} more`);

@@ -145,14 +145,14 @@ Deno.test("import tells what may be meant otherwise, with its line; a file may h
   const many = await imported(setup(), '{"name":"a","timeout":30}\n'.repeat(30));
   assert.deepEqual([many.complaints.length, many.complaints.at(-1)], [21, "and more like these"]);
   const none = await imported(setup(), "[]\n");
-  assert.deepEqual([none.code, none.complaints], [0, ["there are no jobs in it"]]);
+  assert.deepEqual([none.code, none.complaints], [0, ["contains no jobs"]]);
 });
 
 Deno.test("import names a file that it cannot understand, once", async () => {
   const cases: [string, string[], RegExp][] = [
     ["\n", ["--dry-run"], /^jobs: is empty$/],
     ["a;b\n1;2", [], /^jobs: is neither JSON nor a table/],
-    ["name;n\na;1.234", [], /^jobs: line 2: 1\.234 may be/],
+    ["name;n\na;1.234", [], /^jobs: line 2: 1\.234 could have/],
     ["name;n\na;1", ["--decimal", "dot"], /^--decimal takes point or comma$/],
   ];
   for (const [text, args, why] of cases) {
@@ -185,7 +185,7 @@ Deno.test("import takes jobs that list prints, but for those that have begun", a
   const to = setup();
   const { code, complaints } = await imported(to, (await from.ask("GET /jobs")).text);
   assert.equal(code, 1);
-  assert.match(complaints.join(), /is cancelled: only jobs that wait/);
+  assert.match(complaints.join(), /is cancelled: only waiting jobs can be imported/);
   const specs = await Promise.all(
     [from, to].map(async ({ jobs }) => (await jobs.get("j1"))?.job.spec),
   );

@@ -21,7 +21,7 @@ export const watch: RunProgram = async (plan, world) => {
 async function watchOne(id: string, plan: ProgramPlan, world: World): Promise<ExitCode> {
   const stray = (["count", "state", "name", "queue"] as const)
     .find((option) => plan.values[option] !== undefined);
-  if (stray !== undefined) throw new Error(`watch ID takes no --${stray}`);
+  if (stray !== undefined) throw new Error(`watch ID does not accept --${stray}`);
   const job = connect(plan, world).job(id);
   const over = new AbortController();
   let state = "";
@@ -43,7 +43,7 @@ async function watchAll(plan: ProgramPlan, world: World): Promise<ExitCode> {
     : readCount("count", count, { fallback: 1, max: Number.MAX_SAFE_INTEGER });
   for await (const event of connect(plan, world).events()) {
     if (event.kind === "reset") {
-      world.complain(`changes are missing here: ${event.detail}`);
+      world.complain(`some changes were missed: ${event.detail}`);
       continue;
     }
     const { job } = event;
@@ -65,7 +65,7 @@ async function tellWhyItWaits(
   try {
     await world.wait(WAIT_TOLD_MS, signal);
     const { waiting } = await job.get({ signal });
-    if (waiting !== null) world.complain(`it waits: ${waiting.detail}`);
+    if (waiting !== null) world.complain(`waiting: ${waiting.detail}`);
   } catch {
     // The job is over, or its events tell what is wrong.
   }

@@ -56,7 +56,7 @@ Deno.test("watch ID says why a job does not begin", async () => {
     },
   });
   assert.equal(await execute(["watch", "j1"], world, { version: "1" }), 1);
-  assert.deepEqual(complaints, ['it waits: did you mean "echo"?']);
+  assert.deepEqual(complaints, ['waiting: did you mean "echo"?']);
 });
 
 Deno.test("watch prints the changes of all jobs that are asked for, as many as are", async () => {

@@ -18,12 +18,12 @@ const ERRORS_SHOWN = 100;
 /** The readers name options of the command line. @type {[RegExp, string][]} */
 const OPTIONS = [
   [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
-  [/take the column as text with --text .*/, 'name the column under "Text columns"'],
+  [/import the column as text with --text .*/, 'name the column under "Text columns"'],
   [/choose one with --sheet/, 'choose one under "Sheet"'],
   [/--text/, '"Text columns"'],
-  [/say --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
+  [/use --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
   [/--decimal comma/, 'a comma as "Decimal mark"'],
-  [/--timezone Europe\/Berlin, say,/, '"Time zone"'],
+  [/specify one, as in --timezone Europe\/Berlin/, 'choose one under "Time zone"'],
 ];
 
 /**

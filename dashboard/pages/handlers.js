@@ -122,7 +122,7 @@ export function statusBadge(name, loaded) {
  * @param {string} node
  */
 export function problemNote({ file, problem, handler }, node) {
-  const meanwhile = handler === null ? "" : ` ${handler} goes on with the code that worked.`;
+  const meanwhile = handler === null ? "" : ` ${handler} keeps running its last working version.`;
   return el(
     "div",
     { class: "note bad wrap load-error" },

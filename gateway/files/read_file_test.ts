@@ -39,7 +39,7 @@ Deno.test("readFile() says why a file can't be read", async () => {
     ["", /is empty/],
     [btoa("name\n".repeat(50_002)), /more than 50000 lines/],
     [btoa("name\necho"), /no column tenant/, { tenant: "queue" }],
-    [btoa("name,a\necho,1"), /qeue is no field/, { a: "qeue" }],
+    [btoa("name,a\necho,1"), /qeue is not a job field/, { a: "qeue" }],
   ];
   for (const [content, problem, fields] of cases) {
     const outcome = await readFile({ kind: "jobs", content, fields });

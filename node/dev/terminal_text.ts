@@ -39,7 +39,7 @@ export function logText(
     case "handlers.unusable": {
       const still = own["still"] === undefined
         ? ""
-        : `\n  ${own["still"]} goes on with the code that worked`;
+        : `\n  ${own["still"]} keeps running its last working version`;
       return `${paint("red", String(own["file"]))}  ${own["problem"]}${still}`;
     }
   }

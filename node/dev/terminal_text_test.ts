@@ -14,7 +14,7 @@ Deno.test("logText() prints what matters to a developer, and nothing about the n
   const broken = { event: "handlers.unusable", file: "a.ts", problem: "syntax error", still: "a" };
   assert.equal(
     said("error", "", broken),
-    "a.ts  syntax error\n  a goes on with the code that worked",
+    "a.ts  syntax error\n  a keeps running its last working version",
   );
   const warning = "timeout: 30 is 30 milliseconds";
   const doubtful = { event: "handlers.warning", file: "a.ts", warning };

@@ -71,8 +71,9 @@ export function typeOf(title: string, cells: readonly Cell[]): ColumnType {
   if (isText) return "text";
   const { line, text } = money ?? other!;
   throw new FileError(
-    `line ${line}: ${title} is ${JSON.stringify(text)}, which is no plain number as others are: ` +
-      `correct it, or take the column as text with --text ${JSON.stringify(title)}`,
+    `line ${line}: ${title} is ${JSON.stringify(text)}, which is not a plain number like the ` +
+      "rest of the column: correct it, or import the column as text with --text " +
+      `${JSON.stringify(title)}`,
   );
 }
 
@@ -114,7 +115,7 @@ export function decimalMarkOf(cells: readonly Cell[], separator?: string): Table
     else if (mark !== undefined) proof[mark] ??= cell;
   }
   const { ".": point, ",": comma } = proof;
-  const settle = "say --decimal point or --decimal comma";
+  const settle = "use --decimal point or --decimal comma";
   if (point !== undefined && comma !== undefined) {
     throw new FileError(
       `${point.text} (line ${point.line}) has a decimal point and ${comma.text} (line ${comma.line}) a ` +
@@ -127,7 +128,8 @@ export function decimalMarkOf(cells: readonly Cell[], separator?: string): Table
   // Where a comma is decimal, columns are hardly separated by it.
   if (separator === "," && unclear.text.includes(".")) return { mark: ".", guessed: unclear };
   throw new FileError(
-    `line ${unclear.line}: ${unclear.text} may be a thousand or a fraction: ${settle}`,
+    `line ${unclear.line}: ${unclear.text} could have a thousands separator or a decimal ` +
+      `separator: ${settle}`,
   );
 }
 
@@ -161,7 +163,7 @@ export function numberOf(
   if (!WHOLE.test(whole) || fraction.length > 1 || !fraction.every((part) => FRACTION.test(part))) {
     const name = mark === "," ? "comma" : "point";
     const how = /[.,]/.test(shown) ? ` with a decimal ${name}` : "";
-    throw new FileError(`${title} is ${JSON.stringify(text)}, which is no number${how}`);
+    throw new FileError(`${title} is ${JSON.stringify(text)}, which is not a number${how}`);
   }
   const digits = whole.replace(/[., '’]/g, "").replace(/^(-?)0+(?=\d)/, "$1");
   const written = [digits, ...fraction].join(".");

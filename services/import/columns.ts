@@ -53,7 +53,9 @@ export function columnsOf(
   for (const [title, field] of chosen) {
     if (!titles.includes(title)) throw new FileError(`has no column ${title}`);
     if (field === "-" || field.split(".")[0] === PAYLOAD || Object.hasOwn(FORMS, field)) continue;
-    throw new FileError(`${field} is no field of a job: payload.${field} is one of its payload`);
+    throw new FileError(
+      `${field} is not a job field: use payload.${field} to put it in the payload`,
+    );
   }
   const unwanted = titles.filter((title) => chosen.get(title) === "-");
   const columns = titles.flatMap((title, at) =>
@@ -74,7 +76,7 @@ export function columnsOf(
     const field = path.join(".");
     const twin = places.get(field);
     if (twin !== undefined) {
-      throw new FileError(`the columns ${twin} and ${title} are both ${field}`);
+      throw new FileError(`the columns ${twin} and ${title} both map to ${field}`);
     }
     places.set(field, title);
   }
@@ -85,7 +87,7 @@ export function columnsOf(
     if (title.length > MISSPELLED_CHARS_MAX) continue;
     const meant = nearestName(title, Object.keys(JOB_FIELDS));
     if (meant === undefined) continue;
-    throw new FileError(`the column ${title} is no field of a job: did you mean ${meant}?`);
+    throw new FileError(`the column ${title} is not a job field: did you mean ${meant}?`);
   }
   return {
     taken: columns.filter((column) => !isOther(column)),

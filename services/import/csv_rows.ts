@@ -31,7 +31,7 @@ export async function readTable(text: string, naming: Naming): Promise<Table> {
   const [, told] = SEPARATOR_LINE.exec(lines) ?? [];
   const read = await rowReader(lines.replace(SEPARATOR_LINE, "\n"));
   const found = findHeader(read, told === undefined ? SEPARATORS : [told], naming);
-  return orFileError("is no table", () => {
+  return orFileError("is not a table", () => {
     const rows: Row[] = [];
     read(found.separator, rows);
     return { ...found, rows: rows.filter(({ line }) => line > found.header.line) };

@@ -25,7 +25,8 @@ export function itemsOfPage(value: unknown, items: "jobs" | "schedules"): readon
 }
 
 /** Many jobs are made at once, and schedules one by one. */
-const SCHEDULE = "has a schedule: `apply` makes those of a file, `schedule create` makes one";
+const SCHEDULE =
+  "contains a schedule: use `orrery apply` for a file of schedules, or `orrery schedule create`";
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
@@ -33,7 +34,7 @@ export function jobRequestOf(job: Document): Document | string {
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
-  if (!WAITS.includes(String(state))) return `is ${state}: only jobs that wait are submitted again`;
+  if (!WAITS.includes(String(state))) return `is ${state}: only waiting jobs can be imported`;
   return {
     ...Object.fromEntries(ASKED_OF_JOB.map((name) => [name, job[name]])),
     ...withUnits(job),

@@ -71,7 +71,9 @@ async function* workbookJobs(file: Uint8Array, options: FileOptions): AsyncGener
 }
 
 async function* textJobs(input: TextInput, options: FileOptions): AsyncGenerator<FileJob> {
-  if (options.sheet !== undefined) throw new FileError("is no workbook, so --sheet doesn't apply");
+  if (options.sheet !== undefined) {
+    throw new FileError("is not a workbook, so --sheet doesn't apply");
+  }
   let whole: string[] | null = [];
   let chars = 0;
   let bytesRead = 0;
@@ -88,7 +90,8 @@ async function* textJobs(input: TextInput, options: FileOptions): AsyncGenerator
     chars += line.text.trim().length;
     if (chars > WHOLE_CHARS_MAX) {
       throw new FileError(
-        `has more than ${WHOLE_CHARS_MAX} characters: with one JSON object a line it may be of any size`,
+        `has more than ${WHOLE_CHARS_MAX} characters: for larger files use one JSON object ` +
+          "per line (NDJSON)",
       );
     }
   }
@@ -166,7 +169,7 @@ function tableItems(table: JobTable, options: FileOptions): Items {
 
 function arrayItems(text: string): readonly Item[] {
   const items = attempt(() => parseAsWritten(text));
-  if (items instanceof Error) throw new FileError(`is no JSON array: ${items.message}`);
+  if (items instanceof Error) throw new FileError(`is not a JSON array: ${items.message}`);
   return (items as readonly unknown[]).map((item, at) => itemOf(item, at + 1));
 }
 
@@ -215,7 +218,7 @@ function jobOfLine(text: string, line: number): Item {
 }
 
 function itemOf(value: unknown, line: number): Item {
-  return { line, job: isObject(value) ? jobRequestOf(value) : "is no JSON object" };
+  return { line, job: isObject(value) ? jobRequestOf(value) : "is not a JSON object" };
 }
 
 /** A page of jobs, as the API lists them, is none. */

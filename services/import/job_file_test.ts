@@ -59,14 +59,14 @@ Deno.test("jobsOf() takes YAML: a list, one job, or several documents", async ()
   const documents = "---\nname: a\npayload: {n: 1.50}\n---\nname: b\n";
   assert.deepEqual(await found(documents), [`1 ${a}`, `2 ${b}`]);
   assert.deepEqual(await found("name: b\r\n"), [`1 ${b}`]);
-  await assert.rejects(found("- name: a\n  payload: NO"), /^FileError: line 2: NO means different/);
+  await assert.rejects(found("- name: a\n  payload: NO"), /^FileError: line 2: NO is ambiguous in/);
   assert.deepEqual(await found("name;n\n- b;1\n"), ['2 {"name":"- b","payload":{"n":1}}']);
 });
 
 Deno.test("jobsOf() names lines that hold no job, the first one too", async () => {
   const [broken, a, list] = await found('{oops\n{"name":"a"}\n[]');
   assert.match(broken ?? "", /^1 is not JSON: Expected property name/);
-  assert.deepEqual([a, list], ['2 {"name":"a"}', "3 is no JSON object"]);
+  assert.deepEqual([a, list], ['2 {"name":"a"}', "3 is not a JSON object"]);
   const [comment, b] = await found('# of today\n{"name":"b"}\n');
   assert.match(comment ?? "", /^1 is not JSON/);
   assert.equal(b, '2 {"name":"b"}');
@@ -78,15 +78,17 @@ Deno.test("jobsOf() says of jobs with a schedule what makes them", async () => {
     "- name: a\n  schedule: {every: 1h}",
     "name,schedule.every\na,1h",
   ];
-  for (const text of files) assert.match((await found(text)).join(), /^\d has a schedule: `apply`/);
+  for (const text of files) {
+    assert.match((await found(text)).join(), /^\d contains a schedule: use `orrery apply`/);
+  }
 });
 
 Deno.test("jobsOf() says what is wrong with a file once", async () => {
   const cases: [string, RegExp][] = [
-    ['[{"name":"a"},]', /^is no JSON array: Unexpected token/],
+    ['[{"name":"a"},]', /^is not a JSON array: Unexpected token/],
     ['{\n  "name": "a",\n}', /^is not JSON: .*line 3/],
     ["name;n\n", /^has no rows below its header$/],
-    ['// of today\n[\n  {"name": "a"}\n]', /^is no JSON array: Unexpected token '\/'/],
+    ['// of today\n[\n  {"name": "a"}\n]', /^is not a JSON array: Unexpected token '\/'/],
   ];
   for (const [text, message] of cases) {
     await assert.rejects(found(text), { name: "FileError", message }, text);

@@ -99,8 +99,8 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
       }
       return sum.hasGap ? [] : [{
         line: row.line,
-        job:
-          `begins with ${sum.word}, as a row of sums does: delete it, or move it up if it is a job`,
+        job: `begins with ${sum.word} and looks like a totals row: delete it, or move it up if ` +
+          "it is a job",
       }];
     }),
     titleChars: typed.reduce((sum, { path, cells }) => sum + path.join().length * cells.length, 0),
@@ -108,10 +108,14 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
     warnings: [
       ...table.warnings ?? [],
       ...(guessed === undefined ? [] : [
-        `line ${guessed.line}: ${guessed.text} is taken for a fraction: --decimal comma makes it a thousand`,
+        `line ${guessed.line}: ${guessed.text} is read as a decimal number: use --decimal ` +
+        "comma if the point separates thousands",
       ]),
       ...(sum?.hasGap === true
-        ? [`line ${sum.row.line} is left out: it begins with ${sum.word}, as a row of sums does`]
+        ? [
+          `line ${sum.row.line} is skipped: it begins with ${sum.word} and looks like a totals ` +
+          "row",
+        ]
         : []),
     ],
   };

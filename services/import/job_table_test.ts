@@ -104,10 +104,10 @@ Deno.test("readJobTable() reads clock times by the zone that is said", async () 
   const job = { name: "a", runAt: "2027-07-01T07:30:00.000Z" };
   for (const time of ["2027-07-01 09:30", "01.07.2027 09:30", "1.7.2027 09:30:00"]) {
     assert.deepEqual(await at(time, "Europe/Berlin"), job, time);
-    assert.match(await at(time), /without a time zone: --timezone/);
+    assert.match(await at(time), /without a time zone: specify one, as in --timezone/);
   }
-  assert.match(await at("2027-10-31 02:30", "Europe/Berlin"), /comes twice/);
-  assert.match(await at("2027-03-28 02:30", "Europe/Berlin"), /clocks skip it/);
+  assert.match(await at("2027-10-31 02:30", "Europe/Berlin"), /daylight saving repeats that time/);
+  assert.match(await at("2027-03-28 02:30", "Europe/Berlin"), /daylight saving skips that time/);
   await assert.rejects(at("2027-07-01 09:30", "BST"), /"BST" is short for several time zones/);
   const [first] = await jobs("name;runAt\na;07/01/2027 09:30\na;07/31/2027 09:30", {
     timezone: "Europe/Berlin",
@@ -118,7 +118,8 @@ Deno.test("readJobTable() reads clock times by the zone that is said", async () 
 Deno.test("readJobTable() warns of what only the separator tells, and leaves out a row of sums", async () => {
   const guessed = await readJobTable("name,n\na,1.234\na,12.500", {});
   assert.deepEqual(guessed.warnings, [
-    "line 2: 1.234 is taken for a fraction: --decimal comma makes it a thousand",
+    "line 2: 1.234 is read as a decimal number: use --decimal comma if the point separates " +
+    "thousands",
   ]);
   const proved = await readJobTable("name,n,m\na,1.234,1.234.567", {});
   assert.deepEqual(proved.warnings, []);
@@ -130,12 +131,15 @@ Deno.test("readJobTable() warns of what only the separator tells, and leaves out
     name: "a",
   });
   assert.equal(sums.rows.length, 2);
-  assert.match(sums.warnings.join(), /^line 4 is left out: it begins with Summe/);
+  assert.match(sums.warnings.join(), /^line 4 is skipped: it begins with Summe/);
 });
 
 Deno.test("readJobTable() stops at what could mean two things, and says where and what settles it", async () => {
   const cases: [string, RegExp][] = [
-    ["name;n\na;1.234\na;2.500", /^line 2: 1\.234 may be a thousand or a fraction: say --decimal/],
+    [
+      "name;n\na;1.234\na;2.500",
+      /^line 2: 1\.234 could have a thousands separator or a decimal separator: use --decimal/,
+    ],
     ["name;n\na;12,5\na;12.5", /^12\.5 \(line 3\) has a decimal point and 12,5 \(line 2\)/],
     ["name,n\na,1\na,2\na,ca. 3", /^line 4: n is "ca. 3", .*--text "n"/],
     ["name,n\na,1\na,2\na,n\/a", /^line 4: n is "n\/a"/],
@@ -143,9 +147,9 @@ Deno.test("readJobTable() stops at what could mean two things, and says where an
     ["name,n\na,$1.50\na,$2.50", /^line 2: n is "\$1.50"/],
     ["name,n\na,#N/A", /^line 2: n is #N\/A: its formula failed/],
     ["name,n\na,1,2", /^line 2: "2" is in column 3, which has no title/],
-    ["name,queue,Queue\na,b,c", /^the columns queue and Queue are both queue/],
-    ["name,payload,quue\na,1,2", /^the column quue is no field of a job: did you mean queue\?/],
-    ['name,n\na,"1\na,2', /^is no table: Quote Not Closed/],
+    ["name,queue,Queue\na,b,c", /^the columns queue and Queue both map to queue/],
+    ["name,payload,quue\na,1,2", /^the column quue is not a job field: did you mean queue\?/],
+    ['name,n\na,"1\na,2', /^is not a table: Quote Not Closed/],
     ["customer,n\na,1", /^is neither JSON nor a table of jobs: .*--name/],
   ];
   for (const [text, message] of cases) {
@@ -161,12 +165,12 @@ Deno.test("readJobTable() stops at what could mean two things, and says where an
 Deno.test("readJobTable() refuses rows that are no job", async () => {
   const [, shortened, sum] = await jobs("name,n\na,1\na,1.23457E+15\nTotal,3");
   assert.match(shortened, /^n is 1\.23457E\+15, which has lost its last digits/);
-  assert.match(sum, /^begins with Total, as a row of sums does: delete it, or move it up/);
+  assert.match(sum, /^begins with Total and looks like a totals row: delete it, or move it up/);
   const odd = ["high", "1,2,3", "1.x", "1,5E+3", "1.5E+3.5"];
   const text = `name;priority\n${odd.map((cell) => `a;${cell}`).join("\n")}\na;05`;
   const found = await jobs(text, { decimal: "." });
   assert.deepEqual(found.pop(), { name: "a", priority: 5 });
-  for (const problem of found) assert.match(problem, /^priority is ".*", which is no number/);
+  for (const problem of found) assert.match(problem, /^priority is ".*", which is not a number/);
 });
 
 Deno.test("a table's columns can be every field of a job, and are left out beside a whole payload", async () => {

@@ -16,7 +16,7 @@ const CRON_JOB = /\bkind"?: *["']?CronJob\b/;
 /** Throws {@link FileError} if `text` is a crontab. */
 export function refuseCrontab(text: string): void {
   if (CRONTAB.test(text.slice(0, HEAD_CHARS))) {
-    throw new FileError("is a crontab: orrery import FILE --source crontab reads it");
+    throw new FileError("is a crontab: use orrery import FILE --source crontab");
   }
 }
 
@@ -41,7 +41,7 @@ export function refuseOtherYaml(text: string): void {
   }
   if (isSidekiq(head)) {
     throw new FileError(
-      "is a schedule file of Sidekiq: orrery import FILE --source sidekiq reads it",
+      "is a Sidekiq schedule file: use orrery import FILE --source sidekiq",
     );
   }
 }

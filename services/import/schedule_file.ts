@@ -33,7 +33,7 @@ export async function schedulesOf(path: string, text: string): Promise<readonly 
   return found.map((value, at) => {
     const which = found.length > 1 ? `schedule ${at + 1} ` : "";
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw new FileError(`${which}is no object`);
+      throw new FileError(`${which}is not an object`);
     }
     const { state, pauseNote } = value as Document;
     const { id, ...spec } = scheduleRequestOf(value as Document);

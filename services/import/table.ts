@@ -40,7 +40,8 @@ export interface Naming {
 /** The header is among the first rows. */
 export const HEADER_ROW_MAX = 30;
 /** Why {@link headerAmong} found none, and what to do. */
-export const NO_HEADER = "no row has a column called name; --name HANDLER says it for all rows";
+export const NO_HEADER =
+  "no row has a column called name; use --name HANDLER to set the handler for all rows";
 
 /** The row with the title of the names; where there need be none, the first that is about as wide as any. */
 export function headerAmong(rows: readonly Row[], { name, fields = {} }: Naming): Row | undefined {

@@ -70,18 +70,20 @@ export function timeOf(title: string, text: string, { timezone, order }: TimeTer
   if (parseInstant(text) !== undefined || parseDuration(text) !== undefined) return text;
   const localMs = parseLocalTime(plainTime(text, order));
   if (localMs === undefined) {
-    throw new FileError(`${title} is ${text}, which is no time: write it as 2027-02-01 09:00`);
+    throw new FileError(
+      `${title} is ${text}, which is not a valid time: write it as 2027-02-01 09:00`,
+    );
   }
   if (timezone === undefined) {
     throw new FileError(
-      `${title} is ${text}, without a time zone: --timezone Europe/Berlin, say, tells whose clock it is`,
+      `${title} is ${text}, without a time zone: specify one, as in --timezone Europe/Berlin`,
     );
   }
   const [atMs, second] = namedZone(timezone).instantsOf(localMs);
   if (atMs !== undefined && second === undefined) return new Date(atMs).toISOString();
   const why = atMs === undefined
-    ? "clocks skip it"
-    : "it comes twice; write it as 2027-10-31T02:30:00+01:00";
+    ? "daylight saving skips that time"
+    : "daylight saving repeats that time; add an offset, as in 2027-10-31T02:30:00+01:00";
   throw new FileError(`${title} is ${text}, but in ${timezone} ${why}`);
 }
 

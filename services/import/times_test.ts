@@ -30,7 +30,11 @@ Deno.test("timeOf() reads times as spreadsheets of many countries show them", ()
   for (const text of ["2027-02-01T09:30:00Z", "30m", "PT1H"]) assert.equal(read(text), text);
   const none = ["01.02.27 09:30", "1 Fév 2027", "46419.5", "31.02.2027", "13/13/2027", "soon"];
   for (const text of [...none, "2027-02-01 9", "2027-02-01 25:00"]) {
-    assert.throws(() => read(text), /which is no time: write it as 2027-02-01 09:00/, text);
+    assert.throws(
+      () => read(text),
+      /which is not a valid time: write it as 2027-02-01 09:00/,
+      text,
+    );
   }
 });
 
@@ -40,6 +44,6 @@ Deno.test("timeOf() reads the English names of months", () => {
     assert.equal(read(text), "2027-02-02T17:45:00.000Z");
   }
   for (const text of ["2 Mai 2027", "30 Feb 2027", "2027-00-02"]) {
-    assert.throws(() => read(text), /is no time/);
+    assert.throws(() => read(text), /is not a valid time/);
   }
 });

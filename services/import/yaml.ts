@@ -38,16 +38,15 @@ export async function readYaml(text: string): Promise<readonly unknown[]> {
         const { line } = lineCounter.linePos(range?.[0] ?? 0);
         if (trimmed(source) !== source) {
           throw new FileError(
-            `line ${line}: around ${
-              trimmed(source)
-            } are signs that nobody sees: type the line again`,
+            `line ${line}: there are invisible characters around ${trimmed(source)}: retype ` +
+              "the line",
           );
         }
         const unclear = (typeof value === "string" && key !== "key" && ONCE_BOOLEAN.test(source)) ||
           (typeof value === "number" && !JSON_NUMBER.test(source));
         if (unclear) {
           throw new FileError(
-            `line ${line}: ${source} means different things to readers of YAML: put text in quotes, and write ` +
+            `line ${line}: ${source} is ambiguous in YAML: put text in quotes, and write ` +
               "true, false and numbers as in JSON",
           );
         }
@@ -64,5 +63,5 @@ export async function readYaml(text: string): Promise<readonly unknown[]> {
 /** Spaces that come with text from web pages, and are none to YAML. */
 function spaceHint(text: string): string {
   const line = text.split(LINE_END).findIndex((line) => /^\s*\u00a0|:\u00a0/.test(line));
-  return line < 0 ? "" : `\nLine ${line + 1} has a no-break space: type a plain one.`;
+  return line < 0 ? "" : `\nLine ${line + 1} has a no-break space: replace it with a normal space.`;
 }

@@ -21,11 +21,11 @@ Deno.test("readYaml() reads the documents of a text as JSON's values, digit by d
 
 Deno.test("readYaml() refuses what is no YAML, or means different things to its readers", async () => {
   const cases: [string, RegExp][] = [
-    ["country: NO", /^line 2: NO means different things/],
-    ["zip: 01067", /^line 2: 01067 means/],
-    ["n: 2\u00a0", /^line 2: around 2 are signs that nobody sees/],
-    ["\u200bcron: x", /^line 2: around cron are signs/],
-    ["size: .inf", /^line 2: \.inf means/],
+    ["country: NO", /^line 2: NO is ambiguous in/],
+    ["zip: 01067", /^line 2: 01067 is ambiguous/],
+    ["n: 2\u00a0", /^line 2: there are invisible characters around 2/],
+    ["\u200bcron: x", /^line 2: there are invisible characters around cron/],
+    ["size: .inf", /^line 2: \.inf is ambiguous/],
     ["x:\u00a01", /^is not YAML: .*\nLine 2 has a no-break space/s],
     ["id: twice", /^is not YAML: .*unique/],
     ["x: !!binary aGk=", /^is not YAML: .*binary/],

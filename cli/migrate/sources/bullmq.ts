@@ -119,7 +119,11 @@ async function* workersOf(
 ): AsyncGenerator<Entry> {
   const list = await redis.client("LIST").then(String, () => null);
   if (list === null) {
-    yield { kind: "note", from: "Redis", text: "doesn't tell whether workers are still connected" };
+    yield {
+      kind: "note",
+      from: "Redis",
+      text: "does not report whether workers are still connected",
+    };
     return;
   }
   const clients = list.split("\n").filter((line) => line.includes(` db=${redis.options.db} `));

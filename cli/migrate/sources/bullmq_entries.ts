@@ -192,7 +192,9 @@ function retryOf(hash: Hash, notes: string[]): Document {
     ? { type: "fixed", delay: backoff, jitter: 0 }
     : backoff ?? {};
   if (type !== "fixed" && type !== "exponential") {
-    notes.push(`the backoff "${type}" is the worker's code: the handler's applies instead`);
+    notes.push(
+      `the backoff "${type}" is custom worker code: the handler's retry policy applies instead`,
+    );
     return { attempts };
   }
   // BullMQ's jitter only shortens a delay; ours spreads it around the middle.

@@ -49,7 +49,7 @@ export function crontabEntries(text: string, options: CrontabOptions): Entry[] {
     const [line, from] = [written.trim(), `line ${at + 1}`];
     if (line === "" || line.startsWith("#")) continue;
     if (INVISIBLE.test(line)) {
-      throw new FileError(`${from} has a no-break space or an invisible sign: type it again`);
+      throw new FileError(`${from} contains a no-break space or an invisible character: retype it`);
     }
     const [, name, value = ""] = VARIABLE.exec(line) ?? [];
     if (name !== undefined) {
@@ -82,7 +82,9 @@ function scheduleOf(line: string, context: LineContext): Entry {
   const notes = [
     `runs as the node's user in ${HOME}, if executors.command.allow has ${SHELL}`,
     ...(options.user === undefined ? userNotes(command) : []),
-    ...(MAILTO ? ["output goes to the job's log, not to MAILTO; alerts tell of failures"] : []),
+    ...(MAILTO
+      ? ["output goes to the job's log, not to MAILTO; use alerts to hear about failures"]
+      : []),
   ];
   const jitter = Number(RANDOM_DELAY) > 0 ? `${RANDOM_DELAY}m` : undefined;
   const timezone = zoneOf(CRON_TZ, options);
@@ -113,13 +115,19 @@ function taskOf(line: string, { from, options: { user } }: LineContext) {
   }
   const [, first = "", others = ""] = /^(\S+)\s*(.*)$/.exec(rest) ?? [];
   if (user === undefined && /^(root|www-data|nobody)$/.test(first)) {
-    throw new FileError(`${from} names a user: --user ${first} imports the lines of that one`);
+    throw new FileError(
+      `${from} has a user field: use --user ${first} to import that user's lines`,
+    );
   }
   if (/^([\d*?][\d*,/-]*|((mon|tue|wed|thu|fri|sat|sun)[,-]?)+)$/i.test(first)) {
-    throw new Unsupported("has more than five time fields, which cron doesn't take");
+    throw new Unsupported("has more than five time fields, which cron doesn't accept");
   }
-  if (user !== undefined && first !== user) throw new Unsupported(`is not of the user ${user}`);
-  if (rule === "@reboot") throw new Unsupported("@reboot is no time: make it a system service");
+  if (user !== undefined && first !== user) {
+    throw new Unsupported(`does not belong to the user ${user}`);
+  }
+  if (rule === "@reboot") {
+    throw new Unsupported("@reboot is not a schedule: use a system service instead");
+  }
   const command = user === undefined ? rest : others;
   if (/^(-|$)/.test(command)) throw new Unsupported("has no command, or flags before it");
   return { cron: rule.replace("@midnight", "@daily").replace(/\s+/g, " "), rest: command };

@@ -37,8 +37,11 @@ Deno.test("crontabEntries() applies variables to the lines below them, and keeps
 
 Deno.test("crontabEntries() guesses no user, zone, home or sixth field", () => {
   const system = "@daily root a\n@daily app b";
-  assert.throws(() => read(system), /line 1 names a user/);
-  assert.deepEqual(read(system, { user: "app" }), ["is not of the user app", "@daily|UTC|b"]);
+  assert.throws(() => read(system), /line 1 has a user/);
+  assert.deepEqual(read(system, { user: "app" }), [
+    "does not belong to the user app",
+    "@daily|UTC|b",
+  ]);
   assert.match(read("@daily a", { timezone: undefined })[0]!, /--timezone/);
   assert.match(read("@daily a", { home: undefined })[0]!, /--home/);
   assert.match(read("SHELL=/bin/tcsh\n@daily a")[0]!, /POSIX/);

@@ -47,5 +47,5 @@ export function fugitMs(text: string): number {
     return "";
   });
   if (rest === "" && seconds > 0) return Math.round(seconds * 1_000);
-  throw new Unsupported(`"${text}" is no duration of s, m, h, d and w, such as 1h30m`);
+  throw new Unsupported(`"${text}" is not a valid duration: use s, m, h, d and w, as in 1h30m`);
 }

@@ -51,8 +51,8 @@ export function rowOf({ fields, data }: { readonly fields: object; readonly data
 export function queueEntries({ name: from, policy = "standard" }: Row): Entry[] {
   const settings = { perKey: { concurrency: 1 } };
   const text = policy === "key_strict_fifo"
-    ? "jobs of a key run one at a time, but a failed one doesn't hold up the others"
-    : `the policy ${policy} doesn't refuse new jobs here: submit them with unique`;
+    ? "jobs with the same key run one at a time, but a failed job doesn't block the others"
+    : `the policy ${policy} doesn't reject new jobs in Orrery: submit them with the unique option`;
   return [
     ...(ONE_AT_A_TIME.includes(policy)
       ? [{ kind: "queue", from, id: nameOf(from), settings } as const]

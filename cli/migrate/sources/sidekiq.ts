@@ -24,7 +24,7 @@ const KNOWN: readonly string[] = [
 ];
 /** Options of rufus-scheduler that are imported; they follow a rule, as in `every: [1h, {times: 3}]`. */
 const BOUNDS: readonly string[] = ["first_at", "last_at", "times"];
-const ERB = "has Ruby in it: import what `erb FILE` prints";
+const ERB = "contains Ruby code: import the output of `erb FILE`";
 
 type Options = SourceOptions & { readonly nowMs: number };
 
@@ -35,14 +35,14 @@ export async function sidekiqEntries(text: string, options: Options): Promise<En
   const documents = await readYaml(text.replace(/<%.{0,1000}?%>/g, "<%%>"));
   const items = documents.flatMap(itemsOf);
   if (!items.some(([, item]) => ruleOf(item) !== undefined)) {
-    throw new FileError("has no schedule of Sidekiq: names with `cron:` or `every:` below them");
+    throw new FileError("contains no Sidekiq schedule: expected entries with `cron:` or `every:`");
   }
   const ids = new Set<string>();
   return items.map(([name, item]) =>
     entryOf(name, () => {
       const namespace = item["namespace"] === undefined ? "" : `${item["namespace"]}:`;
       const id = options.idPrefix + idOf(namespace + name);
-      if (ids.has(id)) throw new Unsupported("has the name of an earlier one");
+      if (ids.has(id)) throw new Unsupported("has the same name as an earlier entry");
       ids.add(id);
       return convert(item, { from: name, id, options });
     })
@@ -115,7 +115,7 @@ function convert(
 }
 
 function jobOf({ class: name, queue, args, retry }: Document, notes: string[]): JobFields {
-  if (typeof name !== "string") throw new Unsupported("its class is no name");
+  if (typeof name !== "string") throw new Unsupported("its class is not a valid handler name");
   const retries = retry === false ? 0 : retry;
   return {
     name: nameOf(name),

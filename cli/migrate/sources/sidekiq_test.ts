@@ -41,9 +41,9 @@ production: {concurrency: 9}
     ["Poll", 5_400_000, "first_in is not imported"],
     ["Once", "2030-01-02T09:00:00.000Z"],
     "its rails_env is not production",
-    "has Ruby in it: import what `erb FILE` prints",
+    "contains Ruby code: import the output of `erb FILE`",
   ]);
-  await assert.rejects(read(":concurrency: 5"), /has no schedule/);
+  await assert.rejects(read(":concurrency: 5"), /contains no Sidekiq schedule/);
 });
 
 Deno.test("fugitCron() translates common rules, and refuses other words", () => {
@@ -96,6 +96,6 @@ Deno.test("fugitMs() adds up the parts of a duration, and takes no month for a m
     { seed: 1 },
   );
   for (const text of ["1M", "1 month", "5ms", ""]) {
-    assert.throws(() => fugitMs(text), /no duration/);
+    assert.throws(() => fugitMs(text), /not a valid duration/);
   }
 });

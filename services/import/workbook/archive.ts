@@ -32,7 +32,7 @@ const SAVE_AGAIN = "save it as .xlsx or CSV";
 const OTHER_FORMATS: readonly (readonly [part: string, what: string])[] = [
   ["content.xml", `is an OpenDocument file (.ods): ${SAVE_AGAIN}`],
   ["xl/workbook.bin", `is a binary Excel workbook (.xlsb): ${SAVE_AGAIN}`],
-  ["Index/Document.iwa", "is a file of Apple Numbers: export it to Excel or CSV"],
+  ["Index/Document.iwa", "is an Apple Numbers file: export it to Excel or CSV"],
 ];
 
 /** The message for a file that begins as a workbook, but isn't whole. */
@@ -66,8 +66,8 @@ export function checkArchive(file: Uint8Array, bytesMax: number): Outline {
   const unpacked = parts.reduce((sum, part) => sum + part.bytes, 0);
   if (unpacked > bytesMax) {
     throw new FileError(
-      `unpacks to ${Math.ceil(unpacked / MIB)} MiB, more than the ${bytesMax / MIB} MiB that are ` +
-        "read of a workbook: save the sheet as CSV, or split it",
+      `unpacks to ${Math.ceil(unpacked / MIB)} MiB, more than the ${bytesMax / MIB} MiB ` +
+        "limit for workbooks: save the sheet as CSV, or split it",
     );
   }
   const links = parts.find(({ name }) => name === `xl/_rels/${workbook.name.slice(3)}.rels`);

@@ -22,8 +22,9 @@ export interface WorkbookTerms {
 const DIGITS_MAX = 15;
 /** Formats that pad a whole number, as for postal codes: `00000`, `000\-00\-0000`, `"A-"0000`. */
 const PADDED = /^[^#?.,%;]*0[^#?.,%;]*0[^#?.,%;]*$/;
-const LOST_DIGITS = `has more than ${DIGITS_MAX} digits, of which a workbook loses the last: ` +
-  "format the column as text, and enter the numbers again";
+const LOST_DIGITS =
+  `has more than ${DIGITS_MAX} digits, so the workbook has rounded it: format the column as ` +
+  "text, and enter the numbers again";
 const NO_RESULT =
   "is a formula that was never calculated: open the workbook in a spreadsheet program, and save it";
 

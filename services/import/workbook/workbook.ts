@@ -112,7 +112,7 @@ function namedSheet(filled: readonly FilledSheet[], name: string): FilledSheet {
     filled.find(({ sheet }) => plain(sheet.name) === plain(name));
   if (found !== undefined) return found;
   throw new FileError(
-    `has nothing in a sheet ${JSON.stringify(name)}, only in the sheets ${names(filled)}`,
+    `has no data in a sheet named ${JSON.stringify(name)}, only in the sheets ${names(filled)}`,
   );
 }
 

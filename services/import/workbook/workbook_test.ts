@@ -35,7 +35,7 @@ Deno.test("a workbook gives the jobs of its CSV, and warns of what one may not e
   assert.deepEqual([saved.jobs, saved.errors, saved.sheets], [jobs, [], ["Notes", "Orders"]]);
   assert.match(
     saved.warnings.join("\n"),
-    /^only the sheet "Orders".*\nhidden .*\(line 6\).*\ncells that are merged .*\(line 7\)\nline 9 is left out/,
+    /^only the sheet "Orders".*\nhidden .*\(line 6\).*\ncells that are merged .*\(line 7\)\nline 9 is skipped/,
   );
   assert.deepEqual((await read(sample("openpyxl_1904.xlsx"))).jobs, jobs);
   assert.deepEqual((await read(sample("openpyxl_1904.xlsx"), { decimal: "," })).jobs, jobs);
@@ -55,7 +55,7 @@ Deno.test("a workbook's sheet can be chosen, and its columns renamed or left out
 Deno.test("a workbook that can't be read reliably is refused with the cause", async () => {
   const cases: [string, RegExp, object?][] = [
     ["openpyxl_problems.xlsx", /^has the sheets "Uncalculated", .*: choose one with --sheet$/],
-    ["openpyxl_problems.xlsx", /^has nothing in a sheet "May", only in/, { sheet: "May" }],
+    ["openpyxl_problems.xlsx", /^has no data in a sheet named "May", only in/, { sheet: "May" }],
     ["openpyxl_problems.xlsx", /^line 2: n is a formula that was never/, { sheet: "Uncalculated" }],
     ["openpyxl_problems.xlsx", /^line 2: id is #N\/A: its formula failed/, { sheet: "Failed" }],
     ["openpyxl_problems.xlsx", /^line 2: card has more than 15 digits/, { sheet: "Long" }],
