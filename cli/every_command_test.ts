@@ -120,7 +120,7 @@ Deno.test("every command that is open to teams works for a team's own things", a
   for (const name of NAMES) {
     await both.furnish("blue");
     const { code, said } = await run(both, name, ["blue-one", "blue"]);
-    if (said.includes("a key without namespaces")) forAll.push(name);
+    if (said.includes("a key that is not restricted to namespaces")) forAll.push(name);
     else if (!said.startsWith("409") && !/^(calendar|failure |dismiss)/.test(name)) {
       assert.equal(code, EXIT.done, `${name}: ${said} (does it need arguments in ARGUMENTS?)`);
     }

@@ -122,7 +122,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const bodyDeadlines = new Deadlines(clock, limits.requestBodyMs);
   const idle = new Deadlines(clock, limits.streamIdleMs);
   const unexpected = (error: unknown, where: string): void =>
-    log("error", "unexpected failure of a request", { event: "request.failed", where, error });
+    log("error", "a request failed unexpectedly", { event: "request.failed", where, error });
 
   const { security, audit, routed } = options;
   const dispatch = (request: Request, connection?: Connection) => app.fetch(request, connection);
@@ -152,8 +152,8 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   };
 }
 
-const SEE_DOCS = "see /docs for what is offered";
-const NO_API = "this node runs jobs and has no API: ask a node with the role gateway";
+const SEE_DOCS = "see /docs for the available routes";
+const NO_API = "this node only runs jobs and has no API: use a node with the gateway role";
 
 /** The app behind its policy, counting what is under way (gateway.G1, gateway.G3). */
 function guarded(

@@ -118,7 +118,7 @@ function listen(
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const message =
-      `cannot listen on ${host}:${port}: ${why}; --http HOST:PORT takes another address`;
+      `cannot listen on ${host}:${port}: ${why}; use --http HOST:PORT to choose another address`;
     throw new Error(message, { cause: error });
   }
 }

@@ -68,7 +68,7 @@ Deno.test("AuditFile reports once that it cannot write, counts lost lines, and c
   const lines = await test.lines();
   assert.deepEqual(lines.map(({ event, lines, n }) => event ?? n ?? lines), ["audit.dropped", 3]);
   assert.equal(lines[0]?.["lines"], 3);
-  assert.match(test.told[1] ?? "", /^info .* can be written again/);
+  assert.match(test.told[1] ?? "", /^info .* is writable again/);
 });
 
 Deno.test("AuditFile holds a bounded number of bytes, and reports dropped lines (audit.D1)", async () => {

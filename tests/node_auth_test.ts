@@ -31,7 +31,7 @@ Deno.test("a node accepts the keys that the command line creates, and audits cha
   const at = ["--url", node.url];
   const refused = await runCli("submit", "echo", ...at);
   assert.deepEqual([refused.code, refused.out], [1, ""]);
-  assert.match(refused.err, /401 A valid key is needed: send a key/);
+  assert.match(refused.err, /401 A valid API key is required: send a key/);
   const withFile = ["--key-file", workspace.path("ci.key")];
   const made = await runCli(
     ...["submit", "echo", '"s3cret"', "--id", "one", ...withFile, ...at],

@@ -55,7 +55,7 @@ Deno.test("an identity provider accepts the client's requests", async (test) => 
       server.people.set("alice", ["ops"]);
       assert.equal((await failureOf(client.renew(next.tokens, "bob"))).kind, "refused");
       const again = await failureOf(client.finish(search, flow));
-      assert.deepEqual([again.kind, /takes this sign-in no more/.test(again.message)], [
+      assert.deepEqual([again.kind, /no longer accepts this sign-in/.test(again.message)], [
         "refused",
         true,
       ]);
@@ -81,11 +81,11 @@ Deno.test("an identity provider accepts the client's requests", async (test) => 
       () => Response.json({ issuer: "https://id.example.com/main" }),
     );
     const cases: readonly [OidcClient, RegExp][] = [
-      [clientOf(server, {}, "wrong"), /does not accept this Orrery as its client: invalid_client/],
-      [clientOf(server, { issuer: `${server.url}/` + "realm" }), /does not answer as an OpenID/],
+      [clientOf(server, {}, "wrong"), /rejected Orrery's client credentials: invalid_client/],
+      [clientOf(server, { issuer: `${server.url}/` + "realm" }), /sent an invalid OpenID/],
       [
         clientOf(server, { issuer: `http://127.0.0.1:${other.addr.port}` }),
-        /calls itself https:\/\/id\.example\.com\/main: security\.oidc\.issuer must say just that/,
+        /reports its issuer as https:\/\/id\.example\.com\/main: security\.oidc\.issuer must match it exactly/,
       ],
     ];
     const tokens = { access: "a", accessUntilMs: 0, refresh: "r", id: null };

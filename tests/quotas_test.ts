@@ -111,7 +111,7 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
       return [(attempts as unknown[]).length, (error as { message: string }).message] as const;
     };
     const [once, other] = await failed("narrow");
-    assert.match(other, /the key that asked for this job may not have echo run/);
+    assert.match(other, /the API key that submitted this job is not allowed to submit echo/);
     assert.equal(once, 1);
     assert.equal((await ask("few", "DELETE /schedule/often")).status, 200);
     const { id } = await eventually(async () => {

@@ -180,7 +180,7 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     assert.deepEqual(await page.locator("li").allTextContents(), ["guests", "<b>bold</b>"]);
     await page.getByText("Ask the platform team").waitFor();
     assert.deepEqual(await violations(page), []);
-    await page.getByRole("link", { name: "Sign in as somebody else" }).click();
+    await page.getByRole("link", { name: "Sign in as another user" }).click();
     await signInAs(page, "alice");
     await page.waitForURL(`${url}/#/`);
   },
@@ -192,7 +192,7 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
       if (isStranger) await page.context().clearCookies();
       for (const address of [answer!, `${url}/sign-in/callback?code=a&state=b`]) {
         assert.equal((await page.goto(address))?.status(), 400);
-        await page.getByText("was not begun in this browser").waitFor();
+        await page.getByText("was started in another browser").waitFor();
       }
     }
     assert.equal((await page.goto(`${url}/me`))?.status(), 401);

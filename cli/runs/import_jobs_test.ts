@@ -97,7 +97,10 @@ Deno.test("import --id-prefix tells jobs that are there already from ids that ot
   const other = await importAs("blue");
   assert.equal(other.code, 1);
   assert.match(other.printed.join(), /^0 accepted {2}2 refused/);
-  assert.match(other.complaints[0] ?? "", /^line 1: 409 .*id: day-1-1 is taken by somebody else/);
+  assert.match(
+    other.complaints[0] ?? "",
+    /^line 1: 409 .*id: day-1-1 is already in use by another caller/,
+  );
 });
 
 Deno.test("import shows how far it has come", async () => {

@@ -33,7 +33,7 @@ export interface AlertDeps {
 const params = z.strictObject({ id: incidentName });
 const READ = { scope: "read", over: "cluster", or: "alerts" } as const;
 const WRITE = { scope: "write", over: "cluster", or: "alerts" } as const;
-const AS_NOW = { 200: { description: "The incident as it is now", schema: alertResponseSchema } };
+const AS_NOW = { 200: { description: "The updated incident", schema: alertResponseSchema } };
 
 /** The routes, those of fixed names first. */
 export function alertRoutes(deps: AlertDeps): Route[] {
@@ -50,8 +50,8 @@ function listRoute({ alerts, clock }: AlertDeps): Route {
     access: READ,
     id: "listAlerts",
     tag: "alerts",
-    summary: "List incidents, those that are over too",
-    description: "Those that were first seen last come first. Only a null cursor ends the list.",
+    summary: "List incidents, including resolved ones",
+    description: "Newest first. Only a null cursor ends the list.",
     query: alertListQuery,
     responses: { 200: { description: "A page", schema: alertPageResponseSchema } },
     handle: async ({ query: { status, limit = LIST_LIMIT_DEFAULT, cursor } }) => {
@@ -75,7 +75,7 @@ function countsRoute({ alerts }: AlertDeps): Route {
     access: READ,
     id: "countAlerts",
     tag: "alerts",
-    summary: "How many events of each kind this node took on since its start",
+    summary: "Count this node's alert events by kind since it started",
     responses: { 200: { description: "The counts", schema: alertCountsResponseSchema } },
     handle: () => ({ raised: Object.fromEntries(alerts.raised()) }),
   });
@@ -88,13 +88,13 @@ function testRoute({ alerts }: AlertDeps): Route {
     access: WRITE,
     id: "testAlert",
     tag: "alerts",
-    summary: "Tell a channel something, and wait for what comes of it",
+    summary: "Send a test alert to a channel and wait for the result",
     body: { schema: channelTestSchema },
-    responses: { 200: { description: "What came of it", schema: channelTestResponseSchema } },
+    responses: { 200: { description: "The delivery result", schema: channelTestResponseSchema } },
     handle: async ({ body: { channel } }) => {
       const outcome = await alerts.test(channel);
       if (outcome.kind === "tried") return testView(channel, outcome);
-      const known = outcome.channels.length === 0 ? "there is none" : outcome.channels.join(", ");
+      const known = outcome.channels.length === 0 ? "none" : outcome.channels.join(", ");
       return new Problem("not-found", `no channel of this name is configured; known: ${known}`);
     },
   });
@@ -124,7 +124,7 @@ function silenceRoute({ alerts, clock }: AlertDeps): Route {
     access: WRITE,
     id: "silenceAlert",
     tag: "alerts",
-    summary: "Tell nobody of an incident for a while, but that it is over",
+    summary: "Silence an incident for a while; its resolution is still sent",
     params,
     body: { schema: silenceSchema },
     responses: AS_NOW,
@@ -145,9 +145,9 @@ function closeRoute({ alerts, clock }: AlertDeps): Route {
     access: WRITE,
     id: "closeAlert",
     tag: "alerts",
-    summary: "Say that an incident is over that nothing else ends",
-    description:
-      "Of a node that was removed, for instance. Whoever was told of it is told that it is closed.",
+    summary: "Resolve an incident manually",
+    description: "For example, an incident about a node that was removed. The channels that were " +
+      "notified receive the resolution.",
     params,
     body: { schema: closeSchema, optional: true },
     responses: AS_NOW,

@@ -27,11 +27,11 @@ export const alertListQuery = z.strictObject({
 
 const note = z.string()
   .max(PAUSE_NOTE_CHARS_MAX, `must be at most ${PAUSE_NOTE_CHARS_MAX} characters`)
-  .nullable().optional().meta({ description: "Why, for people." });
+  .nullable().optional().meta({ description: "A note that explains why." });
 
 /** The body of `POST /alerts/{id}/silence`. */
 export const silenceSchema = z.strictObject({
-  for: duration({ maxMs: SILENCE_MS_MAX }).meta({ description: "0: it is silent no longer." }),
+  for: duration({ maxMs: SILENCE_MS_MAX }).meta({ description: "0 ends the silence." }),
   note,
 }).meta({ id: "AlertSilence" });
 
@@ -40,7 +40,7 @@ export const closeSchema = z.strictObject({ note }).meta({ id: "AlertClose" });
 
 /** The body of `POST /alerts/test`. */
 export const channelTestSchema = z.strictObject({
-  channel: z.string().min(1).max(100).meta({ description: "Its name in the configuration." }),
+  channel: z.string().min(1).max(100).meta({ description: "The rule's name." }),
 }).meta({ id: "AlertTest" });
 
 const sample = z.strictObject({ subject: z.string(), message: z.string(), at: moment });
@@ -53,10 +53,10 @@ export const alertResponseSchema = z.strictObject({
   severity: z.enum(["critical", "error", "warning"]),
   rule: z.string(),
   labels: z.record(z.string(), z.string()),
-  episode: z.int().meta({ description: "How often it was opened." }),
+  episode: z.int().meta({ description: "How many times the incident was opened." }),
   count: z.int().meta({ description: "Events since it was opened." }),
-  open: z.int().meta({ description: "How much is still wrong." }),
-  subjects: z.array(z.string()).meta({ description: "The latest of that." }),
+  open: z.int().meta({ description: "The number of problems that are still unresolved." }),
+  subjects: z.array(z.string()).meta({ description: "The latest unresolved problems." }),
   first: sample.nullable(),
   last: sample.nullable(),
   openedAt: moment,
@@ -67,10 +67,10 @@ export const alertResponseSchema = z.strictObject({
     z.strictObject({
       told: statusName.nullable(),
       at: moment,
-      jobId: jobId.nullable().meta({ description: "The job that is telling it." }),
+      jobId: jobId.nullable().meta({ description: "The job that delivers the notification." }),
       state: z.enum(["sending", "retrying", "failed", "delivered", "silenced"])
         .meta({ description: "The state of the latest notification." }),
-      error: z.string().nullable().meta({ description: "Why it has not arrived." }),
+      error: z.string().nullable().meta({ description: "The delivery error, if any." }),
     }),
   ),
 }).meta({ id: "Alert" });

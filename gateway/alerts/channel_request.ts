@@ -23,18 +23,22 @@ const type = z.enum(
 
 /** Where a rule or channel was set. */
 export const source = z.enum(["file", "api"]).meta({
-  description: "Those of the file can't be changed here.",
+  description: "Entries from the configuration file can't be changed through the API.",
 });
 
 /** The body of `PUT /alerts/channels/{name}` (alert.AS2). */
 export const channelSchema = z.strictObject({
   type,
   url: z.string().trim().min(1).max(2_000).optional()
-    .meta({ description: "Left out: as before. Several Alertmanagers have spaces between them." }),
+    .meta({
+      description:
+        "Omit to keep the current address. Separate several Alertmanager URLs with spaces.",
+    }),
   secret: z.string().trim().min(1).max(2_000).regex(/^\P{Cc}*$/u, "must be one line").nullable()
     .optional().meta({
       description:
-        "The routing key, password, signing secret or token. Left out: as before; null: none.",
+        "The routing key, password, signing secret or token. Omit to keep the current one; " +
+        "null removes it.",
     }),
   from: mailbox.optional(),
   to: z.array(mailbox).min(1).max(20).optional(),
@@ -101,7 +105,7 @@ function mailServerProblem(text: string): string | null {
   if (!url?.hostname || !/^smtps?:$/.test(url.protocol)) {
     return "must begin with smtp:// or smtps:// and name a host";
   }
-  return url.password === "" ? null : "must not hold a password: give that as the secret";
+  return url.password === "" ? null : "must not contain a password: pass it in the secret field";
 }
 
 /** What may be known of a channel (alert.AS5). */

@@ -81,7 +81,7 @@ export class AuditFile {
     for (let tries = 0; tries < 2; tries++) {
       try {
         await this.#writeNow(batch);
-        if (this.#failing) this.#options.tell("info", "the audit file can be written again");
+        if (this.#failing) this.#options.tell("info", "the audit file is writable again");
         this.#failing = false;
         return;
       } catch (error) {

@@ -36,10 +36,12 @@ export function authorizationProblem(
   const { scope, over, or } = access;
   if (!hasScope(principal, access)) {
     const wanted = or === undefined ? scope : `${scope} or ${or}`;
-    return forbidden(`this needs the scope ${wanted}, which the key does not have`, { scope });
+    return forbidden(`this request needs the scope ${wanted}, which the key does not have`, {
+      scope,
+    });
   }
   if (over === "cluster" && principal.namespaces !== null) {
-    return forbidden("this needs a key without namespaces", { scope });
+    return forbidden("this request needs a key that is not restricted to namespaces", { scope });
   }
   return null;
 }

@@ -40,11 +40,11 @@ export function readCredentials(headers: Headers): Credentials {
   if (authorization === null) {
     return TOKEN.test(shown)
       ? { kind: "token", token: shown, bearer: false }
-      : malformed("X-API-Key must hold one key and nothing else");
+      : malformed("X-API-Key must contain exactly one key");
   }
   const token = BEARER.exec(shown)?.[1];
   return token === undefined
-    ? malformed("Authorization must be one Bearer token and nothing else")
+    ? malformed("Authorization must contain exactly one Bearer token")
     : { kind: "token", token, bearer: true };
 }
 

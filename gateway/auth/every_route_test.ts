@@ -104,8 +104,9 @@ Deno.test("every operation that is open to teams works for a team's own things",
   for (const { operationId, request } of await operations()) {
     await furnish("blue");
     const { status, text } = await ask("blue", ...request("blue-one", "blue"));
-    if (status === 403 && text.includes("a key without namespaces")) forAll.push(operationId);
-    else if (!/(Calendar|Failure)$/.test(operationId) && !FOR_BROWSERS.includes(operationId)) {
+    if (status === 403 && text.includes("a key that is not restricted to namespaces")) {
+      forAll.push(operationId);
+    } else if (!/(Calendar|Failure)$/.test(operationId) && !FOR_BROWSERS.includes(operationId)) {
       const isAnswered = status < 400 || status === 409;
       assert.ok(isAnswered, `${operationId}: ${status} ${text} (does it need a body in BODIES?)`);
     }

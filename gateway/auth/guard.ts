@@ -54,7 +54,7 @@ const SHOW_A_KEY = unauthorized("send a key: Authorization: Bearer KEY, or X-API
   invalid: false,
 });
 const SIGN_IN = signInFirst(SHOW_A_KEY.detail, { invalid: false });
-const UNKNOWN = unauthorized("the key is not known", { invalid: true });
+const UNKNOWN = unauthorized("the API key is not recognized", { invalid: true });
 const EXPIRED = unauthorized("the key has expired", { invalid: true });
 
 /** Stands before the routes. `security` undefined: everyone may do everything. */
@@ -167,7 +167,7 @@ function rateLimitProblem(limited: RateExceeded | null): Problem | null {
   if (limited === null) return null;
   const { rate: { requests, perMs }, retryAfterMs } = limited;
   const waitS = String(Math.max(1, Math.ceil(retryAfterMs / 1_000)));
-  return new Problem("rate-limited", `the key is good for ${requests} requests in ${perMs} ms`, {
+  return new Problem("rate-limited", `the key is limited to ${requests} requests per ${perMs} ms`, {
     headers: {
       "retry-after": waitS,
       "ratelimit-limit": String(requests),

@@ -10,5 +10,8 @@ import { localDate } from "../schemas/fields.ts";
 export const calendarRequestSchema = z.strictObject({
   dates: z.array(localDate)
     .max(CALENDAR_DATES_MAX, `must be at most ${CALENDAR_DATES_MAX} dates`)
-    .meta({ description: "Local dates on which nothing fires.", examples: [["2027-12-25"]] }),
+    .meta({
+      description: "Local dates on which schedules do not run.",
+      examples: [["2027-12-25"]],
+    }),
 }).meta({ id: "CalendarRequest" });

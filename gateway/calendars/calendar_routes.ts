@@ -25,8 +25,10 @@ function listRoute(calendars: CalendarService): Route {
     access: { scope: "read", over: "queues" },
     id: "listCalendars",
     tag: "calendars",
-    summary: "List the calendars that schedules can name",
-    responses: { 200: { description: "All of them, by name", schema: calendarsResponseSchema } },
+    summary: "List calendars",
+    responses: {
+      200: { description: "All calendars, sorted by name", schema: calendarsResponseSchema },
+    },
     handle: async () => ({
       calendars: (await calendars.list())
         .map(({ name, source, dates }) => ({ name, source, dates: dates.length })),
@@ -55,15 +57,18 @@ function putRoute(calendars: CalendarService): Route {
     access: { scope: "write", over: "cluster" },
     id: "putCalendar",
     tag: "calendars",
-    summary: "Make a calendar, or give it other dates",
+    summary: "Create a calendar or replace its dates",
     description:
-      "Schedules that name it heed the dates from their next fire on, on every node within " +
-      "about a second.",
+      "Schedules that use the calendar apply the new dates from their next run. All nodes " +
+      "see the change within about a second.",
     params,
     body: { schema: calendarRequestSchema },
     responses: {
-      200: { description: "The calendar as it is now", schema: calendarResponseSchema },
-      409: { description: "A file of the node holds it, or there are too many" },
+      200: { description: "The updated calendar", schema: calendarResponseSchema },
+      409: {
+        description:
+          "The calendar is defined in a file on the node, or there are too many calendars",
+      },
     },
     handle: async ({ params: { name }, body: { dates } }) =>
       result(await calendars.put(name, dates), name),
@@ -78,11 +83,12 @@ function deleteRoute(calendars: CalendarService): Route {
     id: "deleteCalendar",
     tag: "calendars",
     summary: "Delete a calendar",
-    description: "Schedules that name it go on; nothing is excluded by it any more.",
+    description:
+      "Schedules that use the calendar keep running, and its dates are no longer excluded.",
     params,
     responses: {
-      200: { description: "The calendar as it was", schema: calendarResponseSchema },
-      409: { description: "A file of the node holds it" },
+      200: { description: "The deleted calendar", schema: calendarResponseSchema },
+      409: { description: "The calendar is defined in a file on the node" },
     },
     handle: async ({ params: { name } }) => result(await calendars.remove(name), name),
   });

@@ -38,10 +38,11 @@ const HEADERS = { "Last-Event-ID": LAST_EVENT_ID };
 /** Where a reader was, as its `Last-Event-ID` says; null: nowhere. */
 type Seen = { readonly boot: string; readonly place: string } | null;
 const CONTROL =
-  "Changes that any node makes are told on every node. Besides `job` there are `reset` (events are " +
-  "missing), `cut` (you read too slowly), and `bye` (the stream ends). Come back with Last-Event-ID.";
-const OTHER_BOOT = "the node has restarted, or the id is another node's";
-const GAP = "events are no longer held, or were not heard of";
+  "Every node streams the changes from all nodes. Besides `job` events there are `reset` " +
+  "(events were missed), `cut` (the client read too slowly), and `bye` (the stream is " +
+  "ending). Reconnect with Last-Event-ID.";
+const OTHER_BOOT = "the node has restarted, or the event id is from another node";
+const GAP = "the events are no longer buffered, or never reached this node";
 /** Other parameters are passed over: browsers and proxies are given some to keep answers apart. */
 const eventsQuery = z.object({
   queue: simpleName.optional(),
@@ -66,7 +67,8 @@ function followAllRoute(deps: EventsDeps): Route {
     tag: "jobs",
     summary: "Follow the changes of all jobs",
     description:
-      `${CONTROL} A first \`hello\` tells where the stream begins. After a \`reset\` read again what you need.`,
+      `${CONTROL} The first event, \`hello\`, gives the stream's starting position. After a ` +
+      "`reset`, fetch the current state again.",
     query: eventsQuery,
     headers: HEADERS,
     responses: { 200: { description: "Server-sent events", type: TYPE } },
@@ -88,7 +90,8 @@ function followJobRoute(deps: EventsDeps): Route {
     tag: "jobs",
     summary: "Follow the changes of one job",
     description:
-      `${CONTROL} Without Last-Event-ID it begins with the current state, which also follows a \`reset\`.`,
+      `${CONTROL} Without Last-Event-ID, and after a \`reset\`, the stream starts with the ` +
+      "job's current state.",
     params: jobParams,
     headers: HEADERS,
     responses: { 200: { description: "Server-sent events", type: TYPE } },
@@ -191,7 +194,7 @@ async function followJob(
     if (await streamJob({ jobs, clock, stream, id, seen })) {
       return streamResponse(stream);
     }
-    stream.end("bye", { detail: "the job is gone" });
+    stream.end("bye", { detail: "the job no longer exists" });
     return missing("job", id);
   } catch (error) {
     stream.end("bye", { detail: "the job cannot be read" });

@@ -41,7 +41,7 @@ Deno.test("GET /events tells a reset when events are no longer held", async () =
   const { fetch } = await withJobs(FAKE_EVENTS_HELD_MAX + 5);
   const reader = new StreamReader(await fetch("GET /events", last("boot1:2")));
   const text = await reader.until(`boot1:${FAKE_EVENTS_HELD_MAX + 5}`);
-  assert.match(text, /event: reset[^]*no longer held[^]*id: boot1:6\n/);
+  assert.match(text, /event: reset[^]*no longer buffered[^]*id: boot1:6\n/);
   await reader.stop();
 });
 

@@ -67,7 +67,7 @@ export class EventStream {
   push(item: StreamedEvent | string): void {
     if (this.#ended) return;
     if (this.#waiting.length >= this.waitingMax) {
-      this.end("cut", { detail: "you read too slowly: come back with your Last-Event-ID" });
+      this.end("cut", { detail: "the client read too slowly: reconnect with Last-Event-ID" });
       return;
     }
     this.#waiting.push(item);
@@ -135,7 +135,7 @@ export class EventStreams {
     this.#timer?.cancel();
     this.#timer = null;
     for (const stream of [...this.#open]) {
-      stream.end("bye", { detail: "the node is stopping: come back with your Last-Event-ID" });
+      stream.end("bye", { detail: "the node is stopping: reconnect with Last-Event-ID" });
     }
   }
 

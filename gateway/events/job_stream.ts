@@ -124,7 +124,7 @@ class JobEventWriter {
     }
     try {
       const record = await jobs.get(id);
-      if (record === undefined) return stream.end("bye", { detail: "the job is gone" });
+      if (record === undefined) return stream.end("bye", { detail: "the job no longer exists" });
       for (const item of this.#catchupItems(record, this.#sequencer.catchUp(record.version))) {
         stream.push(item);
       }
@@ -152,5 +152,5 @@ class JobEventWriter {
 }
 
 const RESET = message("reset", {
-  detail: "events are missing here: what follows is what is known",
+  detail: "some events were missed: the job's current state follows",
 });

@@ -68,7 +68,7 @@ Deno.test("a job's stream says that events are missing, then tells the state (ev
   const reader = await following(test);
   changeUnheard(test, "running");
   changeUnheard(test, "completed");
-  test.jobs.feed.markGap("a node has gone");
+  test.jobs.feed.markGap("a node left the cluster before sending all its events");
   await test.clock.pass(EVENT_GAP_MS);
   assert.deepEqual(told(await reader.until("completed")), ["pending:1", "reset", "completed:3"]);
   await reader.stop();

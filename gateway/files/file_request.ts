@@ -21,14 +21,14 @@ const title = z.string().min(1).max(1_000);
 /** The body of `POST /files/jobs`. All but `content` is for tables, as in `orrery import`. */
 export const jobFileSchema = z.strictObject({
   content,
-  name: userDefinedName.optional().meta({ description: "The handler of all rows." }),
-  sheet: title.optional().meta({ description: "Of a workbook that has several tables." }),
-  timezone: title.optional().meta({ description: "Of times that have no zone." }),
+  name: userDefinedName.optional().meta({ description: "The handler for all rows." }),
+  sheet: title.optional().meta({ description: "The sheet to read, if the workbook has several." }),
+  timezone: title.optional().meta({ description: "The time zone for times that have none." }),
   decimal: z.enum([".", ","], "must be . or ,").optional(),
   texts: z.array(title).max(1_000).optional()
-    .meta({ description: "Columns that are text whatever they hold." }),
+    .meta({ description: "Columns to always treat as text." }),
   fields: z.record(title, title).optional()
-    .meta({ description: "The field that a column becomes, by its title; `-` leaves it out." }),
+    .meta({ description: "Maps column titles to job fields; `-` skips a column." }),
 }).meta({ id: "JobFile" });
 
 /** What a file of jobs holds. */
@@ -37,7 +37,9 @@ export const jobFileResponseSchema = z.strictObject({
     column: z.string(),
     field: z.string(),
     type: z.string(),
-    first: z.unknown().optional().meta({ description: "What its first filled cell became." }),
+    first: z.unknown().optional().meta({
+      description: "The value read from the column's first non-empty cell.",
+    }),
   })),
   jobs: z.array(
     z.strictObject({
@@ -45,15 +47,16 @@ export const jobFileResponseSchema = z.strictObject({
       job: z.record(z.string(), z.unknown()),
       digest: z.string().meta({
         description:
-          "Unique in the file, and the same for the same job on another line: for its id.",
+          "A key for building the job's id. It is unique in the file and does not depend on " +
+          "the line number.",
       }),
     }),
   )
-    .meta({ description: "The valid ones, as `POST /jobs` takes them." }),
+    .meta({ description: "The valid jobs, in the format of `POST /jobs`." }),
   errors: z.array(z.strictObject({ line: z.int(), why: z.string() })),
   warnings: z.array(z.string()),
   sheets: z.array(z.string()).optional()
-    .meta({ description: "Of a workbook: its sheets that hold anything." }),
+    .meta({ description: "The workbook's non-empty sheets." }),
 }).meta({ id: "JobFileRead" });
 
 /** The body of `POST /files/calendar`. */
@@ -62,8 +65,8 @@ export const calendarFileSchema = z.strictObject({
   fileName: title.meta({ description: "Ends in .ics, .json, .csv or .txt." }),
   ...eventFilterShape,
   preview: z.boolean().optional().meta({
-    description:
-      "True: if the chosen events give no dates, return `problem` and the events instead of 400.",
+    description: "If true and the selected events give no dates, return `problem` and the events " +
+      "instead of 400.",
   }),
 }).meta({ id: "CalendarFile" });
 

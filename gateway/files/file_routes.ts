@@ -45,9 +45,14 @@ export function fileRoutes(clock: Clock): Route[] {
       access,
       id: "readJobFile",
       tag: "jobs",
-      summary: "Read a CSV, Excel, JSON or YAML file of jobs, and submit nothing",
+      summary: "Parse a CSV, Excel, JSON or YAML file of jobs without submitting them",
       body: { schema: jobFileSchema, bytesMax },
-      responses: { 200: { description: "What it holds", schema: jobFileResponseSchema } },
+      responses: {
+        200: {
+          description: "The jobs and errors found in the file",
+          schema: jobFileResponseSchema,
+        },
+      },
       handle: ({ body }) => read({ kind: "jobs", ...body }),
     }),
     route({
@@ -56,9 +61,11 @@ export function fileRoutes(clock: Clock): Route[] {
       access,
       id: "readCalendarFile",
       tag: "calendars",
-      summary: "Read the dates of a file, and store nothing",
+      summary: "Parse a calendar file without storing it",
       body: { schema: calendarFileSchema, bytesMax },
-      responses: { 200: { description: "Its dates", schema: calendarFileResponseSchema } },
+      responses: {
+        200: { description: "The dates found in the file", schema: calendarFileResponseSchema },
+      },
       handle: ({ body }) => read({ kind: "calendar", ...body }),
     }),
   ];

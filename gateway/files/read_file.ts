@@ -52,7 +52,7 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
 
 /** A {@link JobFileRead} as JSON. Jobs are kept as text, which takes a fraction of the memory of their objects. */
 async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">): Promise<string> {
-  const tooLarge = new FileError(`makes over 32 MiB of jobs: ${LARGER_FILES}`);
+  const tooLarge = new FileError(`expands to over 32 MiB of jobs: ${LARGER_FILES}`);
   const input = inputOf(bytes);
   const read: Omit<JobFileRead, "jobs"> = { columns: [], errors: [], warnings: [] };
   const jobs: string[] = [];

@@ -52,7 +52,7 @@ Deno.test("readFile() refuses deep, wide and long titles before it makes any job
     [`name,payload${".a".repeat(500)}`, /title of column 2 is 501 levels deep/],
     [`name,retry${".a".repeat(64)}`, /title of column 2 is 65 levels deep/],
     [`name,${Array.from({ length: 20_000 }, (_, at) => `c${at}`)}`, /more than 16384 columns/],
-    [`name,${"a".repeat(100_000)}`, /makes over 32 MiB of jobs/],
+    [`name,${"a".repeat(100_000)}`, /expands to over 32 MiB of jobs/],
   ];
   for (const [header, problem] of cases) {
     const content = btoa(header + "\nnoop,1".repeat(400));
@@ -65,9 +65,9 @@ Deno.test("readFile() refuses the jobs that POST /job refuses, and columns that 
   const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels);
   const cases: [string, RegExp][] = [
     [`name,payload\nnoop,${nested(63)}`, /^$/],
-    [`name,payload\nnoop,${nested(64)}`, /must nest at most 64 deep/],
+    [`name,payload\nnoop,${nested(64)}`, /must be nested at most 64 levels deep/],
     [`name,payload${".a".repeat(63)}\nnoop,1`, /^$/],
-    [`name,payload${".a".repeat(63)}\nnoop,[]`, /must nest at most 64 deep/],
+    [`name,payload${".a".repeat(63)}\nnoop,[]`, /must be nested at most 64 levels deep/],
     [`name,text\nnoop,${"x".repeat(300_000)}`, /^payload: must be at most/],
     [`name,timeout\nnoop,${TIMEOUT_MS_MAX + 1}ms`, /^timeout: /],
     ["name,id\nnoop,a@deadline", /^id: /],

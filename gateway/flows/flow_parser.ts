@@ -53,7 +53,7 @@ export class FlowParser {
     if (!checked.ok) return invalid(checked.errors);
     const { id, jobs, onFailure = "fail", callback } = checked.value;
     if (id !== undefined && idempotencyKey !== null) {
-      const message = "an own id and an Idempotency-Key exclude each other";
+      const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
     const shape = shapeOf(jobs, onFailure);
@@ -85,7 +85,7 @@ export class FlowParser {
     if (errors.length > 0) return invalid(errors.slice(0, FIELD_ERRORS_MAX), "too-large");
     const payload = told?.job.payload ?? "null";
     if (payload !== "null" && !payload.startsWith("{")) {
-      return invalid([{ path: "callback.payload", message: "must be an object, or left out" }]);
+      return invalid([{ path: "callback.payload", message: "must be an object, or omitted" }]);
     }
     return { jobs: made as FlowJobPlan[], callback: told ?? null };
   }
@@ -130,7 +130,7 @@ function shapeOf(
     const name = key ?? job.name;
     const first = places.get(name);
     if (first === undefined) return void places.set(name, at);
-    const hint = key === undefined ? "; it needs a key of its own" : "";
+    const hint = key === undefined ? "; give it a unique key" : "";
     errors.push({
       path: `jobs[${at}].key`,
       message: `${name} is the key of jobs[${first}]${hint}`,
@@ -167,7 +167,7 @@ function edgesOf(
       errors.push({ path: `${path}[${at}]`, message: `there is no job with the key ${key}` });
       return [];
     }
-    if (seen.has(key)) errors.push({ path: `${path}[${at}]`, message: `${key} is named twice` });
+    if (seen.has(key)) errors.push({ path: `${path}[${at}]`, message: `${key} is listed twice` });
     seen.add(key);
     return [{ parent, policy: own ?? onFailure }];
   });
@@ -176,7 +176,7 @@ function edgesOf(
 function cycleText(ring: readonly string[]): string {
   const told = ring.slice(0, CYCLE_KEYS_SHOWN_MAX).join(" → ");
   const more = ring.length > CYCLE_KEYS_SHOWN_MAX ? " → …" : "";
-  return `wait for one another in a ring, so none of them would ever run: ${told}${more}`;
+  return `have a dependency cycle, so none of them would ever run: ${told}${more}`;
 }
 
 function flowProblem(errors: readonly FieldError[]): Problem {

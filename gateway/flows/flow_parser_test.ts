@@ -66,22 +66,28 @@ Deno.test("an Idempotency-Key names a flow and marks its request, whatever the o
   assert.deepEqual(one.naming, { kind: "idempotent", key: "k" });
   assert.equal(one.plan.fingerprint, other.plan.fingerprint);
   assert.deepEqual(accepted({ jobs: [{ job }] }).naming, { kind: "generated" });
-  assert.match(refusals({ id: "a", jobs: [{ job }] }, "k")[0]!, /^400 id: .*exclude each other/);
+  assert.match(
+    refusals({ id: "a", jobs: [{ job }] }, "k")[0]!,
+    /^400 id: .*can't be used together/,
+  );
 });
 
 /** Requests that hold no flow, and what is said of them. */
 const REFUSED: [string, unknown, readonly string[]][] = [
   ["no object", 7, ["400 : must be of type object"]],
-  ["no jobs", { jobs: [] }, ["400 jobs: must be at least one job"]],
+  ["no jobs", { jobs: [] }, ["400 jobs: must contain at least one job"]],
   ["a key that is none", { jobs: [{ key: "~callback", job }] }, [
-    "400 jobs[0].key: must be 1 to 100 of A-Z a-z 0-9 . _ : - and start with a letter or digit",
+    "400 jobs[0].key: must be 1 to 100 characters from A-Z a-z 0-9 . _ : - and start with a " +
+    "letter or digit",
   ]],
   ["an id and a schedule in a job", { jobs: [{ job: { ...job, id: "x", schedule: {} } }] }, [
-    "400 jobs[0].job.id: is the flow's to say: <flow>/<key> is the job's id, dependsOn its time",
-    "400 jobs[0].job.schedule: is the flow's to say: <flow>/<key> is the job's id, dependsOn its time",
+    "400 jobs[0].job.id: can't be set in a flow: the job's id is <flow>/<key>, and dependsOn " +
+    "decides when it starts",
+    "400 jobs[0].job.schedule: can't be set in a flow: the job's id is <flow>/<key>, and " +
+    "dependsOn decides when it starts",
   ]],
   ["two times", { jobs: [{ job: { ...job, runAt: "2027-01-01T00:00:00Z", delay: 1 } }] }, [
-    "400 jobs[0].job.delay: runAt and delay exclude each other",
+    "400 jobs[0].job.delay: runAt and delay can't be used together",
   ]],
   ["a policy that is none", { jobs: [{ job }], onFailure: "retry" }, [
     "400 onFailure: must be one of fail, ignore, compensate",
@@ -91,20 +97,20 @@ const REFUSED: [string, unknown, readonly string[]][] = [
   ]],
   ["double keys", { jobs: [node("a"), node("a"), { job }, { job }] }, [
     "422 jobs[1].key: a is the key of jobs[0]",
-    "422 jobs[3].key: noop is the key of jobs[2]; it needs a key of its own",
+    "422 jobs[3].key: noop is the key of jobs[2]; give it a unique key",
   ]],
   ["unknown and double parents", { jobs: [node("a"), node("b", "a", "c", { key: "a" })] }, [
     "422 jobs[1].dependsOn[1]: there is no job with the key c",
-    "422 jobs[1].dependsOn[2]: a is named twice",
+    "422 jobs[1].dependsOn[2]: a is listed twice",
   ]],
   ["a job that waits for itself", { jobs: [node("a", "a")] }, [
-    "422 jobs: wait for one another in a ring, so none of them would ever run: a → a",
+    "422 jobs: have a dependency cycle, so none of them would ever run: a → a",
   ]],
   ["a ring", { jobs: [node("x"), node("a", "x", "c"), node("b", "a"), node("c", "b")] }, [
-    "422 jobs: wait for one another in a ring, so none of them would ever run: a → b → c → a",
+    "422 jobs: have a dependency cycle, so none of them would ever run: a → b → c → a",
   ]],
   ["a callback's payload without room", { jobs: [{ job }], callback: { ...job, payload: [1] } }, [
-    "400 callback.payload: must be an object, or left out",
+    "400 callback.payload: must be an object, or omitted",
   ]],
   ["payloads that are too large", {
     jobs: [{ job }, { key: "b", job: { ...job, payload: "x".repeat(PAYLOAD_BYTES_MAX) } }],

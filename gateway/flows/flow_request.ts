@@ -14,13 +14,15 @@ import { cursor } from "../jobs/job_filter.ts";
 import { EITHER_TIME_RULE, jobShape } from "../jobs/job_request.ts";
 
 const ID_RULE =
-  `must be 1 to ${FLOW_ID_CHARS_MAX} of A-Z a-z 0-9 . _ : ~ + = - and not "." or ".."`;
+  `must be 1 to ${FLOW_ID_CHARS_MAX} characters from A-Z a-z 0-9 . _ : ~ + = - and not "." ` +
+  'or ".."';
 /** A flow's id. `.` and `..` would vanish from a URL's path. */
 export const flowId = z.string()
   .refine((text) => isFlowId(text) && text !== "." && text !== "..", ID_RULE)
   .meta({ id: "FlowId", description: ID_RULE });
 
-const NOT_IN_FLOWS_RULE = "is the flow's to say: <flow>/<key> is the job's id, dependsOn its time";
+const NOT_IN_FLOWS_RULE =
+  "can't be set in a flow: the job's id is <flow>/<key>, and dependsOn decides when it starts";
 const notInFlows = z.never(NOT_IN_FLOWS_RULE).optional().meta({ description: NOT_IN_FLOWS_RULE });
 
 /** A job of a flow; `delay` counts from when it is made. */
@@ -44,8 +46,9 @@ export type FlowJobRequest = z.output<typeof flowJobSchema>;
 const POLICY_RULE = `must be one of ${EDGE_POLICIES.join(", ")}`;
 const policy = z.enum(EDGE_POLICIES, POLICY_RULE).meta({
   id: "FlowPolicy",
-  description: "What a child does when its parent does not complete. `fail`: it is skipped, and " +
-    "the flow fails; `ignore`: it runs all the same; `compensate`: it runs only then.",
+  description:
+    "What happens to a job when its parent does not complete. `fail`: it is skipped, and the " +
+    "flow fails; `ignore`: it runs anyway; `compensate`: it runs only in that case.",
 });
 
 const parent = z.union([
@@ -55,25 +58,28 @@ const parent = z.union([
 
 const node = z.strictObject({
   key: simpleName.optional().meta({
-    description: "Unique in the flow; the job's name, unless given. The job's id is <flow>/<key>.",
+    description: "Unique in the flow; defaults to the job's name. The job's id is <flow>/<key>.",
   }),
   job: flowJobSchema,
   dependsOn: z.array(parent).optional().meta({
-    description: "Jobs that must be over before this one is made.",
+    description: "Jobs that must finish before this one is created.",
   }),
 }).meta({ id: "FlowNodeRequest" });
 
 /** The body of `POST /flow`. */
 export const flowRequestSchema = z.strictObject({
   id: flowId.refine((text) => !text.includes("@"), ID_RULE).optional(),
-  jobs: z.array(node).min(1, "must be at least one job"),
+  jobs: z.array(node).min(1, "must contain at least one job"),
   onFailure: policy.optional().meta({
-    description: "For edges that say nothing, and for jobs without children.",
+    description:
+      "The default for dependencies without their own policy, and for jobs without children.",
     default: "fail",
   }),
   callback: flowJobSchema.optional().meta({
-    description: "A job that is made when all others are over. Its payload, an object, gets the " +
-      "member `flow`: how it went. An `http` job sends that as its body, unless it has one.",
+    description:
+      "A job that is created when all others have finished. Its payload must be an object, and " +
+      "receives the flow's outcome as `flow`. An `http` job sends the outcome as its body, " +
+      "unless it already has one.",
   }),
 }).meta({ id: "FlowRequest" });
 

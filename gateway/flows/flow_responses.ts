@@ -18,7 +18,7 @@ const summaryShape = {
   state: z.enum(FLOW_STATES).meta({ id: "FlowStateName" }),
   createdAt: moment,
   endedAt: moment.nullable(),
-  run: z.int().meta({ description: "1, and one more with every retry." }),
+  run: z.int().meta({ description: "Starts at 1 and increases with every retry." }),
   counts: z.strictObject({
     total: count,
     waiting: count,
@@ -30,11 +30,11 @@ const summaryShape = {
   }),
   onFailure,
   callbackJobId: jobId.nullable(),
-  scheduleId: z.string().optional().meta({ description: "The schedule that started it." }),
-  scheduledFor: moment.optional().meta({ description: "The time of that fire." }),
-  succeedBy: moment.optional().meta({ description: "When it must have completed." }),
-  late: z.boolean().optional().meta({ description: "Whether it has missed `succeedBy`." }),
-  version: z.int().meta({ description: "One more with every change." }),
+  scheduleId: z.string().optional().meta({ description: "The schedule that started the flow." }),
+  scheduledFor: moment.optional().meta({ description: "The scheduled time of that run." }),
+  succeedBy: moment.optional().meta({ description: "The deadline for the flow to complete." }),
+  late: z.boolean().optional().meta({ description: "Whether the flow has missed `succeedBy`." }),
+  version: z.int().meta({ description: "Increases with every change." }),
 };
 
 /** A flow. */
@@ -44,9 +44,9 @@ export const flowResponseSchema = z.strictObject({
     key: z.string(),
     name: z.string(),
     state: nodeState,
-    jobId: jobId.nullable().meta({ description: "Null: there is no job of it." }),
+    jobId: jobId.nullable().meta({ description: "Null if no job has been created for it." }),
     error: z.strictObject({ name: z.string(), message: z.string() }).optional()
-      .meta({ description: "Why its job could not be made: another job has its id." }),
+      .meta({ description: "Why the job could not be created: another job has its id." }),
     dependsOn: z.array(z.strictObject({ key: z.string(), onFailure })),
   })),
   warnings,

@@ -24,7 +24,7 @@ const WRITE = { scope: "write", over: "queues" } as const;
 const READ = { scope: "read", over: "queues" } as const;
 const DONE = {
   200: { description: "Done", schema: flowResponseSchema },
-  409: { description: "The flow's state does not allow it" },
+  409: { description: "Not allowed in the flow's current state" },
 };
 
 /** Every route of flows. */
@@ -39,18 +39,19 @@ function createRoute(reader: FlowParser): Route {
     access: WRITE,
     id: "createFlow",
     tag: "flows",
-    summary: "Submit jobs that wait for one another",
+    summary: "Submit a flow of jobs with dependencies",
     description:
-      "A 202 means that the flow is durable: its jobs are made as their parents end. A 504 means " +
-      "that nobody knows: repeat it with the same Idempotency-Key or own id.",
+      "A 202 means that the flow is durable: each job is created when its parents finish. A " +
+      "504 means that the outcome is unknown: retry with the same Idempotency-Key or custom " +
+      "id.",
     headers: { "Idempotency-Key": IDEMPOTENCY_KEY, traceparent: TRACEPARENT },
     // The reader counts the jobs before it looks at each.
     body: { schema: z.unknown(), shown: flowRequestSchema, bytesMax: FLOW_BODY_BYTES_MAX },
     responses: {
       200: { description: "The same request was accepted before", schema: flowResponseSchema },
       202: { description: "Accepted, and durable", schema: flowResponseSchema },
-      409: { description: "There is a flow of this id" },
-      422: { description: "A ring, an unknown or double key, or too many jobs" },
+      409: { description: "A flow with this id already exists" },
+      422: { description: "A dependency cycle, an unknown or duplicate key, or too many jobs" },
     },
     handle: async ({ headers, body }, { flows, principal }) => {
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
@@ -88,7 +89,7 @@ function listRoute(): Route {
     tag: "flows",
     summary: "List flows",
     description:
-      "The newest first, without their jobs. A page may be shorter than its limit, even empty: " +
+      "Newest first, without their jobs. A page may be shorter than its limit, even empty: " +
       "only a null cursor ends the list.",
     query: flowListQuery,
     responses: { 200: { description: "A page", schema: flowPageResponseSchema } },
@@ -114,12 +115,12 @@ function cancelRoute(): Route {
     id: "cancelFlow",
     tag: "flows",
     summary: "Cancel a flow",
-    description:
-      "Jobs that wait are not made any more, compensations neither; open ones are stopped.",
+    description: "Unfinished jobs are cancelled. Jobs that have not been created yet, including " +
+      "compensations, never run.",
     params: flowParams,
     responses: {
       ...DONE,
-      202: { description: "Open jobs are being stopped", schema: flowResponseSchema },
+      202: { description: "Unfinished jobs are being cancelled", schema: flowResponseSchema },
     },
     handle: async ({ params: { id } }, { flows }) => {
       const outcome = await flows.cancel(id);
@@ -136,10 +137,10 @@ function retryRoute(): Route {
     access: WRITE,
     id: "retryFlow",
     tag: "flows",
-    summary: "Run again what did not complete",
+    summary: "Retry the jobs of a flow that did not complete",
     description:
-      "Jobs that failed, were cancelled or skipped get another chance, in order. Completed ones " +
-      "stay, compensations that ran as well.",
+      "Failed, cancelled and skipped jobs run again in dependency order. Completed jobs and " +
+      "compensations that already ran are not repeated.",
     params: flowParams,
     responses: DONE,
     handle: async ({ params: { id } }, { flows }) => {

@@ -88,7 +88,7 @@ Deno.test("POST /flow refuses an id that is taken, by a flow or by jobs that one
   const left = await create({ id: "g" });
   assert.deepEqual([left.status, left.json["detail"]], [
     409,
-    "id: jobs of an earlier flow of this id exist: g",
+    "id: jobs from an earlier flow with this id still exist: g",
   ]);
 });
 
@@ -98,7 +98,7 @@ Deno.test("POST /flow names the id of a job that another job has", async () => {
   const { status, json } = await create({ id: "r" });
   assert.deepEqual([status, json["detail"]], [
     409,
-    "id: another job has the id of one of its jobs: r/ship",
+    "id: the id of one of the flow's jobs is already in use: r/ship",
   ]);
   assert.equal((await create({ id: "s" })).status, 202);
 });

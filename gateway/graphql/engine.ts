@@ -35,9 +35,9 @@ export type Engine = (
 
 const RESPONSE_TYPE = "application/graphql-response+json";
 const TOO_LARGE =
-  `the response would be larger than ${GRAPHQL_RESPONSE_BYTES_MAX / 2 ** 20} MiB: ` +
-  "use a smaller limit, or select fewer fields; mutations of the document were carried out";
-const UNEXPECTED = "an unexpected error occurred; it is in the node's log";
+  `the response would be larger than ${GRAPHQL_RESPONSE_BYTES_MAX / 2 ** 20} MiB: use a ` +
+  "smaller limit, or select fewer fields; the document's mutations were executed";
+const UNEXPECTED = "an unexpected error occurred; see the node's log";
 
 /** Makes an engine. */
 export function createEngine(unexpected: (error: unknown, where: string) => void): Engine {
@@ -102,7 +102,7 @@ function validationError(query: string): GraphQLError | null {
     return complexityError(parse(query, { maxTokens: TOKENS_MAX, noLocation: true }));
   } catch (error) {
     if (error instanceof GraphQLError) return error;
-    return documentError("the document nests too deep to be read");
+    return documentError("the document is nested too deeply");
   }
 }
 

@@ -132,7 +132,7 @@ Deno.test("every GraphQL field that is open to teams works for a team's own thin
   for (const { name, request } of FIELDS) {
     await both.furnish("blue");
     const text = await ask("blue", request("blue-one", "blue"));
-    if (text.includes("a key without namespaces")) forAll.push(name);
+    if (text.includes("a key that is not restricted to namespaces")) forAll.push(name);
     else if (name === "Mutation.silenceFailure") assert.match(text, /must be an id from/);
     else if (!text.includes('"code":"conflict"')) assert.match(text, ANSWERED, name);
   }

@@ -19,9 +19,9 @@ export interface GraphqlDeps {
 }
 
 const documentSchema = z.strictObject({
-  query: z.string("must be text"),
+  query: z.string("must be a string"),
   variables: z.record(z.string(), z.unknown(), "must be an object").nullish(),
-  operationName: z.string("must be text").nullish(),
+  operationName: z.string("must be a string").nullish(),
   extensions: z.record(z.string(), z.unknown(), "must be an object").nullish(),
 }).meta({ id: "GraphqlRequest" });
 
@@ -39,15 +39,17 @@ export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
     access: "known",
     id: "graphql",
     tag: "operations",
-    summary: "Query, change and follow by GraphQL",
-    description: "Each field that asks needs the scope of the request that it stands for, and " +
-      "counts as one for the key's rate. Subscriptions need `Accept: text/event-stream`.",
+    summary: "Run a GraphQL query, mutation or subscription",
+    description:
+      "Each field that fetches or changes data needs the same scope as the equivalent REST " +
+      "request, and counts as one request toward the key's rate limit. Subscriptions need " +
+      "`Accept: text/event-stream`.",
     // A payload may be any variable, or a part of one.
     body: { schema: documentSchema, readNumbers: parseExact },
     responses: {
-      200: { description: "The data, and what went wrong beside it", schema: resultSchema },
+      200: { description: "The data and any errors", schema: resultSchema },
       400: {
-        description: "No document, or one that asks for too much",
+        description: "The document is missing or too complex",
         schema: resultSchema,
         type: "application/graphql-response+json",
       },

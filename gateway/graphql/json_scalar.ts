@@ -10,7 +10,7 @@ type Variables = Readonly<Record<string, unknown>> | null | undefined;
 /** The scalar; values in answers and variables are JSON already. */
 export const JSON_SCALAR = new GraphQLScalarType({
   name: "JSON",
-  description: "Any JSON; no number loses a digit.",
+  description: "Any JSON value. Numbers keep their full precision.",
   parseValue: (value) => value,
   parseLiteral: valueOf,
 });

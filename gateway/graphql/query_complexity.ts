@@ -71,7 +71,7 @@ export function complexityError(document: DocumentNode): GraphQLError | null {
   if (over === undefined) return null;
   const [what, is, max] = over;
   return documentError(
-    `the document asks for too much: ${what}: ${Math.min(is, 1e9)}, at most ${max}`,
+    `the document is too complex: ${what}: ${Math.min(is, 1e9)}, at most ${max}`,
   );
 }
 

@@ -171,7 +171,7 @@ const LISTS = /* GraphQL */ `
 
 const ROOTS = /* GraphQL */ `
   type Query {
-    "Null when there is none, or none that the key may see."
+    "Null if the job does not exist or the key may not see it."
     job(id: ID!): Job
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
@@ -196,17 +196,17 @@ const ROOTS = /* GraphQL */ `
     handlerProblems: [HandlerProblem!]
   }
   type Mutation {
-    "The job is durable when this answers. With an idempotencyKey it may be repeated."
+    "The job is durable when this returns. Safe to retry with an idempotencyKey."
     submitJob(job: JobInput!, idempotencyKey: String): Job
-    "A wrong job rejects only itself."
+    "An invalid job is rejected without affecting the others."
     submitJobs(jobs: [JobInput!]!): BulkSubmission
     cancelJob(id: ID!): Job
-    "fromStart: without what it has kept, and also a completed one."
+    "fromStart discards saved steps and checkpoints, and also reruns a completed job."
     retryJob(id: ID!, payload: JSON, fromStart: Boolean): Job
     runJob(id: ID!): Job
-    "A job that waits."
+    "Updates a waiting job."
     updateJob(id: ID!, changes: JobUpdateInput!): Job
-    "Deletes a finished job for good; its id."
+    "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
     cancelJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
     retryJobs(
@@ -216,9 +216,9 @@ const ROOTS = /* GraphQL */ `
     dismissJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
     restoreJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
     silenceFailure(id: ID!, for: Duration!, note: String): FailureGroup
-    "Creates it; an id that is taken is refused."
+    "Creates a schedule. Fails if the id is already in use."
     createSchedule(schedule: ScheduleInput!): Schedule
-    "Creates it, or replaces its whole spec; may be repeated."
+    "Creates or replaces a schedule. Safe to retry."
     putSchedule(id: ID!, schedule: ScheduleInput!): Schedule
     deleteSchedule(id: ID!): Schedule
     pauseSchedule(id: ID!, note: String): Schedule
@@ -237,14 +237,14 @@ const ROOTS = /* GraphQL */ `
     deleteAlertRule(name: ID!): ID
     putAlertChannel(name: ID!, channel: AlertChannelInput!): AlertChannel
     deleteAlertChannel(name: ID!): ID
-    "The node that is asked reads its handlers folder again."
+    "Reloads the handlers folder on the node that receives the request."
     reloadHandlers: NodeHandlers
     drainNode(id: ID!): Drained
   }
   type Subscription {
     "The changes of all jobs that the key may see."
     jobEvents(state: JobState, name: String, queue: String): JobEvent
-    "One job's changes: its state first, then each change, to its end."
+    "One job's changes: its current state, then each change until it finishes."
     job(id: ID!): JobEvent
   }
 `;

@@ -23,9 +23,11 @@ export function historyRoute(history: HistoryService): Route {
       name: simpleName.optional(),
       queue: simpleName.optional(),
       by: z.enum(["name", "queue"], "must be name or queue").optional()
-        .describe("Also the figures of each handler, or of each queue."),
+        .describe("Also break the figures down by handler or by queue."),
     }),
-    responses: { 200: { description: "Of all nodes together", schema: historyResponseSchema } },
+    responses: {
+      200: { description: "Totals for the whole cluster", schema: historyResponseSchema },
+    },
     handle: async ({ query: { range = "hour", ...filter } }, { principal: { namespaces } }) =>
       historyView(await history.read({ ...filter, range, namespaces })),
   });

@@ -15,39 +15,44 @@ const durationsSchema = z.object({
   p95: z.number(),
   p99: z.number(),
   max: z.number(),
-}).meta({ id: "Durations", description: "Of `count` attempts, in ms. Percentiles are estimates." });
+}).meta({
+  id: "Durations",
+  description: "Durations of `count` attempts, in ms. Percentiles are estimates.",
+});
 
 const statsShape = {
   completed: z.number(),
-  failed: z.number().describe("Jobs that failed for good."),
+  failed: z.number().describe("Jobs that failed with no retries left."),
   cancelled: z.number(),
-  retried: z.number().describe("Attempts that failed or were lost, and are repeated."),
-  lag: durationsSchema.nullable().describe("From due to started; null: nothing started."),
-  runTime: durationsSchema.nullable().describe("Of attempts that returned, threw or timed out."),
+  retried: z.number().describe("Attempts that failed or were lost, and are retried."),
+  lag: durationsSchema.nullable().describe("Time from due to started; null if nothing started."),
+  runTime: durationsSchema.nullable().describe(
+    "Run time of attempts that returned, threw or timed out.",
+  ),
 };
 const statsSchema = z.object(statsShape).meta({ id: "JobStats" });
 
 const pointSchema = z.object({
-  at: z.iso.datetime().describe("When the step begins."),
+  at: z.iso.datetime().describe("The start of the interval."),
   ...statsShape,
 }).meta({ id: "HistoryPoint" });
 
 const groupSchema = z.object({
   key: z.string().nullable().describe(
-    "The handler or queue; null: all that there was no room for.",
+    "The handler or queue; null for all others combined.",
   ),
   total: statsSchema,
-  completed: z.array(z.number()).describe("For each of the points."),
-  failed: z.array(z.number()).describe("For each of the points."),
+  completed: z.array(z.number()).describe("One value per point."),
+  failed: z.array(z.number()).describe("One value per point."),
 }).meta({ id: "HistoryGroup" });
 
 /** The answer of `GET /history`. */
 export const historyResponseSchema = z.object({
   from: z.iso.datetime(),
   to: z.iso.datetime(),
-  step: z.int().describe("From one point to the next, ms."),
+  step: z.int().describe("The interval between points, in ms."),
   total: statsSchema,
-  points: z.array(pointSchema).describe("Oldest first. The last step is under way."),
+  points: z.array(pointSchema).describe("Oldest first. The last interval is still in progress."),
   groups: z.array(groupSchema).describe(`With \`by\`: busiest first, ${GROUPS_MAX} names at most.`),
 }).meta({ id: "JobHistory" });
 

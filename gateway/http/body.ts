@@ -130,7 +130,7 @@ export function parseJson(
 /** The refusal of JSON that nests too deep; null when it does not. */
 export function depthProblem({ depth }: JsonScan, depthMax: number): Problem | null {
   if (depth <= depthMax) return null;
-  const message = `must nest at most ${depthMax} deep`;
+  const message = `must be nested at most ${depthMax} levels deep`;
   return new Problem("invalid", `the body ${message}`, { errors: [{ path: "", message }] });
 }
 

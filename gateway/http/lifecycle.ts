@@ -54,9 +54,9 @@ export class Lifecycle {
 export type RequestPolicy = (request: Request) => Problem | null;
 
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-const NAME_IT = "node.hosts names what it is served as";
-const FULL = new Problem("overloaded", "too many requests are under way");
-const STOPPING = new Problem("draining", "the node is stopping and takes no new work");
+const NAME_IT = "add the name to node.hosts";
+const FULL = new Problem("overloaded", "too many requests are in progress");
+const STOPPING = new Problem("draining", "the node is stopping and accepts no new work");
 
 /** Makes the policy. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
 export function createRequestPolicy(
@@ -74,7 +74,10 @@ export function createRequestPolicy(
     if (hosts === undefined || (known !== "" && url.startsWith(known))) return null;
     const { hostname, origin } = new URL(url);
     if (!served.has(hostname)) {
-      return new Problem("wrong-host", `this node is not served as ${hostname}; ${NAME_IT}`);
+      return new Problem(
+        "wrong-host",
+        `this node does not accept the host name ${hostname}; ${NAME_IT}`,
+      );
     }
     known = `${origin}/`;
     return null;

@@ -13,28 +13,28 @@ import type { FieldError } from "../schemas/validate.ts";
 export const PROBLEM_KINDS = {
   "not-json": [400, "The body is not JSON"],
   "invalid": [400, "The request is not valid"],
-  "body-broken": [400, "The body broke off"],
-  "unauthorized": [401, "A valid key is needed"],
+  "body-broken": [400, "The request body is incomplete"],
+  "unauthorized": [401, "A valid API key is required"],
   "forbidden": [403, "The key does not allow this"],
-  "cross-site": [403, "Requests from other sites are refused"],
-  "no-such-route": [404, "There is nothing here"],
+  "cross-site": [403, "Cross-site requests are not allowed"],
+  "no-such-route": [404, "No such route"],
   "not-found": [404, "Not found"],
-  "wrong-method": [405, "This method is not offered here"],
+  "wrong-method": [405, "Method not allowed"],
   "too-slow": [408, "The body did not arrive in time"],
-  "conflict": [409, "The current state does not allow it"],
+  "conflict": [409, "Not allowed in the current state"],
   "too-large": [413, "The request is too large"],
   "wrong-media-type": [415, "The content type is not accepted"],
-  "wrong-host": [421, "This host name is not served here"],
-  "unsound-flow": [422, "The flow does not hold together"],
+  "wrong-host": [421, "This host name is not allowed"],
+  "unsound-flow": [422, "The flow is invalid"],
   "reserved": [422, "This name is reserved"],
   "key-reused": [422, "The Idempotency-Key belongs to another request"],
   "rate-limited": [429, "Too many requests"],
-  "too-many-waiting": [429, "Too many jobs wait"],
+  "too-many-waiting": [429, "Too many waiting jobs"],
   "storage-full": [429, "The namespace's storage is full"],
   "internal": [500, "An unexpected error occurred"],
   "unreadable-record": [500, "A stored record can't be read"],
-  "overloaded": [503, "Too much is under way"],
-  "unavailable": [503, "The store cannot take this now"],
+  "overloaded": [503, "The node is overloaded"],
+  "unavailable": [503, "The store is unavailable"],
   "no-issuer-keys": [503, "Tokens cannot be checked now"],
   "draining": [503, "The node is stopping"],
   "not-ready": [503, "The node is not ready"],
@@ -96,9 +96,12 @@ export function invalid(errors: readonly FieldError[], kind: ProblemKind = "inva
 export function faultProblem(fault: Fault): Problem {
   switch (fault.code) {
     case "timeout":
-      return new Problem("unknown-outcome", "unknown: repeat with the same Idempotency-Key");
+      return new Problem(
+        "unknown-outcome",
+        "the outcome is unknown: retry with the same Idempotency-Key",
+      );
     case "unavailable":
-      return new Problem("unavailable", "the store is out of reach; nothing was accepted");
+      return new Problem("unavailable", "the store is unreachable; nothing was accepted");
     case "full":
       return new Problem("unavailable", "the store has no space left; nothing was accepted");
     case "read-only":
@@ -106,11 +109,11 @@ export function faultProblem(fault: Fault): Problem {
     case "overloaded":
       return new Problem(
         "overloaded",
-        "too much is under way, or its shard is just moving to another node; nothing was accepted",
+        "the node is overloaded, or the shard is moving to another node; nothing was accepted",
       );
     case "corrupt":
     case "mismatch":
-      return new Problem("internal", "the store needs an operator; see the node's log");
+      return new Problem("internal", "the store needs an operator's attention; see the node's log");
   }
 }
 

@@ -54,7 +54,7 @@ Deno.test("faultProblem() promises that nothing was accepted only where that is 
   }
   assert.deepEqual([of("timeout").status, of("timeout").detail], [
     504,
-    "unknown: repeat with the same Idempotency-Key",
+    "the outcome is unknown: retry with the same Idempotency-Key",
   ]);
   assert.deepEqual([of("corrupt").status, of("mismatch").status], [500, 500]);
 });

@@ -36,7 +36,7 @@ export function failureProblem(
     return faultProblem(error);
   }
   unexpected(error, where);
-  return new Problem("internal", "an unexpected error occurred; it is in the node's log");
+  return new Problem("internal", "an unexpected error occurred; see the node's log");
 }
 
 function refusedProblem({ reason, message, retryAfterS }: Refused): Problem {
@@ -63,16 +63,22 @@ export function unmetProblem(outcome: Unmet, thing: string, id: string): Problem
     case "unreadable-record":
       return unreadableProblem(outcome.actor);
     case "busy":
-      return new Problem("overloaded", `the ${thing} takes no messages now; nothing happened`);
+      return new Problem(
+        "overloaded",
+        `the ${thing} is temporarily unavailable; nothing was changed`,
+      );
     case "unknown":
-      return new Problem("unknown-outcome", `unknown: it may still happen; look at the ${thing}`);
+      return new Problem(
+        "unknown-outcome",
+        `the outcome is unknown: the change may still happen; check the ${thing}`,
+      );
   }
 }
 
 function unreadableProblem(record: string): Problem {
   const detail =
-    `the stored record ${record} can't be read: it is damaged, or of a newer version. ` +
-    `Replace it, or delete it with DELETE /unreadable/${encodeURIComponent(record)}`;
+    `the stored record ${record} can't be read: it is damaged, or was written by a newer ` +
+    `version. Replace it, or delete it with DELETE /unreadable/${encodeURIComponent(record)}`;
   return new Problem("unreadable-record", detail, { members: { record } });
 }
 

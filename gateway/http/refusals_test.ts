@@ -7,9 +7,17 @@ import { failureProblem, unmetProblem } from "./refusals.ts";
 Deno.test("each outcome of a service has one status, and names the thing", () => {
   const cases = [
     [{ kind: "missing" }, 404, "there is no flow f-1"],
-    [{ kind: "refused", why: "it is over" }, 409, "it is over"],
-    [{ kind: "busy" }, 503, "the flow takes no messages now; nothing happened"],
-    [{ kind: "unknown" }, 504, "unknown: it may still happen; look at the flow"],
+    [
+      { kind: "refused", why: "it is over" },
+      409,
+      "it is over",
+    ],
+    [{ kind: "busy" }, 503, "the flow is temporarily unavailable; nothing was changed"],
+    [
+      { kind: "unknown" },
+      504,
+      "the outcome is unknown: the change may still happen; check the flow",
+    ],
   ] as const;
   for (const [outcome, status, detail] of cases) {
     const problem = unmetProblem(outcome, "flow", "f-1");

@@ -47,7 +47,7 @@ export function prefersMinimal(headers: Headers): boolean {
 /** The refusal of an id that no stream has sent. */
 export const INVALID_EVENT_ID: Problem = invalid([{
   path: "Last-Event-ID",
-  message: "must be an id that this API has sent",
+  message: "must be an event id that this API has sent",
 }]);
 
 /**
@@ -74,8 +74,8 @@ export function crossSiteProblem(headers: Headers, names: readonly string[] = []
     return null;
   }
   const why =
-    "browsers may use this API from its own pages only; behind a proxy that changes Host " +
-    "node.hosts names theirs, with its port";
+    "browsers may only call this API from its own pages; if a proxy changes the Host header, " +
+    "add the public host and port to node.hosts";
   return new Problem("cross-site", why);
 }
 
@@ -90,19 +90,19 @@ function sameOrigin(headers: Headers, names: readonly string[]): boolean {
 
 /** One request, however often it is sent. */
 export const IDEMPOTENCY_KEY: RequestHeader<string | null> = {
-  description: "1 to 255 visible characters; excludes an own id",
+  description: "1 to 255 visible characters; can't be combined with a custom id",
   read: idempotencyKey,
 };
 
 /** Where the request stands in a trace. */
 export const TRACEPARENT: RequestHeader<string | null> = {
-  description: "W3C trace context; its trace id is kept with every job that is made",
+  description: "W3C trace context; its trace id is stored with every job that the request creates",
   read: traceId,
 };
 
 /** How much is answered. */
 export const PREFER: RequestHeader<boolean> = {
-  description: "return=minimal: the answer carries the job's id alone, for those who submit much",
+  description: "return=minimal: respond with only the job's id, which is faster for high volumes",
   read: prefersMinimal,
 };
 
@@ -110,6 +110,6 @@ export const PREFER: RequestHeader<boolean> = {
 export const LAST_EVENT_ID: RequestHeader<
   { readonly boot: string; readonly place: string } | null
 > = {
-  description: "the id of the last event that was seen",
+  description: "the id of the last event that the client received",
   read: lastEventId,
 };

@@ -88,5 +88,5 @@ export function noRouteProblem(
 ): Problem {
   if (methods.length === 0) return new Problem("no-such-route", hint);
   const allow = [...methods, "OPTIONS"];
-  return new Problem("wrong-method", `${path} offers ${allow.join(", ")}`, { allow });
+  return new Problem("wrong-method", `${path} allows ${allow.join(", ")}`, { allow });
 }

@@ -25,7 +25,7 @@ const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 500;
 
 const groupSchema = z.strictObject({
-  id: z.string().meta({ description: "For `failure` in a filter of jobs." }),
+  id: z.string().meta({ description: "Use it as `failure` in a job filter." }),
   queue: z.string(),
   name: z.string(),
   count: z.int(),
@@ -33,7 +33,9 @@ const groupSchema = z.strictObject({
   lastAt: moment,
   jobId: jobId.meta({ description: "The job that failed at `lastAt`." }),
   error: errorReport.nullable(),
-  location: z.string().nullable().meta({ description: "Where the handler threw it: `file:line`." }),
+  location: z.string().nullable().meta({
+    description: "Where the handler threw the error, as `file:line`.",
+  }),
   dismissed: z.boolean(),
   silence: alertResponseSchema.shape.silence,
 }).meta({ id: "FailureGroup" });
@@ -47,9 +49,9 @@ export const failuresResponseSchema = z.strictObject({
 const listQuery = z.strictObject({
   queue: simpleName.optional(),
   dismissed: booleanText.optional()
-    .meta({ description: "True: the groups of dismissed jobs, instead of the others." }),
+    .meta({ description: "If true, list groups of dismissed jobs instead of open ones." }),
   limit: wholeText(1, GROUPS_MAX).optional().meta({
-    description: "Of more groups, the largest are listed.",
+    description: "If there are more groups, the largest are listed.",
   }),
 });
 
@@ -102,7 +104,7 @@ function silenceRoute(settings: AlertSettingsService, clock: Clock): Route {
     access: { scope: "write", over: "queues" },
     id: "silenceFailure",
     tag: "jobs",
-    summary: "Raise no job.failed alerts for this error for a while",
+    summary: "Silence job.failed alerts for a failure group",
     params,
     body: { schema: silenceSchema },
     responses: ONE,

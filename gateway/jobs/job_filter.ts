@@ -33,16 +33,16 @@ const filterShape = {
   flowId: jobId.optional(),
   failure: failureId.optional().meta({ description: "Only the jobs of this failure group." }),
   search: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional()
-    .meta({ description: "A part of the payload, the error, the name or a tag, in any case." }),
+    .meta({ description: "Case-insensitive text to find in the payload, error, name or tags." }),
   from: instant.optional().meta({ description: "Created at or after." }),
   to: instant.optional().meta({ description: "Created before." }),
 };
 
 /** Where a list goes on. */
 export const cursor = z.string().min(1).max(2_000).optional()
-  .meta({ description: "From the page before; null there means that it was the last." });
+  .meta({ description: "The cursor from the previous page. The last page has a null cursor." });
 const ORDER_RULE = "must be newest or oldest";
-const ALL_RULE = "an empty filter means every job: ask for that with all: true";
+const ALL_RULE = "an empty filter matches every job: confirm with all: true";
 
 /** The query of `GET /jobs`. */
 export const jobListQuery = z.strictObject({
@@ -50,10 +50,10 @@ export const jobListQuery = z.strictObject({
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
-  before: cursor.meta({ description: "For the page before another: its `previous`." }),
+  before: cursor.meta({ description: "To page backwards, pass a page's `previous` value." }),
 }).refine(({ cursor, before }) => cursor === undefined || before === undefined, {
   path: ["before"],
-  message: "cursor and before exclude each other",
+  message: "cursor and before can't be used together",
 });
 
 /** The query of `GET /jobs/matches`. */
@@ -72,7 +72,7 @@ const actionShape = {
   }),
   all: z.boolean().optional().meta({ description: ALL_RULE }),
   limit: whole(1, ACTION_LIMIT_MAX).optional().meta({
-    description: "Jobs that one call may touch.",
+    description: "The maximum number of jobs to change in one call.",
   }),
   cursor,
 };
@@ -91,12 +91,12 @@ function checkAll(
     context.addIssue({
       code: "custom",
       path: ["limit"],
-      message: "ids and limit exclude each other",
+      message: "ids and limit can't be used together",
     });
   }
   const refuse = (message: string) => context.addIssue({ code: "custom", path: ["all"], message });
   if (!filtered && action.all !== true) refuse(ALL_RULE);
-  else if (filtered && action.all === true) refuse("all: true and a filter exclude each other");
+  else if (filtered && action.all === true) refuse("all: true and a filter can't be used together");
 }
 
 /** The body of `POST /jobs/cancel|purge|dismiss|restore`. */

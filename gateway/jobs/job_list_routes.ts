@@ -57,8 +57,10 @@ function listRoute(clock: Clock): Route {
     id: "listJobs",
     tag: "jobs",
     summary: "List jobs",
-    description: "Every given condition must hold. A page may be shorter than its limit, even " +
-      "empty: only a null cursor ends the list. `previous` leads back, to jobs that have come since, too.",
+    description:
+      "Jobs must match all given filters. A page may be shorter than its limit, even empty: " +
+      "only a null cursor ends the list. `previous` pages backwards, and also reaches jobs " +
+      "created since the first page.",
     query: jobListQuery,
     responses: { 200: { description: "A page", schema: jobPageResponseSchema } },
     handle: async ({ query }, { jobs }) => {
@@ -102,9 +104,9 @@ function matchesRoute(clock: Clock): Route {
     access: { scope: "read", over: "queues" },
     id: "countMatchingJobs",
     tag: "jobs",
-    summary: "Count the jobs of a filter",
+    summary: "Count the jobs that match a filter",
     description:
-      "Repeat it with the cursor of the answer until that is null, and add the counts up.",
+      "Repeat the request with the returned cursor until it is null, and add up the counts.",
     query: matchesQuery,
     responses: { 200: { description: "The counts", schema: matchesResponseSchema } },
     handle: async ({ query }, { jobs }) => {
@@ -165,9 +167,9 @@ function zeros(): Record<JobStateName, number> {
 const ACTIONS = {
   retry: "Retry jobs by filter",
   cancel: "Cancel jobs by filter",
-  purge: "Delete finished jobs for good by filter",
-  dismiss: "Take failed jobs out of the inbox; they stay failed",
-  restore: "Put dismissed jobs back into the inbox",
+  purge: "Permanently delete finished jobs by filter",
+  dismiss: "Dismiss failed jobs from the failure inbox; they stay failed",
+  restore: "Restore dismissed jobs to the failure inbox",
 } as const;
 
 /** One bounded call of the service; the client decides whether to go on. */
@@ -182,10 +184,13 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
     id: `${command}Jobs`,
     tag: "jobs",
     summary: ACTIONS[command],
-    description: `At most ${ACTION_LIMIT_MAX} jobs per call: repeat it with the cursor of the ` +
-      "answer until that is null. Without a filter, all: true is required.",
+    description:
+      `At most ${ACTION_LIMIT_MAX} jobs per call: repeat the request with the returned cursor ` +
+      "until it is null. Without a filter, all: true is required.",
     body: { schema },
-    responses: { 200: { description: "What became of them", schema: actionResponseSchema } },
+    responses: {
+      200: { description: "How many jobs matched and were changed", schema: actionResponseSchema },
+    },
     handle: async ({ body, raw }, { jobs, principal }) => {
       // The number of matches would tell what payloads hold.
       if (body.search !== undefined && !principal.scopes.has("read")) {

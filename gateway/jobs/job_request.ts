@@ -31,23 +31,27 @@ import { check, type Checked, type FieldError, refused } from "../schemas/valida
 export const TIMEOUT_MS_MAX = 7 * 86_400_000;
 
 /** Said of both. */
-export const EITHER_TIME_RULE = "runAt and delay exclude each other";
-const RUN_AT_RULE = "schedule says when: leave runAt out, or give it as schedule.startAt";
-const DELAY_RULE = "schedule says when: leave delay out";
+export const EITHER_TIME_RULE = "runAt and delay can't be used together";
+const RUN_AT_RULE = "runAt can't be used with schedule: remove it, or use schedule.startAt";
+const DELAY_RULE = "delay can't be used with schedule: remove it";
 const errorNames = z.array(z.string().min(1).max(200)).max(20);
 
 const retrySchema = z.strictObject({
-  attempts: whole(1, 100).optional().meta({ description: "Attempts in all, the first included." }),
+  attempts: whole(1, 100).optional().meta({
+    description: "Maximum attempts, including the first.",
+  }),
   backoff: z.enum(["exponential", "fixed"], "must be exponential or fixed").optional()
-    .meta({ description: "Whether delays between attempts grow." }),
+    .meta({ description: "Backoff strategy between retries." }),
   base: duration({ about: "The delay before the first retry" }).optional(),
-  factor: z.number().min(1).max(100).optional().meta({ description: "By how much delays grow." }),
+  factor: z.number().min(1).max(100).optional().meta({
+    description: "Multiplier for exponential backoff.",
+  }),
   max: duration({ about: "The longest delay between attempts" }).optional(),
   jitter: z.number().min(0).max(1).optional().meta({
-    description: "The share by which delays vary.",
+    description: "Fraction by which retry delays vary at random.",
   }),
-  on: errorNames.optional().meta({ description: "Only errors of these names are retried." }),
-  notOn: errorNames.optional().meta({ description: "Errors of these names are never retried." }),
+  on: errorNames.optional().meta({ description: "Retry only errors with these names." }),
+  notOn: errorNames.optional().meta({ description: "Never retry errors with these names." }),
 }).superRefine((retry, context) => {
   if (retry.base !== undefined && retry.max !== undefined && retry.base > retry.max) {
     context.addIssue({ code: "custom", path: ["base"], message: "must not be longer than max" });
@@ -55,7 +59,7 @@ const retrySchema = z.strictObject({
 }).meta({ id: "RetryRequest" });
 
 /** A job's priority, without a default. */
-export const priority = whole(0, 9).optional().meta({ description: "9 goes first." });
+export const priority = whole(0, 9).optional().meta({ description: "Priority; 9 runs first." });
 
 /** All that a job may be asked for but its id and its time. */
 export const jobShape = {
@@ -63,43 +67,49 @@ export const jobShape = {
   payload: z.unknown().optional().meta({ description: "Any JSON, at most 256 KiB." }),
   // No `default`: generated clients would send it, and so override the queue of their API key.
   queue: userDefinedName.optional().meta({
-    description: `The queue. If omitted: the queue of the API key, or \`${QUEUE_DEFAULT}\`.`,
+    description:
+      `Queue to run the job in. Defaults to the API key's queue, or \`${QUEUE_DEFAULT}\`.`,
   }),
   priority: priority.meta({ default: 0 }),
   retry: retrySchema.optional(),
   timeout: duration({
     minMs: 1,
     maxMs: TIMEOUT_MS_MAX,
-    about: "The longest that an attempt may take",
+    about: "Timeout per attempt",
   }).optional(),
   expires: expires.optional(),
   sla: z.strictObject({
-    startWithin: duration({ about: "Alert when it has not started that long after its time" })
+    startWithin: duration({ about: "Alert if the job has not started this long after it is due" })
       .optional(),
-    finishWithin: duration({ about: "Alert when it has not ended that long after its time" })
+    finishWithin: duration({ about: "Alert if the job has not finished this long after it is due" })
       .optional(),
-    succeedWithin: duration({ about: "Alert when it has not completed that long after its time" })
+    succeedWithin: duration({
+      about: "Alert if the job has not succeeded this long after it is due",
+    })
       .optional(),
   }).optional().meta({
-    description: "By when it is to have started, ended (however) and completed, after its time. " +
-      "What is missed is noted at once, and raised as an alert.",
+    description:
+      "Deadlines for the job to start, finish (in any state) and succeed, measured from when " +
+      "it is due. A missed deadline is recorded immediately and raises an alert.",
   }),
   delivery: z.enum(["at-least-once", "at-most-once"], "must be at-least-once or at-most-once")
-    .optional().meta({ description: "Whether a lost attempt is made again." }),
+    .optional().meta({
+      description: "Whether to run the job again if an attempt is lost in a crash.",
+    }),
   tags: z.array(tagText).max(TAGS_MAX, `must be at most ${TAGS_MAX} tags`).optional()
     .meta({ description: "A tag." }),
   retention: z.strictObject({
-    completed: duration({ about: "How long it is kept when it has completed" }).optional(),
-    failed: duration({ about: "How long it is kept when it has failed or was cancelled" })
+    completed: duration({ about: "How long to keep the job after it completes" }).optional(),
+    failed: duration({ about: "How long to keep the job after it fails or is cancelled" })
       .optional(),
   }).optional(),
   concurrencyKey: tagText.optional().meta({
-    description: "One of a tenant, say: the queue's limits of each key hold for it.",
+    description: "Key for the queue's per-key limits, such as a tenant id.",
   }),
 };
 
 /** What is said of a key that is none. */
-export const KEY_RULE = `must be text of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
+export const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
 const key = z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE)
   .meta({ examples: ["invoice-7"] });
 
@@ -110,35 +120,46 @@ export const dedupShape = {
   unique: z.strictObject({
     key,
     window: duration({ minMs: 1 }).optional().meta({
-      description: "From a job's acceptance on no other one of the key, though it be completed.",
+      description:
+        "Keeps the key reserved this long after submission, even if the job has completed.",
     }),
     onConflict: z.enum(["reject", "keep", "replace", "queue-one"], CONFLICT_RULE).optional()
       .meta({
         default: "reject",
         description:
-          "queue-one: while the job of the key runs, one more waits for its end, which " +
-          "is the latest of those that come meanwhile.",
+          "The action to take when the key is in use. queue-one: while a job with the key " +
+          "runs, the latest new submission waits and runs next.",
       }),
-  }).optional().meta({ description: "While a job of the key is not over, there is no other." }),
+  }).optional().meta({ description: "Allows only one unfinished job with this key." }),
   debounce: z.strictObject({
     key,
     wait: duration({ minMs: 1 }),
     maxWait: duration({ minMs: 1 }).optional()
-      .meta({ description: "From the first submission on, however many follow." }),
-  }).optional().meta({ description: "Of the submissions of the key, the last runs after `wait`." }),
+      .meta({ description: "The maximum total delay, measured from the first submission." }),
+  }).optional().meta({
+    description: "Runs only the last submission with this key, after `wait` without a new one.",
+  }),
   throttle: z.strictObject({ key, every: duration({ minMs: 1 }) }).optional()
-    .meta({ description: "One run per period: the first at once, the last at its end." }),
+    .meta({
+      description:
+        "One run per period: the first submission runs immediately, and the last at the end of " +
+        "the period.",
+    }),
 };
 
 /** The body of `POST /job`, and each item of `POST /jobs`. */
 export const jobRequestSchema = z.strictObject({
   ...jobShape,
-  id: jobId.optional().meta({ description: "An id of your own." }),
-  runAt: instant.optional().meta({ description: "Start then, as in 2027-01-01T00:00:00Z." }),
-  delay: duration({ about: "Start that much later" }).optional(),
+  id: jobId.optional().meta({ description: "Custom id." }),
+  runAt: instant.optional().meta({
+    description: "Start at this time, such as 2027-01-01T00:00:00Z.",
+  }),
+  delay: duration({ about: "Start after this delay" }).optional(),
   ...dedupShape,
   schedule: scheduleTimingSchema.optional()
-    .meta({ description: "Makes it the job of a new recurring schedule, under the id." }),
+    .meta({
+      description: "Creates a recurring schedule for this job, using `id` as the schedule's id.",
+    }),
 }).superRefine((request, context) => {
   const { runAt, delay, schedule } = request;
   const refuse = (path: string, message: string) =>
@@ -180,9 +201,9 @@ function checkDedup(
   const [first, second] = (["unique", "debounce", "throttle"] as const)
     .filter((mode) => request[mode] !== undefined);
   const exclude = (path: keyof Beside) => {
-    if (request[path] !== undefined) refuse(path, `${first} and ${path} exclude each other`);
+    if (request[path] !== undefined) refuse(path, `${first} and ${path} can't be used together`);
   };
-  if (second !== undefined) refuse(second, `${first} and ${second} exclude each other`);
+  if (second !== undefined) refuse(second, `${first} and ${second} can't be used together`);
   exclude("id");
   exclude("schedule");
   if (first !== "unique") {
@@ -190,7 +211,7 @@ function checkDedup(
     exclude("delay");
   }
   if (request.unique?.onConflict === "queue-one" && request.unique.window !== undefined) {
-    refuse("unique", "window and queue-one exclude each other");
+    refuse("unique", "window and queue-one can't be used together");
   }
   const { wait = 0, maxWait = wait } = request.debounce ?? {};
   if (maxWait < wait) refuse("debounce", "maxWait must not be shorter than wait");
@@ -234,7 +255,7 @@ export interface SpecContext extends JobDefaults {
 
 /** What a retry may say beside a payload. */
 export const fromStart = z.boolean().optional().meta({
-  description: "Begins anew: no step and no checkpoint is kept. Completed jobs run again only so.",
+  description: "Discards saved steps and the checkpoint. Required to rerun a completed job.",
 });
 
 /** The body of `POST /job/{id}/retry`, which may do without one. */

@@ -22,7 +22,7 @@ export const jobPageResponseSchema = z.strictObject({
   jobs: z.array(jobResponseSchema),
   cursor: cursorResponseSchema,
   previous: z.string().nullable().meta({
-    description: "Ask with before= this for the page before; null: this is the first one.",
+    description: "Pass as `before` to get the previous page; null on the first page.",
   }),
 })
   .meta({ id: "JobPage" });
@@ -39,11 +39,13 @@ export const bulkResponseSchema = z.strictObject({
     detail: z.string(),
     errors: z.array(z.strictObject({ path: z.string(), message: z.string() })).optional(),
     takenBy: z.literal("others").optional().meta({
-      description: "Of a 409: the id is not that of a job of yours. Absent: it is.",
+      description: "Set on a 409 if the id is in use by something other than one of your jobs.",
     }),
   })),
   omitted: z.strictObject({ jobs: z.int(), errors: z.int() }).optional()
-    .meta({ description: "Counted, but not listed: the lists are bounded." }),
+    .meta({
+      description: "Items that are counted but not listed, because the lists have a size limit.",
+    }),
   incomplete: z.string().optional()
     .meta({ description: "Why the node stopped reading before the stream's end." }),
 }).meta({ id: "BulkAnswer" });
@@ -64,8 +66,11 @@ export const matchesResponseSchema = z.strictObject({
   keys: z.array(
     z.strictObject({ queue: z.string(), concurrencyKey: z.string(), states: stateCounts }),
   )
-    .optional().meta({ description: "With `by`: the jobs of each concurrency key in each queue." }),
-  at: moment.meta({ description: "Now, or `to` if earlier. As `to`, it leaves out later jobs." }),
+    .optional().meta({ description: "With `by`: job counts per concurrency key and queue." }),
+  at: moment.meta({
+    description:
+      "The current time, or `to` if earlier. Pass it as `to` to exclude jobs created later.",
+  }),
   cursor: cursorResponseSchema,
 }).meta({ id: "JobMatches" });
 
@@ -83,7 +88,7 @@ export const actionResponseSchema = z.strictObject({
 /** A page of a job's log. */
 export const logResponseSchema = z.strictObject({
   lines: z.array(z.strictObject({ n: z.int(), text: z.string() })),
-  next: z.int().meta({ description: "Ask with after= this for later lines." }),
+  next: z.int().meta({ description: "Pass as `after` to get later lines." }),
 }).meta({ id: "JobLog" });
 
 /** The steps of a job. */

@@ -28,7 +28,7 @@ export const jobParams = z.strictObject({ id: jobId });
 
 const WRITE = { scope: "write", over: "queues" } as const;
 const READ = { scope: "read", over: "queues" } as const;
-const NOT_ALLOWED = { 409: { description: "The job's state does not allow it" } };
+const NOT_ALLOWED = { 409: { description: "Not allowed in the job's current state" } };
 const DONE = { 200: { description: "Done", schema: jobResponseSchema }, ...NOT_ALLOWED };
 
 /** `GET|PATCH|DELETE /job/{id}`, `POST /job/{id}/retry|run|purge`, `GET /job/{id}/logs|steps`. */
@@ -92,9 +92,10 @@ function retryRoute(clock: Clock): Route {
     id: "retryJob",
     tag: "jobs",
     summary: "Run a finished job again",
-    description: "With a payload in the body it runs with that one; its log tells what it was. " +
-      "Steps that are done, and the checkpoint, are kept, unless it is to begin anew: " +
-      "fromStart. A completed job runs again only with that.",
+    description:
+      "A payload in the body replaces the job's payload, and the old one is recorded in its " +
+      "log. Completed steps and the checkpoint are kept unless fromStart is true. A completed " +
+      "job can only be rerun with fromStart.",
     params: jobParams,
     body: { schema: retryRequestSchema, optional: true },
     responses: DONE,
@@ -140,14 +141,17 @@ function updateRoute(clock: Clock): Route {
     access: WRITE,
     id: "updateJob",
     tag: "jobs",
-    summary: "Change a job that waits",
-    description: "What is left out stays. Either the whole change is there when it starts, or " +
-      "none of it: then it has started, and the answer is a 409.",
+    summary: "Update a waiting job",
+    description:
+      "Omitted fields stay unchanged. The update is atomic: if the job has already started, " +
+      "nothing changes and the response is 409.",
     params: jobParams,
     body: { schema: jobUpdateSchema },
     responses: {
       200: { description: "Changed", schema: jobResponseSchema },
-      409: { description: "It runs, is over, or would have expired by then" },
+      409: {
+        description: "The job is running or finished, or would expire before its new start time",
+      },
     },
     handle: async ({ params: { id }, body, sent }, { jobs }) => {
       const nowMs = clock.wallMs();
@@ -166,13 +170,14 @@ function purgeRoute(): Route {
     access: WRITE,
     id: "purgeJob",
     tag: "jobs",
-    summary: "Delete a finished job for good",
-    description: "Its record, log and steps are gone when this answers, and so is what its flow " +
-      "and its children there had of it. Its id, and its Idempotency-Key, are free.",
+    summary: "Permanently delete a finished job",
+    description:
+      "Deletes the job's record, log and steps, and the copies of its data in its flow and in " +
+      "that flow's dependent jobs. Its id and Idempotency-Key can be used again.",
     params: jobParams,
     responses: {
       200: { description: "Deleted", schema: purgedResponseSchema },
-      409: { description: "It is not over: cancel it first" },
+      409: { description: "The job has not finished: cancel it first" },
     },
     handle: async ({ params: { id } }, { jobs }) => {
       const outcome = await jobs.purge(id);
@@ -203,7 +208,7 @@ function logsRoute(): Route {
     access: READ,
     id: "getJobLogs",
     tag: "jobs",
-    summary: "Lines that the job's attempts have logged",
+    summary: "Get a job's log",
     params: jobParams,
     query: logQuery,
     responses: {
@@ -225,10 +230,10 @@ function stepsRoute(): Route {
     access: READ,
     id: "getJobSteps",
     tag: "jobs",
-    summary: "Steps that the job's attempts have completed, with their results",
+    summary: "List a job's completed steps and their results",
     params: jobParams,
     query: stepsQuery,
-    responses: { 200: { description: "The steps, in their order", schema: stepsResponseSchema } },
+    responses: { 200: { description: "The steps, in order", schema: stepsResponseSchema } },
     handle: async ({ params: { id }, query: { after = 0 } }, { jobs }) => {
       const steps = await jobs.steps(id, { after, bytesMax: LIST_BYTES_MAX });
       if (steps === undefined) return missing("job", id);

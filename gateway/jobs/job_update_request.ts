@@ -15,16 +15,16 @@ import {
 } from "./job_request.ts";
 
 const { payload, retry, timeout, tags, concurrencyKey } = jobShape;
-const OR_NONE = "Null: none.";
+const OR_NONE = "Null removes it.";
 
 /** The body of `PATCH /job/{id}`. No field has a default: an omitted field stays as it is. */
 export const jobUpdateSchema = z.strictObject({
   runAt: instant.optional(),
-  delay: duration().optional().meta({ description: "From now on." }),
+  delay: duration().optional().meta({ description: "Measured from now." }),
   payload,
   queue: userDefinedName.optional().meta({ description: "The queue." }),
   priority,
-  retry: retry.meta({ description: "What of it is left out stays." }),
+  retry: retry.meta({ description: "Omitted fields stay unchanged." }),
   timeout: timeout.nullable().meta({ description: OR_NONE }),
   expires: expires.nullable().optional().meta({ description: OR_NONE }),
   tags,

@@ -28,14 +28,20 @@ export const errorReport: z.ZodType<unknown> = z.strictObject({
   message: z.string(),
   stack: z.string().optional(),
   code: z.union([z.string(), z.number()]).optional()
-    .meta({ description: "As systems and libraries number their errors: ECONNREFUSED, 23505." }),
+    .meta({
+      description: "The error code from the system or library, such as ECONNREFUSED or 23505.",
+    }),
   details: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional()
-    .meta({ description: "What else they say of it: status, errno, constraint, stderr." }),
+    .meta({
+      description: "Other properties of the error, such as status, errno, constraint or stderr.",
+    }),
   get cause() {
-    return errorReport.optional().meta({ description: "What led to it." });
+    return errorReport.optional().meta({ description: "The error that caused this one." });
   },
   get errors() {
-    return z.array(errorReport).optional().meta({ description: "Those that it gathers." });
+    return z.array(errorReport).optional().meta({
+      description: "The errors inside an AggregateError.",
+    });
   },
 }).meta({ id: "ErrorReport" });
 
@@ -45,8 +51,8 @@ const attempt = z.strictObject({
   startedAt: moment,
   finishedAt: moment,
   outcome: z.enum(["ok", "error", "timeout", "lost", "cancelled", "interrupted"]).meta({
-    description: "An interrupted one is repeated under its number, and so is one by which the " +
-      "handler postponed the job: its error is named Postponed.",
+    description: "An interrupted attempt is repeated with the same number. So is an attempt that " +
+      "postponed the job; its error is named Postponed.",
   }),
   error: errorReport.nullable(),
 }).meta({ id: "Attempt" });
@@ -109,7 +115,7 @@ export const jobResponseSchema = z.strictObject({
   createdAt: moment,
   runAt: moment,
   expiresAt: moment.nullable().meta({
-    description: "Unless it has begun by then it is cancelled.",
+    description: "The job is cancelled if it has not started by this time.",
   }),
   startedAt: moment.nullable(),
   finishedAt: moment.nullable(),
@@ -125,17 +131,22 @@ export const jobResponseSchema = z.strictObject({
   tags: z.array(z.string()),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
-  submittedBy: z.string().nullable().meta({ description: "The job whose handler submitted it." }),
+  submittedBy: z.string().nullable().meta({
+    description: "The job whose handler submitted this one.",
+  }),
   submitted: z.array(z.string()).meta({
-    description: "Ids of the jobs that its handler submitted with its successful end.",
+    description: "Ids of the jobs that this job's handler submitted, created when it completed.",
   }),
   submitter: z.string().nullable().meta({
-    description: "The key, `jwt:` and the subject, or `oidc:` and who signed in.",
+    description:
+      "The submitter: an API key's name, `jwt:` and the token's subject, or `oidc:` and the user.",
   }),
   changedBy: z.string().nullable().meta({
-    description: "Who changed it last, or had it run again or at once.",
+    description: "The caller that last updated, retried or manually started the job.",
   }),
-  cancelledBy: z.string().nullable().meta({ description: "Who cancelled it last." }),
+  cancelledBy: z.string().nullable().meta({
+    description: "The caller that last cancelled the job.",
+  }),
   shard: z.int(),
   node: z.string().nullable(),
   traceId: z.string().nullable(),
@@ -148,9 +159,9 @@ export const jobResponseSchema = z.strictObject({
       "no-free-slot",
     ]),
     detail: z.string(),
-  }).nullable().meta({ description: "Why a due job does not run yet." }),
+  }).nullable().meta({ description: "Why a due job has not started yet." }),
   ...termsShape,
-  version: z.int().meta({ description: "One more with every change." }),
+  version: z.int().meta({ description: "Increases with every change." }),
   warnings,
 }).meta({ id: "Job" });
 
@@ -163,7 +174,7 @@ export const jobEventSchema = z.strictObject({
   queue: z.string(),
   attempt: z.int(),
   progress: z.number().nullable(),
-  lag: ms.nullable().meta({ description: "How late the attempt under way was started, ms." }),
+  lag: ms.nullable().meta({ description: "How late the current attempt started, in ms." }),
   at: moment,
 }).meta({ id: "JobEvent" });
 

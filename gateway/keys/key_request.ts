@@ -17,27 +17,35 @@ export const keyName = z.string().regex(/^[A-Za-z0-9._-]{1,100}$/, NAME_RULE)
   .meta({ id: "KeyName" });
 
 const DAY_MS = 86_400_000;
-const END_RULE = 'must be a span from now on like "90d", or a time like 2027-01-01T00:00:00Z';
-const SCOPE_RULE = `must be of ${SCOPES.join(", ")}`;
+const END_RULE = 'must be a duration like "90d", or a time like 2027-01-01T00:00:00Z';
+const SCOPE_RULE = `must only contain ${SCOPES.join(", ")}`;
 
 const shape = {
   scopes: z.array(z.enum(SCOPES, SCOPE_RULE)).min(1, SCOPE_RULE).max(SCOPES.length),
   namespaces: z.array(simpleName).min(1).max(100).nullable()
-    .meta({ description: "The queues of these names, and below them at a dot. null: all." }),
+    .meta({
+      description:
+        "Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all " +
+        "queues.",
+    }),
   expires: z.string(END_RULE).refine((text) => parseExpiry(text, 0) !== undefined, END_RULE)
     .nullable()
-    .meta({ description: "A span from now on, or a time. null: never." }),
+    .meta({ description: "When the key expires: a duration from now, or a time. Null: never." }),
   rate: z.strictObject({
     requests: whole(1, 1_000_000),
     per: duration({ minMs: 1, maxMs: DAY_MS }).optional().meta({ default: "1s" }),
     burst: whole(1, 1_000_000).optional(),
-  }).nullable().meta({ description: "How often it may ask, over all nodes. null: no limit." }),
-  auditReads: z.boolean().meta({ description: "Write into the audit log what it reads, too." }),
+  }).nullable().meta({ description: "Request rate limit across all nodes. Null: no limit." }),
+  auditReads: z.boolean().meta({ description: "Also record the key's reads in the audit log." }),
   handlers: z.array(userDefinedName).min(1).max(100).nullable()
-    .meta({ description: "Names of the only jobs that it may have run. null: any." }),
-  queue: userDefinedName.nullable().meta({ description: "The queue of its jobs that name none." }),
+    .meta({ description: "Restricts the key to submitting these job names. Null: any name." }),
+  queue: userDefinedName.nullable().meta({
+    description: "The default queue for jobs submitted with this key.",
+  }),
   waitingMax: whole(1, 1_000_000_000).nullable()
-    .meta({ description: "Most jobs that may wait in its queues when it submits one." }),
+    .meta({
+      description: "Submissions are rejected once this many jobs are waiting in the key's queues.",
+    }),
 };
 
 /** The body of `PUT /key/{name}`: what it names is changed. */
@@ -82,7 +90,10 @@ function parseExpiry(text: string, nowMs: number): number | undefined {
 export const keyResponseSchema = z.strictObject({
   name: keyName,
   source: z.enum(["api", "file"])
-    .meta({ description: "`file`: the nodes' configuration holds it, and it is changed there." }),
+    .meta({
+      description:
+        "`file`: the key is defined in the configuration file and can only be changed there.",
+    }),
   scopes: z.array(z.enum(SCOPES)),
   namespaces: z.array(z.string()).nullable(),
   expires: moment.nullable(),
@@ -92,18 +103,22 @@ export const keyResponseSchema = z.strictObject({
   queue: z.string().nullable(),
   waitingMax: z.int().nullable(),
   lastUsedAt: moment.nullable()
-    .meta({ description: "As far as it is known: since `usesSince` of the list." }),
+    .meta({
+      description: "When the key was last used. Only uses since the list's `usesSince` are known.",
+    }),
 }).meta({ id: "Key" });
 
 /** The answer to a creation. */
 export const keyCreatedResponseSchema = keyResponseSchema.extend({
-  key: z.string().meta({ description: "The key itself: shown now and never again." }),
+  key: z.string().meta({ description: "The secret key. It is only returned once." }),
 }).meta({ id: "KeyCreated" });
 
 /** All keys. */
 export const keysResponseSchema = z.strictObject({
   keys: z.array(keyResponseSchema),
-  usesSince: moment.meta({ description: "Uses are known since then: a gateway started." }),
+  usesSince: moment.meta({
+    description: "Key usage has been tracked since this time, when a gateway started.",
+  }),
 }).meta({ id: "Keys" });
 
 /** A key in the shape of {@link keyResponseSchema}. */

@@ -36,9 +36,10 @@ export interface KeyDeps {
 const params = z.strictObject({ name: keyName });
 const access = { scope: "admin", over: "cluster" } as const;
 const tag = "operations" as const;
-const IN_A_FILE = { 409: { description: "The nodes' configuration holds it" } };
-const FIRST_KEY = "the first key must be able to make others, and gives only scopes that it has: " +
-  "let it have read, write and admin, and no namespaces";
+const IN_A_FILE = { 409: { description: "The key is defined in the configuration file" } };
+const FIRST_KEY =
+  "the first key must be able to create other keys, and can only grant scopes that it has: " +
+  "give it read, write and admin, and no namespaces";
 /** What a key may do where its request does not say. */
 const DEFAULT: KeyGrant = { scopes: [], namespaces: null, expiresMs: null, rate: null };
 
@@ -55,7 +56,9 @@ function listRoute({ keys }: KeyDeps): Route {
     id: "listKeys",
     tag,
     summary: "List the API keys, and when each was last used",
-    responses: { 200: { description: "All that hold, by name", schema: keysResponseSchema } },
+    responses: {
+      200: { description: "All valid keys, sorted by name", schema: keysResponseSchema },
+    },
     handle: async () => keysView(await keys.list()),
   });
 }
@@ -67,17 +70,16 @@ function createRoute({ keys, clock }: KeyDeps): Route {
     access,
     id: "createKey",
     tag,
-    summary: "Make an API key",
-    description:
-      "It holds on every node within a second. Where no key was asked for, keys are from now on: " +
-      "the first one needs the scope admin.",
+    summary: "Create an API key",
+    description: "The key works on every node within a second. Creating the first key turns " +
+      "authentication on, so that key needs the admin scope.",
     body: { schema: keyRequestSchema },
     responses: {
       201: {
-        description: "What it may do, and the key, this once",
+        description: "The key's permissions and its secret, which is only returned once",
         schema: keyCreatedResponseSchema,
       },
-      409: { description: "There is one of this name, or there are too many" },
+      409: { description: "A key with this name exists, or there are too many keys" },
     },
     handle: async ({ body }, { principal }) => {
       const grant = { ...DEFAULT, ...keyChangesOf(body, clock.wallMs()) };
@@ -104,11 +106,13 @@ function changeRoute({ keys, clock }: KeyDeps): Route {
     access,
     id: "changeKey",
     tag,
-    summary: "Let a key do more or less, or give it an end",
+    summary: "Change a key's permissions, limits or expiry",
     params,
-    description: "What is left out stays. Event streams that it opened end, and can come back.",
+    description:
+      "Omitted fields stay unchanged. The key's event streams are closed, and clients can " +
+      "reconnect.",
     body: { schema: keyChangeSchema },
-    responses: { 200: { description: "As it is now", schema: keyResponseSchema }, ...IN_A_FILE },
+    responses: { 200: { description: "The updated key", schema: keyResponseSchema }, ...IN_A_FILE },
     handle: async ({ params: { name }, body }, { principal }) => {
       const changes = keyChangesOf(body, clock.wallMs());
       const why = excessiveGrantReason(principal, await grantedBy(keys, name, changes));
@@ -126,8 +130,8 @@ function revokeRoute({ keys }: KeyDeps): Route {
     tag,
     summary: "Revoke a key",
     params,
-    description: "It is refused on every node within a second, and what it has opened ends.",
-    responses: { 200: { description: "As it was", schema: keyResponseSchema }, ...IN_A_FILE },
+    description: "Within a second every node rejects the key and closes its streams.",
+    responses: { 200: { description: "The revoked key", schema: keyResponseSchema }, ...IN_A_FILE },
     handle: async ({ params: { name } }) => result(await keys.revoke(name), name),
   });
 }

@@ -53,7 +53,7 @@ Deno.test("a key is made, narrowed, given an end and revoked while the node runs
   clock.advance(1_000);
   assert.equal((await as("root", "DELETE /key/ci")).status, 200);
   const refused = await as(ci, "GET /jobs");
-  assert.deepEqual([refused.status, refused.json.detail], [401, "the key is not known"]);
+  assert.deepEqual([refused.status, refused.json.detail], [401, "the API key is not recognized"]);
   assert.equal((await as("root", "DELETE /key/ci")).status, 404);
   assert.notEqual(await make({ name: "ci", scopes: ["read"] }), ci);
   assert.doesNotMatch(lines.join(), new RegExp(ci));

@@ -38,7 +38,7 @@ const pausesSchema = z.strictObject({
 
 const pauseRequestSchema = z.strictObject({
   namespace: userDefinedName.optional().meta({
-    description: "Only the queue of this name, and those whose names continue it after a dot.",
+    description: "A namespace: the queue NAME and all queues NAME.*.",
   }),
 }).meta({ id: "QueuePauseRequest" });
 
@@ -48,9 +48,11 @@ const queuesResponseSchema = z.strictObject({
 })
   .meta({ id: "Queues" });
 
-const TOO_MANY_KEYS = `must be at most ${LIMITED_KEYS_MAX} in a queue: perKey limits all of them`;
-const OLDER_NODE = "the limits of single keys were not stored: a node of an older version keeps " +
-  "this queue's settings. Upgrade all nodes first";
+const TOO_MANY_KEYS =
+  `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys`;
+const OLDER_NODE =
+  "the limits for individual keys were not stored, because a node with an older version " +
+  "manages this queue's settings. Upgrade all nodes first";
 
 /** The routes. A queue that nobody has set or used has the default settings. */
 export function queueRoutes(): Route[] {
@@ -65,7 +67,9 @@ function listRoute(): Route {
     id: "listQueues",
     tag: "queues",
     summary: "List the queues that have jobs or settings, or are in the configuration",
-    responses: { 200: { description: "All of them, by name", schema: queuesResponseSchema } },
+    responses: {
+      200: { description: "All calendars, sorted by name", schema: queuesResponseSchema },
+    },
     handle: async (_, { jobs }) => {
       const [known, counts] = await Promise.all([jobs.queueSettings(), jobs.counts()]);
       const byName = new Map(known.map((settings) => [settings.name, settings]));
@@ -90,7 +94,7 @@ function getRoute(): Route {
     access: { scope: "read", over: "queues" },
     id: "getQueue",
     tag: "queues",
-    summary: "Get a queue's settings, and what of its limits is in use",
+    summary: "Get a queue's settings and its current usage",
     params: z.strictObject({ name: simpleName }),
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
     handle: async ({ params: { name } }, { jobs }) => {
@@ -107,12 +111,12 @@ function setRoute(): Route {
     access: { scope: "admin", over: "queues" },
     id: "setQueue",
     tag: "queues",
-    summary: "Pause a queue, or set its limits: they hold for all nodes together",
+    summary: "Pause a queue or set its cluster-wide limits",
     params: z.strictObject({ name: userDefinedName }),
     body: { schema: queueSettingsSchema },
     responses: {
-      200: { description: "The settings as they are now", schema: queueResponseSchema },
-      409: { description: "A node of an older version can't store limits of single keys" },
+      200: { description: "The updated settings", schema: queueResponseSchema },
+      409: { description: "A node with an older version can't store limits for individual keys" },
     },
     handle: async ({ params: { name }, body }, { jobs }) => {
       const update = changed(await jobs.queue(name), body);
@@ -137,14 +141,14 @@ function pauseAllRoute(paused: boolean): Route {
     access: { scope: "admin", over: "queues" },
     id: paused ? "pauseQueues" : "resumeQueues",
     tag: "queues",
-    summary: `${paused ? "Pause" : "Resume"} all queues, or all of a namespace`,
+    summary: `${paused ? "Pause" : "Resume"} all queues, or all queues in a namespace`,
     description: paused
       ? "This includes queues that appear later. Running jobs continue, and new jobs are accepted."
-      : "Queues and namespaces that were paused by themselves stay paused.",
+      : "Queues and namespaces that were paused individually stay paused.",
     body: { schema: pauseRequestSchema, optional: true },
     responses: {
       200: { description: "What is paused now", schema: pausesSchema },
-      409: { description: "A node of an older version would ignore the pause" },
+      409: { description: "A node with an older version would ignore the pause" },
     },
     handle: async ({ body: { namespace } }, { jobs }) => {
       await jobs.setQueue({ ...defaultQueueSettings(queuePattern(namespace)), paused });

@@ -25,10 +25,12 @@ const span = z.union([
 ], SPAN_RULE);
 
 const rate = z.strictObject({
-  limit: whole(1, RATE_LIMIT_MAX).meta({ description: "Starts in any span of that length." }),
+  limit: whole(1, RATE_LIMIT_MAX).meta({
+    description: "The maximum number of job starts in any interval of this length.",
+  }),
   per: span,
 }).transform(({ limit, per }): Rate => ({ limit, perMs: per })).nullable().optional()
-  .meta({ description: "How fast jobs are started; null: as fast as they come." });
+  .meta({ description: "Rate limit for starting jobs; null: no limit." });
 
 const concurrency = whole(1, CONCURRENCY_MAX).nullable().optional();
 
@@ -41,27 +43,35 @@ const keys = z.preprocess(
     return given;
   },
   z.record(tagText, z.strictObject({ concurrency, rate }).nullable(), {
-    error: "must be limits by concurrency key, which is made of A-Z a-z 0-9 . _ : @ / ~ + = -",
+    error:
+      "must map concurrency keys to limits; keys use the characters A-Z a-z 0-9 . _ : @ / ~ + = -",
   }),
 );
 
 /** The body of `PUT /queue/{name}`: fields that are left out stay as they are. */
 export const queueSettingsSchema = z.strictObject({
-  paused: z.boolean().optional().meta({ description: "A paused queue starts no job." }),
+  paused: z.boolean().optional().meta({ description: "A paused queue starts no jobs." }),
   concurrency: concurrency
-    .meta({ description: "Jobs of it that may run at once on all nodes; null: no limit." }),
+    .meta({
+      description: "The maximum number of jobs running at once across all nodes; null: no limit.",
+    }),
   rate,
   perKey: z.strictObject({
-    concurrency: concurrency.meta({ description: "The same of each concurrency key." }),
+    concurrency: concurrency.meta({
+      description: "The maximum number of jobs running at once per concurrency key.",
+    }),
     rate,
-  }).nullable().optional().meta({ description: "Limits of each concurrency key; null: none." }),
+  }).nullable().optional().meta({
+    description: "Limits that apply to each concurrency key; null: none.",
+  }),
   keys: keys.optional().meta({
-    description: "Limits of single concurrency keys, which go before `perKey`. Keys that are " +
-      "left out stay as they are; null removes a key's limits, or one of them.",
+    description:
+      "Limits for individual concurrency keys, which override `perKey`. Omitted keys stay " +
+      "unchanged; null removes all of a key's limits, or one of them.",
   }),
 }).superRefine((settings, context) => {
   if (Object.keys(settings).length === 0) {
-    const message = "give paused, concurrency, rate, perKey or keys";
+    const message = "set at least one of paused, concurrency, rate, perKey or keys";
     context.addIssue({ code: "custom", path: [], message });
   }
 }).meta({ id: "QueueUpdate" });

@@ -38,14 +38,17 @@ export function unreadableRoute(records: RecordService | undefined): Route {
     id: "deleteUnreadable",
     tag: "operations",
     summary: "Delete a stored record of any kind that can't be read",
-    description: "`orrery doctor`, the log and error responses name such records.",
+    description: "`orrery doctor`, the log and error responses report the ids of such records.",
     params: z.strictObject({ id: z.string().min(1) }),
-    responses: { ...DELETED, 409: { description: "The record can be read, and was left alone" } },
+    responses: {
+      ...DELETED,
+      409: { description: "The record is readable, so it was not deleted" },
+    },
     handle: async ({ params: { id } }) => {
       const outcome = await records?.deleteUnreadable(id) ?? "missing";
       if (outcome === "missing") return missing("record", id);
       if (outcome === "deleted") return new Response(null, { status: 204 });
-      return new Problem("conflict", `the record ${id} can be read, and was left alone`);
+      return new Problem("conflict", `the record ${id} is readable, so it was not deleted`);
     },
   });
 }

@@ -19,18 +19,19 @@ export function backupRoute(node: NodeService): Route {
     access: { scope: "admin", over: "cluster" },
     id: "backup",
     tag: "operations",
-    summary: "Download the embedded store as it is at this moment",
-    description: "Needs the scope `read`, too. `Backup-Time` is the moment.",
+    summary: "Download a consistent backup of the SQLite store",
+    description:
+      "Also needs the `read` scope. The `Backup-Time` header gives the time of the snapshot.",
     responses: {
       200: { description: "A SQLite file", type: TYPE },
-      409: { description: "The store is Redis, or another backup is under way" },
+      409: { description: "The store is Redis, or another backup is in progress" },
     },
     handle: async (_request, { principal }) => {
       const denied = authorizationProblem(principal, { scope: "read", over: "cluster" });
       if (denied !== null) return denied;
       if (node.backup === undefined) return new Problem("conflict", NO_FILE);
       const backup = await node.backup();
-      if (backup === null) return new Problem("conflict", "another backup is under way");
+      if (backup === null) return new Problem("conflict", "another backup is in progress");
       const headers = {
         "content-type": TYPE,
         "content-length": String(backup.bytes),

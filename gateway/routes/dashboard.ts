@@ -70,7 +70,7 @@ export function dashboardSettingsRoute(settings: DashboardSettings): Route {
     access: "known",
     id: "dashboardSettings",
     tag,
-    summary: "What the dashboard shows of the node and the key",
+    summary: "Node and caller details for the dashboard",
     responses: { 200: { description: "The settings", schema: settingsResponseSchema } },
     handle: (_, { principal }) => ({ ...settings, key: callerView(principal) }),
   });

@@ -33,8 +33,8 @@ export function healthRoutes(node: NodeService): Route[] {
       access: "open",
       id: "health",
       tag: "operations",
-      summary: "Is the process alive?",
-      responses: { 200: { description: "It is", schema: healthSchema } },
+      summary: "Liveness check",
+      responses: { 200: { description: "The process is alive", schema: healthSchema } },
       handle: () => ({ status: "alive", node: node.node }),
     }),
     route({
@@ -43,10 +43,10 @@ export function healthRoutes(node: NodeService): Route[] {
       access: "open",
       id: "readiness",
       tag: "operations",
-      summary: "Can the node do its work?",
+      summary: "Readiness check",
       responses: {
-        200: { description: "It can", schema: readinessSchema },
-        503: { description: "It cannot; `reasons` says why" },
+        200: { description: "The node is ready", schema: readinessSchema },
+        503: { description: "The node is not ready; `reasons` says why" },
       },
       handle: () => readiness(node),
     }),
@@ -63,8 +63,8 @@ function metricsRoute({ metrics }: NodeService): Route[] {
     access: { scope: "read", over: "cluster", or: "metrics" },
     id: "metrics",
     tag: "operations",
-    summary: "What the node measures of itself, for Prometheus",
-    responses: { 200: { description: "Prometheus' text format", type: "text/plain" } },
+    summary: "Get the node's Prometheus metrics",
+    responses: { 200: { description: "Metrics in Prometheus text format", type: "text/plain" } },
     handle: async () => {
       const { contentType, text } = await metrics();
       const headers = {
@@ -90,9 +90,12 @@ function handlerRoutes(node: NodeService): Route[] {
       access: { scope: "read", over: "queues" },
       id: "listHandlers",
       tag: "operations",
-      summary: "The handlers that are loaded on this node, and what is wrong with which file",
+      summary: "List this node's handlers and any errors in their files",
       responses: {
-        200: { description: "Those of the node that answers", schema: handlersResponseSchema },
+        200: {
+          description: "The handlers of the node that received the request",
+          schema: handlersResponseSchema,
+        },
       },
       handle: () => handlers(node, node.handlers()),
     }),
@@ -102,10 +105,10 @@ function handlerRoutes(node: NodeService): Route[] {
       access: { scope: "admin", over: "cluster" },
       id: "reloadHandlers",
       tag: "operations",
-      summary: "Read this node's handlers folder again, as SIGHUP does",
+      summary: "Reload this node's handlers folder, as SIGHUP does",
       responses: {
         200: {
-          description: "What is in use now; `loading` comes later",
+          description: "The handlers now in use; files in `loading` are not ready yet",
           schema: handlersResponseSchema,
         },
       },
@@ -122,8 +125,10 @@ function clusterRoutes(node: NodeService): Route[] {
       access: { scope: "read", over: "cluster" },
       id: "cluster",
       tag: "operations",
-      summary: "The nodes and the owners of the shards",
-      responses: { 200: { description: "As this node sees it", schema: clusterResponseSchema } },
+      summary: "List the cluster's nodes and shard owners",
+      responses: {
+        200: { description: "The cluster as this node sees it", schema: clusterResponseSchema },
+      },
       handle: () => cluster(node),
     }),
     route({
@@ -132,7 +137,7 @@ function clusterRoutes(node: NodeService): Route[] {
       access: { scope: "admin", over: "cluster" },
       id: "drainNode",
       tag: "operations",
-      summary: "Let a node finish its work and leave",
+      summary: "Drain a node: let it finish its running jobs and leave the cluster",
       params: nodeParams,
       responses: { 202: { description: "The drain has begun", schema: drainSchema } },
       handle: async ({ params: { id } }) =>

@@ -32,7 +32,7 @@ Deno.test("a gateway without an API answers health, and tells where to ask for t
   for (const request of others) {
     const { status, json } = await ask(request, request.startsWith("POST") ? { body: {} } : {});
     assert.equal(status, 404, request);
-    assert.match(String(json.detail), /role gateway/);
+    assert.match(String(json.detail), /gateway role/);
   }
 });
 

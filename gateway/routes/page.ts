@@ -16,7 +16,7 @@ import { openCursor, sealCursor } from "./cursor.ts";
 /** The refusal of a cursor that this list did not give out. */
 export const BAD_CURSOR = invalid([{
   path: "cursor",
-  message: "must come from the page before, with the same filter and order",
+  message: "must come from the previous page, with the same filter and order",
 }]);
 
 /** What is listed, and where from. */

@@ -52,8 +52,8 @@ export function scheduleFiresRoutes(reader: ScheduleParser, clock: Clock): Route
 }
 
 const NEXT_DESCRIPTION =
-  "Times that don't fire are told as well, with the reason. A fire's job is due " +
-  "at its time, or later by the jitter.";
+  "Skipped times are listed too, with the reason. Each job is due at its scheduled time plus " +
+  "any jitter.";
 
 function nextRoute(clock: Clock): Route {
   return route({
@@ -62,7 +62,7 @@ function nextRoute(clock: Clock): Route {
     access: READ,
     id: "getScheduleNext",
     tag: "schedules",
-    summary: "The times that come next",
+    summary: "List a schedule's next run times",
     description: NEXT_DESCRIPTION,
     params: scheduleParams,
     query: nextQuery,
@@ -84,10 +84,11 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
     access: READ,
     id: "previewSchedule",
     tag: "schedules",
-    summary: "The times at which a schedule would fire",
+    summary: "Preview a schedule's run times",
     description:
-      "Nothing is stored. With the `id` of a schedule that is there, these are the times that " +
-      `it would have after a PUT; with its job, too, \`change\` says what that would do. ${NEXT_DESCRIPTION}`,
+      "Nothing is stored. With the `id` of an existing schedule, returns the times that it " +
+      "would have after a PUT. If the job is given too, `change` says what the PUT would do. " +
+      `${NEXT_DESCRIPTION}`,
     query: nextQuery,
     body: { schema: schedulePreviewSchema },
     responses: {
@@ -144,8 +145,8 @@ function occurrencesRoute(): Route {
     access: READ,
     id: "getScheduleOccurrences",
     tag: "schedules",
-    summary: "The ledger: what was decided about each nominal time",
-    description: `The latest ${OCCURRENCES_MAX} lines are kept.`,
+    summary: "List a schedule's past run times and the outcome of each",
+    description: `The latest ${OCCURRENCES_MAX} entries are kept.`,
     params: scheduleParams,
     query: occurrencesQuery,
     responses: { 200: { description: "A page", schema: occurrencesResponseSchema } },
@@ -178,9 +179,10 @@ function triggerRoute(): Route {
     access: WRITE,
     id: "triggerSchedule",
     tag: "schedules",
-    summary: "Fire now",
-    description: "Whatever the rule and the overlap policy say, paused or not. It does not count " +
-      "as one of the schedule's fires. Each call makes a job.",
+    summary: "Run a schedule now",
+    description:
+      "Ignores the rule and the overlap policy, and works while the schedule is paused. It " +
+      "does not count toward the schedule's runs. Each call creates a job.",
     params: scheduleParams,
     responses: { 202: { description: "The job is durable", schema: triggerResponseSchema } },
     handle: async ({ params: { id } }, { schedules }) => {
@@ -202,10 +204,10 @@ function backfillRoute(): Route {
     access: WRITE,
     id: "backfillSchedule",
     tag: "schedules",
-    summary: "Make the jobs of past times that have none",
-    description:
-      "Of all nominal times from `from` to `to`, as far as they are decided. Times that " +
-      "have a job, or had one by the ledger, are left as they are: the call may be repeated.",
+    summary: "Create jobs for past run times that have none",
+    description: "Covers the scheduled times from `from` to `to` that the schedule has already " +
+      "processed. Times that have a job, or had one according to the schedule's history, are " +
+      "skipped, so the call is safe to retry.",
     params: scheduleParams,
     body: { schema: backfillSchema },
     responses: { 202: { description: "The jobs are durable", schema: backfillResponseSchema } },

@@ -19,8 +19,8 @@ export function scheduleListRoute(): Route {
     tag: "schedules",
     summary: "List schedules",
     description:
-      "The newest first. A page may be shorter than its limit, even empty: only a null " +
-      "cursor ends the list.",
+      "Newest first. A page may be shorter than its limit, even empty: only a null cursor " +
+      "ends the list.",
     query: scheduleListQuery,
     responses: { 200: { description: "A page", schema: schedulePageResponseSchema } },
     handle: async ({ query }, { schedules }) => {

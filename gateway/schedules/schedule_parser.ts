@@ -41,7 +41,8 @@ export interface SchedulePreview {
 
 const LONG_ID: FieldError = {
   path: "id",
-  message: `must be at most ${FLOW_SCHEDULE_ID_CHARS_MAX} characters where a flow is made`,
+  message:
+    `must be at most ${FLOW_SCHEDULE_ID_CHARS_MAX} characters for a schedule that starts a flow`,
 };
 
 /** What a request says, and where it says it: the paths before its fields. */
@@ -84,7 +85,7 @@ export class ScheduleParser {
       return invalid([LONG_ID]);
     }
     if (read.id === null || read.id === id) return read;
-    return invalid([{ path: "id", message: "must be the one of the path, or left out" }]);
+    return invalid([{ path: "id", message: "must match the id in the path, or be omitted" }]);
   }
 
   /** The body of a `POST /job` that has a `schedule`: the rest of it is the job, its id the schedule's. */
@@ -154,7 +155,10 @@ export class ScheduleParser {
     }
     const { plan, naming } = read;
     if (naming.kind === "own") {
-      return invalid([{ path: "flow.id", message: "is made of the schedule's id and the time" }]);
+      return invalid([{
+        path: "flow.id",
+        message: "can't be set: it is generated from the schedule's id and the run time",
+      }]);
     }
     const [first] = plan.nodes;
     invariant(first !== undefined, "a flow has a job");
@@ -165,7 +169,7 @@ export class ScheduleParser {
   #neverFires(spec: ScheduleSpec): FieldError | null {
     const nowMs = this.options.clock.wallMs();
     if (spec.endAtMs !== null && spec.endAtMs <= nowMs) {
-      return { path: "endAt", message: "has passed: it would never fire" };
+      return { path: "endAt", message: "is in the past, so the schedule would never fire" };
     }
     const preview = this.schedules.preview(spec, { afterMs: nowMs, limit: FIRES_CHECKED_MAX });
     if (preview.kind === "unreadable") return preview;
@@ -174,8 +178,11 @@ export class ScheduleParser {
     if (occurrences.length === FIRES_CHECKED_MAX) return null;
     const path = spec.rule.kind;
     return occurrences.length === 0
-      ? { path, message: "would never fire: no time from now to its end fits it" }
-      : { path, message: "would never fire: each of its times is excluded or in a gap" };
+      ? { path, message: "would never fire: no time between now and its end matches the rule" }
+      : {
+        path,
+        message: "would never fire: all of its times are excluded or skipped by daylight saving",
+      };
   }
 }
 

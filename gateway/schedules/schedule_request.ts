@@ -26,14 +26,16 @@ import { checkTiming, scheduleTiming, type TimingRequest, timingShape } from "./
 import type { FieldError } from "../schemas/validate.ts";
 
 const ID_RULE =
-  `must be 1 to ${SCHEDULE_ID_CHARS_MAX} of A-Z a-z 0-9 . _ : ~ + = - and not "." or ".."`;
+  `must be 1 to ${SCHEDULE_ID_CHARS_MAX} characters from A-Z a-z 0-9 . _ : ~ + = - and not ` +
+  '"." or ".."';
 /** A schedule's id. `.` and `..` would vanish from a URL's path. */
 export const scheduleId = z.string()
   .refine((text) => isScheduleId(text) && text !== "." && text !== "..", ID_RULE)
   .meta({ id: "ScheduleId", description: ID_RULE });
 
-const OF_EACH_FIRE_RULE = "is given to each fire by the schedule; leave it out";
-const OF_NO_FIRE_RULE = "is for single jobs: a schedule has its overlap policy; leave it out";
+const OF_EACH_FIRE_RULE = "is set by the schedule for each run; remove it";
+const OF_NO_FIRE_RULE =
+  "only applies to single jobs: remove it, and use the schedule's overlap policy";
 
 const ofEachFire = z.never(OF_EACH_FIRE_RULE).optional().meta({ description: OF_EACH_FIRE_RULE });
 
@@ -53,20 +55,25 @@ const jobTemplateSchema = z.strictObject({
 }).meta({ id: "JobTemplateRequest" });
 
 const flow = z.record(z.string(), z.unknown(), "must be an object").optional().meta({
-  description: "What each fire makes instead of a job: as for `POST /flow`, without `id`.",
+  description:
+    "The flow to start on each run instead of a job, as for `POST /flow` but without `id`.",
 });
 
 /** The body of `POST /schedule` and `PUT /schedule/{id}`. */
 export const scheduleRequestSchema = z.strictObject({
   id: scheduleId.optional(),
   ...timingShape,
-  job: jobTemplateSchema.optional().meta({ description: "What each fire makes; or a `flow`." }),
+  job: jobTemplateSchema.optional().meta({
+    description: "The job to create on each run. Required unless `flow` is given.",
+  }),
   flow,
 }).superRefine((request, context) => {
   checkTiming(request, context);
   const { job, flow } = request;
   if ((job === undefined) !== (flow === undefined)) return;
-  const message = job === undefined ? "is required, or a flow" : "job and flow exclude each other";
+  const message = job === undefined
+    ? "is required, unless flow is given"
+    : "job and flow can't be used together";
   context.addIssue({ code: "custom", path: [job === undefined ? "job" : "flow"], message });
 }).meta({ id: "ScheduleRequest" });
 
@@ -84,9 +91,9 @@ const SHOWN_STATES = ["active", "paused", "ended"] as const satisfies ScheduleSt
 /** The query of `GET /schedules`. */
 export const scheduleListQuery = z.strictObject({
   state: z.enum(SHOWN_STATES, `must be one of ${SHOWN_STATES.join(", ")}`).optional(),
-  name: simpleName.optional().meta({ description: "Of the schedule's job." }),
+  name: simpleName.optional().meta({ description: "The name of the schedule's job." }),
   search: z.string().min(1).max(SCHEDULE_ID_CHARS_MAX).optional()
-    .meta({ description: "A part of the schedule's id or of its job's name, in either case." }),
+    .meta({ description: "Case-insensitive text to find in the schedule's id or job name." }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
 });
@@ -94,13 +101,13 @@ export const scheduleListQuery = z.strictObject({
 /** The query of `GET /schedule/{id}/next` and of previews. */
 export const nextQuery = z.strictObject({
   count: wholeText(1, NEXT_COUNT_MAX).optional(),
-  after: instant.optional().meta({ description: "Only times after this one; now, unless given." }),
+  after: instant.optional().meta({ description: "Only times after this one. Defaults to now." }),
 });
 
 /** The query of `GET /schedule/{id}/occurrences`. */
 export const occurrencesQuery = z.strictObject({
   after: wholeText(0, Number.MAX_SAFE_INTEGER).optional()
-    .meta({ description: "Goes on after the line of this number, in the list's order." }),
+    .meta({ description: "Continue after the entry with this number, in the list's order." }),
   limit: wholeText(1, OCCURRENCES_MAX).optional(),
   order: z.enum(["newest", "oldest"], "must be newest or oldest").optional()
     .meta({ default: "newest" }),
@@ -109,13 +116,13 @@ export const occurrencesQuery = z.strictObject({
 /** The body of `POST /schedule/{id}/pause`, which may do without one. */
 export const pauseSchema = z.strictObject({
   note: z.string().max(PAUSE_NOTE_CHARS_MAX, `must be at most ${PAUSE_NOTE_CHARS_MAX} characters`)
-    .nullable().optional().meta({ description: "Why, for people." }),
+    .nullable().optional().meta({ description: "A note that explains why." }),
 }).meta({ id: "SchedulePause" });
 
 /** The body of `POST /schedule/{id}/backfill`. */
 export const backfillSchema = z.strictObject({
-  from: instant.meta({ description: "The first nominal time, included." }),
-  to: instant.meta({ description: "The last one, included." }),
+  from: instant.meta({ description: "The first scheduled time, inclusive." }),
+  to: instant.meta({ description: "The last scheduled time, inclusive." }),
 }).superRefine(({ from, to }, context) => {
   if (to >= from) return;
   context.addIssue({ code: "custom", path: ["to"], message: "must not be before from" });

@@ -136,8 +136,8 @@ Deno.test("a schedule has exactly one rule", () => {
     const checked = check(scheduleRequestSchema, { job: { name: "mail" }, ...fields });
     return checked.ok ? [] : checked.errors;
   };
-  assert.deepEqual(errors({}), [{ path: "", message: "give one of cron, every and rrule" }]);
-  const twice = [{ path: "every", message: "cron and every exclude each other" }];
+  assert.deepEqual(errors({}), [{ path: "", message: "set exactly one of cron, every and rrule" }]);
+  const twice = [{ path: "every", message: "cron and every can't be used together" }];
   assert.deepEqual(errors({ cron: rules.cron, every: rules.every }), twice);
   assert.deepEqual(errors(rules), twice);
 });

@@ -42,20 +42,21 @@ const template = z.strictObject({
 }).meta({ id: "JobTemplate" });
 
 const bound = z.iso.datetime({ precision: 3, offset: true }).meta({
-  description: "In UTC. A local time that the clock skips has the offset from before the change.",
+  description:
+    "In UTC. A local time that daylight saving skips has the offset from before the change.",
 });
 
 /** What a fire made. */
 const made = {
   jobId: jobId.nullable(),
-  flowId: z.string().optional().meta({ description: "Of a schedule that makes flows." }),
+  flowId: z.string().optional().meta({ description: "Set if the schedule starts flows." }),
 };
 
 /** A schedule. */
 export const scheduleResponseSchema = z.strictObject({
   id: scheduleId,
   reading: z.int().meta({
-    description: "How its rule is read: 1 for the first way, 2 for the present one.",
+    description: "The version of the rule semantics: 1 is the original, 2 is the current one.",
   }),
   cron: z.string().optional(),
   dialect: z.enum(["quartz", "eventbridge"]).optional(),
@@ -88,27 +89,30 @@ export const scheduleResponseSchema = z.strictObject({
   }),
   job: template.optional(),
   flow: z.record(z.string(), z.unknown()).optional()
-    .meta({ description: "What each fire makes instead of a job, as it was asked for." }),
+    .meta({ description: "The flow to start on each run, as it was submitted." }),
   state: z.enum(SCHEDULE_STATES),
   pauseNote: z.string().nullable(),
   createdAt: moment,
   nextAt: moment.nullable()
-    .meta({ description: "When it fires next; null: not any more, or not while it is paused." }),
-  fired: z.int().meta({ description: "Fires so far, without triggers and backfills." }),
+    .meta({ description: "The next run time; null if the schedule has ended or is paused." }),
+  fired: z.int().meta({
+    description: "The number of runs so far, excluding manual triggers and backfills.",
+  }),
   last: z.strictObject({
     nominalAt: moment,
     ...made,
     state: z.string().optional().meta({
-      description: "Of that job or flow, as long as it is kept. Only in answers to GET.",
+      description: "The state of that job or flow, while it is retained. Only in GET responses.",
     }),
   }).nullable()
-    .meta({ description: "The latest job that it made." }),
-  waiting: z.int().meta({ description: "Fires that wait for the run before them." }),
+    .meta({ description: "The latest job that the schedule created." }),
+  waiting: z.int().meta({ description: "Runs that are waiting for the previous run to finish." }),
   failures: z.int().optional()
     .meta({
-      description: "Runs that failed in a row, with `pauseAfterFailures` or `alertAfterFailures`.",
+      description:
+        "Consecutive failed runs. Counted with `pauseAfterFailures` or `alertAfterFailures`.",
     }),
-  version: z.int().meta({ description: "One more with every change." }),
+  version: z.int().meta({ description: "Increases with every change." }),
   warnings,
 }).meta({ id: "Schedule" });
 
@@ -123,9 +127,10 @@ export const triggerResponseSchema = z.strictObject(made).meta({ id: "ScheduleTr
 
 /** What became of a backfill. */
 export const backfillResponseSchema = z.strictObject({
-  jobIds: z.array(jobId).meta({ description: "Of a schedule that makes flows: their ids." }),
+  jobIds: z.array(jobId).meta({ description: "The flow ids, if the schedule starts flows." }),
   next: moment.nullable().meta({
-    description: "Too many for one request: repeat it from here on. Null: it is done.",
+    description:
+      "If the range was too large for one request, repeat it from this time. Null when complete.",
   }),
 }).meta({ id: "ScheduleBackfilled" });
 
@@ -133,10 +138,10 @@ export const backfillResponseSchema = z.strictObject({
 export const nextResponseSchema = z.strictObject({
   next: z.array(z.strictObject({
     at: moment,
-    local: z.string().meta({ description: "The wall clock's time in the schedule's zone." }),
+    local: z.string().meta({ description: "The local time in the schedule's time zone." }),
     fires: z.boolean(),
     note: z.enum(["dst-gap", "dst-overlap", "excluded", "moved"]).optional()
-      .meta({ description: "What is special about it." }),
+      .meta({ description: "Why this time was moved or skipped, if it was." }),
   })),
 }).meta({ id: "ScheduleNext" });
 
@@ -155,10 +160,10 @@ export const occurrencesResponseSchema = z.strictObject({
     dueAt: moment,
     decision: z.enum(DECISIONS),
     ...made,
-    node: z.string().meta({ description: "Who decided." }),
+    node: z.string().meta({ description: "The node that made the decision." }),
     at: moment.meta({ description: "When it was decided." }),
   })),
   cursor: cursorResponseSchema.meta({
-    description: "Ask with after= this for more; null: no more.",
+    description: "Pass as `after` to get the next page; null on the last page.",
   }),
 }).meta({ id: "ScheduleOccurrences" });

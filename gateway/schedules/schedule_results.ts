@@ -81,6 +81,7 @@ export function replacementResult(
 export function idempotencyKeyProblem(headers: Headers): Problem | null {
   if (!headers.has("idempotency-key")) return null;
   const message =
-    "is for jobs: give the schedule an own id, and PUT /schedule/{id} can be repeated";
+    "only applies to jobs: give the schedule an id and use PUT /schedule/{id}, which is safe " +
+    "to retry";
   return invalid([{ path: "Idempotency-Key", message }]);
 }

@@ -32,7 +32,7 @@ const WRITE = { scope: "write", over: "queues" } as const;
 const BODY = { schema: scheduleRequestSchema };
 const CHANGED = {
   200: { description: "Done", schema: scheduleResponseSchema },
-  409: { description: "The schedule's state does not allow it" },
+  409: { description: "Not allowed in the schedule's current state" },
 };
 
 /** `POST /schedule`, `GET|PUT|DELETE /schedule/{id}`, `POST /schedule/{id}/pause|resume`. */
@@ -51,11 +51,13 @@ function createRoute(reader: ScheduleParser): Route {
     id: "createSchedule",
     tag: "schedules",
     summary: "Create a recurring schedule",
-    description: "A 504 means that nobody knows: with an own id, PUT /schedule/{id} repeats it.",
+    description:
+      "A 504 means that the outcome is unknown. To retry safely, choose an id and use PUT " +
+      "/schedule/{id}.",
     body: BODY,
     responses: {
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
-      409: { description: "There is a schedule of this id" },
+      409: { description: "A schedule with this id already exists" },
     },
     handle: async ({ body, sent, raw }, { schedules, principal }) => {
       const asked = idempotencyKeyProblem(raw.headers) ??
@@ -91,15 +93,15 @@ function putRoute(reader: ScheduleParser): Route {
     access: WRITE,
     id: "putSchedule",
     tag: "schedules",
-    summary: "Create a schedule, or give it another spec",
+    summary: "Create or replace a schedule",
     description:
-      "Everything that is left out has its default again. Times that were due before are " +
-      "decided by the old spec: no fire is lost or repeated. A paused schedule stays paused, one " +
-      "that has ended goes on.",
+      "Omitted fields are reset to their defaults. Times that were already due follow the " +
+      "old definition, so no run is lost or repeated. A paused schedule stays paused, and an " +
+      "ended one becomes active again.",
     params: scheduleParams,
     body: BODY,
     responses: {
-      200: { description: "It goes by the new spec", schema: scheduleResponseSchema },
+      200: { description: "The schedule was replaced", schema: scheduleResponseSchema },
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
     },
     handle: async ({ params: { id }, body, sent }, { schedules, principal }) => {
@@ -122,7 +124,7 @@ function deleteRoute(): Route {
     id: "deleteSchedule",
     tag: "schedules",
     summary: "Delete a schedule",
-    description: "Jobs that it made stay; nothing that waits is made any more.",
+    description: "Jobs that it already created are kept. Queued runs are dropped.",
     params: scheduleParams,
     responses: CHANGED,
     handle: async ({ params: { id } }, { schedules }) =>
@@ -137,8 +139,9 @@ function pauseRoute(): Route {
     access: WRITE,
     id: "pauseSchedule",
     tag: "schedules",
-    summary: "Stop a schedule from firing",
-    description: "What comes while it is paused is noted in the ledger and never made up for.",
+    summary: "Pause a schedule",
+    description:
+      "Runs that fall in the pause are recorded in the schedule's history and are not caught up.",
     params: scheduleParams,
     body: { schema: pauseSchema, optional: true },
     responses: CHANGED,
@@ -154,8 +157,9 @@ function resumeRoute(): Route {
     access: WRITE,
     id: "resumeSchedule",
     tag: "schedules",
-    summary: "Let a paused schedule fire again",
-    description: "From its next time on. One that is not paused stays as it is.",
+    summary: "Resume a paused schedule",
+    description:
+      "The schedule continues with its next run time. Has no effect if it is not paused.",
     params: scheduleParams,
     responses: CHANGED,
     handle: async ({ params: { id } }, { schedules }) =>

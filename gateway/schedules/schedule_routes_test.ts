@@ -97,12 +97,12 @@ const REFUSED: [Record<string, unknown>, string, RegExp][] = [
   [{ cron: undefined, rrule: UNREADABLE_RULE }, "rrule", /too few fields/],
   [{ timezone: UNKNOWN_ZONE }, "timezone", /no zone/],
   [{ cron: NEVER_RULE }, "cron", /would never fire: no time/],
-  [{ endAt: "2025-12-31T00:00:00Z" }, "endAt", /has passed/],
+  [{ endAt: "2025-12-31T00:00:00Z" }, "endAt", /is in the past, so the schedule/],
   [{ endAt: "2026-01-01T00:30:00Z" }, "cron", /would never fire: no time/],
   [
     { endAt: "2026-01-01T05:00:00Z", exclude: { dates: ["2026-01-01"] } },
     "cron",
-    /each of its times is excluded/,
+    /all of its times are excluded/,
   ],
 ];
 

@@ -33,7 +33,7 @@ const { misfire } = SCHEDULE_DEFAULTS;
 
 /** Text that somebody else will read, of `charsMax` characters at most. */
 function ruleText(charsMax: number) {
-  const rule = `must be text of 1 to ${charsMax} characters`;
+  const rule = `must be a string of 1 to ${charsMax} characters`;
   return z.string(rule).min(1, rule).max(charsMax, rule);
 }
 
@@ -47,7 +47,8 @@ function oneOf<const Words extends readonly [string, ...string[]]>(words: Words)
 const reading = z.union([z.literal(1), z.literal(READING)], `must be 1 or ${READING}`).optional()
   .meta({
     description:
-      "How the rule is read; 1: as schedules were that were made before there were readings.",
+      "The version of the rule semantics. Use 1 for the behaviour of schedules created " +
+      "before this field existed.",
     default: READING,
   });
 
@@ -59,7 +60,7 @@ interface LocalMoment {
 }
 
 const MOMENT_RULE =
-  "must be an existing date and time from 1970 to 2199, like 2027-01-01T08:00 in the schedule's " +
+  "must be a valid date and time from 1970 to 2199, like 2027-01-01T08:00 in the schedule's " +
   "zone, or with a zone like 2027-01-01T08:00:00Z";
 /** A moment, in the schedule's zone unless it names one. */
 const zonedMoment = z.string(MOMENT_RULE).transform((text, context): number | LocalMoment => {
@@ -79,8 +80,7 @@ const TIME_RULE = "must be a time of day like 09:30";
 const timeOfDay = z.string(TIME_RULE).regex(/^([01]\d|2[0-3]):[0-5]\d$/, TIME_RULE)
   .transform((text) => Number(text.slice(0, 2)) * 60 + Number(text.slice(3)));
 
-const DATE_RULE =
-  "must be an existing date like 2027-12-25, or a time of one like 2027-12-25T09:00";
+const DATE_RULE = "must be a valid date like 2027-12-25, or a date and time like 2027-12-25T09:00";
 const localDateOrTime = z.string(DATE_RULE)
   .refine(
     (text) =>
@@ -99,42 +99,58 @@ export const timingShape = {
     examples: ["0 2 * * *"],
   }),
   dialect: oneOf(["crontab", "quartz", "eventbridge"])
-    .describe("Whose cron text it is: they differ in their fields and the numbers of weekdays."),
+    .describe(
+      "The syntax of the cron expression. Dialects differ in their fields and weekday numbers.",
+    ),
   every: duration({ minMs: EVERY_MS_MIN }).optional(),
   rrule: ruleText(RULE_CHARS_MAX).optional()
     .meta({ description: "RFC 5545.", examples: ["FREQ=MONTHLY;BYDAY=-1FR"] }),
   timezone: ruleText(ZONE_CHARS_MAX).optional()
-    .meta({ description: "IANA name.", default: SCHEDULE_DEFAULTS.timezone }),
-  startAt: zonedMoment.optional().meta({ description: "Nothing fires before." }),
-  endAt: zonedMoment.optional().meta({ description: "Nothing fires after." }),
-  count: whole(1, FIRES_MAX).optional().meta({ description: "Fires in all." }),
+    .meta({
+      description: "IANA time zone name, such as Europe/Berlin.",
+      default: SCHEDULE_DEFAULTS.timezone,
+    }),
+  startAt: zonedMoment.optional().meta({ description: "No runs before this time." }),
+  endAt: zonedMoment.optional().meta({ description: "No runs after this time." }),
+  count: whole(1, FIRES_MAX).optional().meta({ description: "The total number of runs." }),
   succeedBy: timeOfDay.optional().meta({
-    description: "By when each run must have succeeded: the first such local time after its own.",
+    description:
+      "A local time of day by which each run must succeed: its first occurrence after the " +
+      "run's scheduled time.",
     examples: ["06:00"],
   }),
   pauseAfterFailures: whole(1, FAILURES_MAX).optional()
-    .meta({ description: "So many runs that fail in a row pause it; resuming counts anew." }),
+    .meta({
+      description:
+        "Pause the schedule after this many consecutive failures. Resuming resets the count.",
+    }),
   alertAfterFailures: whole(1, FAILURES_MAX).optional().meta({
     description:
-      "So many runs that fail in a row raise `schedule.failing`; the next success resolves it.",
+      "Raise `schedule.failing` after this many consecutive failures. The next success " +
+      "resolves it.",
   }),
   jitter: duration({ maxMs: JITTER_MS_MAX }).optional()
     .meta({
       description:
-        "Each fire is late by up to this, at most a day; the same one always by the same.",
+        "Delays each run by a random time up to this long, at most a day. A given run always " +
+        "gets the same delay.",
     }),
   daily: z.strictObject({ from: timeOfDay, to: timeOfDay }).optional().meta({
     description:
-      "The part of each day in which it fires, both ends included; an `every` begins anew with it.",
+      "The daily window in which the schedule runs, including both ends. An `every` interval " +
+      "restarts with each window.",
     examples: [{ from: "09:30", to: "12:00" }],
   }),
   overlap: oneOf(["skip", "queue-one", "queue-all", "allow", "cancel-previous"]),
   misfire: z.strictObject({
     policy: oneOf(["fire-once", "skip", "catch-up"]),
     window: duration({ minMs: 1 }).optional()
-      .meta({ description: "Older fires are never made up for." }),
+      .meta({ description: "Missed runs older than this are ignored." }),
     max: whole(1, CATCH_UP_MAX).optional()
-      .meta({ description: "Fires that a catch-up makes up for.", default: misfire.max }),
+      .meta({
+        description: "The maximum number of missed runs to catch up.",
+        default: misfire.max,
+      }),
   }).optional(),
   dst: z.strictObject({
     // No `default`: it depends on `reading`.
@@ -147,17 +163,18 @@ export const timingShape = {
     dates: z.array(localDateOrTime)
       .max(EXCLUDED_DATES_MAX, `must be at most ${EXCLUDED_DATES_MAX} dates`).optional()
       .meta({
-        description: "Local dates on which nothing fires, or single times, like 2027-12-25T09:00.",
+        description: "Local dates to skip, or single times such as 2027-12-25T09:00.",
       }),
     calendars: z.array(simpleName)
       .max(EXCLUDED_CALENDARS_MAX, `must be at most ${EXCLUDED_CALENDARS_MAX} calendars`)
-      .optional().meta({ description: "Names of calendars, on whose dates nothing fires." }),
+      .optional().meta({ description: "Names of calendars whose dates are skipped." }),
     weekends: z.boolean("must be true or false").optional()
-      .meta({ description: "True: Saturdays and Sundays are excluded dates too." }),
+      .meta({ description: "If true, Saturdays and Sundays are excluded too." }),
     move: z.enum(["next-workday", "previous-workday"], "must be next-workday or previous-workday")
       .optional().meta({
         description:
-          "Where times of excluded dates go: to the nearest day from Monday to Friday that is not excluded.",
+          "Moves runs on excluded dates to the next or previous weekday (Monday to Friday) " +
+          "that is not excluded.",
       }),
   }).optional(),
 };
@@ -175,12 +192,12 @@ export function checkTiming(timing: TimingRequest, context: z.core.$RefinementCt
   const [first, second] = RULES.filter((rule) => timing[rule] !== undefined);
   const refuse = (path: string[], message: string) =>
     context.addIssue({ code: "custom", path, message });
-  if (first === undefined) refuse([], "give one of cron, every and rrule");
-  else if (second !== undefined) refuse([second], `${first} and ${second} exclude each other`);
+  if (first === undefined) refuse([], "set exactly one of cron, every and rrule");
+  else if (second !== undefined) refuse([second], `${first} and ${second} can't be used together`);
   // Generated clients send the default dialect with every kind of rule.
   if ((timing.dialect ?? "crontab") !== "crontab") {
-    if (timing.cron === undefined) refuse(["dialect"], "is for cron");
-    if (timing.reading === 1) refuse(["dialect"], "is for reading 2");
+    if (timing.cron === undefined) refuse(["dialect"], "only applies to cron");
+    if (timing.reading === 1) refuse(["dialect"], "requires reading 2");
   }
   const { startAtMs, endAtMs } = boundsOf(timing);
   if (startAtMs !== null && endAtMs !== null && endAtMs < startAtMs) {
@@ -189,7 +206,7 @@ export function checkTiming(timing: TimingRequest, context: z.core.$RefinementCt
   if (
     timing.exclude?.move !== undefined && timing.every !== undefined && timing.daily === undefined
   ) {
-    refuse(["exclude", "move"], "is for times of day: an interval has none");
+    refuse(["exclude", "move"], "only applies to rules with times of day, not to an interval");
   }
 }
 

@@ -191,9 +191,8 @@ export function warningsOf(spec: Omit<ScheduleSpec, "job">): readonly string[] {
     ...cautions.map((caution) => `${rule.kind}: ${caution}`),
     ...(zone === null ? [] : [`timezone: ${zone}`]),
     ...(startLocalMs === undefined ? [] : [
-      `startAt: the clocks in ${timezone} skip ${
-        localText(startLocalMs)
-      }, so check the first fires`,
+      `startAt: daylight saving in ${timezone} skips ${localText(startLocalMs)}, so check ` +
+      "the first run times",
     ]),
     ...(spec.flow === undefined ? [] : fixedTimeCautions(spec.flow)),
   ];

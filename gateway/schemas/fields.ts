@@ -16,23 +16,25 @@ import { parseInstant } from "../../runtime/instant.ts";
 /** Characters of a job's name, its queue and each of its tags. */
 const NAME_CHARS_MAX = 100;
 
-const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ : - and start with a letter or digit";
+const NAME_RULE =
+  "must be 1 to 100 characters from A-Z a-z 0-9 . _ : - and start with a letter or digit";
 /** A job's or queue's name: fit for labels, file names and URLs. */
 export const simpleName = z.string()
   .max(NAME_CHARS_MAX, NAME_RULE)
   .regex(/^[A-Za-z0-9][A-Za-z0-9._:-]*$/, NAME_RULE);
 
-const OWN_RULE = "names that begin with orrery. are Orrery's own";
+const OWN_RULE = "names that begin with orrery. are reserved";
 /** A name of what users make; `orrery.…` is the program's own. */
 export const userDefinedName = simpleName.refine((text) => !text.startsWith("orrery."), OWN_RULE);
 
-const TAG_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ : @ / ~ + = -";
+const TAG_RULE = "must be 1 to 100 characters from A-Z a-z 0-9 . _ : @ / ~ + = -";
 /** A tag or a concurrency key. */
 export const tagText = z.string()
   .max(NAME_CHARS_MAX, TAG_RULE)
   .regex(/^[A-Za-z0-9._:@/~+=-]+$/, TAG_RULE);
 
-const ID_RULE = `must be 1 to ${ID_CHARS_MAX} of A-Z a-z 0-9 . _ : @ / ~ + = - and not "." or ".."`;
+const ID_RULE =
+  `must be 1 to ${ID_CHARS_MAX} characters from A-Z a-z 0-9 . _ : @ / ~ + = - and not "." or ".."`;
 /** A job's id. `.` and `..` would vanish from a URL's path. */
 export const jobId = z.string()
   .max(ID_CHARS_MAX, ID_RULE)
@@ -45,7 +47,7 @@ export const jobStateName = z.enum(JOB_STATES, `must be one of ${JOB_STATES.join
   .meta({ id: "JobStateName" });
 
 const INSTANT_RULE =
-  "must be an existing date, time and zone from 1970 to 2199, like 2027-01-01T00:00:00Z";
+  "must be a valid date, time and zone from 1970 to 2199, like 2027-01-01T00:00:00Z";
 /** A moment: ISO 8601 text in, ms out. */
 export const instant = z.string(INSTANT_RULE).transform((text, context) => {
   const ms = parseInstant(text);
@@ -54,7 +56,7 @@ export const instant = z.string(INSTANT_RULE).transform((text, context) => {
   return z.NEVER;
 }).meta({ id: "Instant", format: "date-time", description: "ISO 8601 with a zone, 1970 to 2199." });
 
-const DATE_RULE = "must be an existing date like 2027-12-25";
+const DATE_RULE = "must be a valid date like 2027-12-25";
 
 /** A day: 2027-12-25. */
 export const localDate = z.iso.date(DATE_RULE).refine(isDate, {
@@ -101,9 +103,9 @@ export const booleanText = z.enum(["true", "false"], "must be true or false")
   .transform((text) => text === "true").meta({ type: "boolean", enum: undefined });
 
 const EXPIRES_RULE =
-  'must be a duration like "10m", from 1 ms on, or a time like 2027-01-01T00:00:00Z';
-const AFTER_RUN_AT_RULE = "must be later than runAt: it would never run";
-const OF_EACH_FIRE_RULE = "must be a duration: each fire has a time of its own";
+  'must be a duration of at least 1 ms, like "10m", or a time like 2027-01-01T00:00:00Z';
+const AFTER_RUN_AT_RULE = "must be later than runAt, or the job would never run";
+const OF_EACH_FIRE_RULE = "must be a duration, because each run has a different time";
 
 /** The field `expires`. */
 export const expires = z.union([z.number(), z.string()], EXPIRES_RULE)
@@ -116,8 +118,8 @@ export const expires = z.union([z.number(), z.string()], EXPIRES_RULE)
     return z.NEVER;
   }).meta({
     description:
-      "A job that has not begun by then is cancelled: a duration, counted from when it " +
-      "is due, or a time. One that has begun is retried as ever.",
+      "Cancel the job if it has not started by then: a time, or a duration from when it is " +
+      "due. Once started, it is retried as usual.",
     examples: ["10m"],
   });
 

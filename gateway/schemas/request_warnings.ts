@@ -27,7 +27,7 @@ export function jobWarnings(job: unknown, at = ""): readonly string[] {
   if (timeout === undefined && retention === undefined && !steps) return NONE;
   return [
     ...(steps
-      ? [`${at}id: ${id} has a part . or .., which proxies may take out of addresses`]
+      ? [`${at}id: ${id} contains a . or .. path segment, which proxies may remove from URLs`]
       : []),
     ...unitWarnings(`${at}timeout`, timeout, TIMEOUT_UNIT),
     ...unitWarnings(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),

@@ -17,7 +17,7 @@ Deno.test("jobWarnings() tells of numbers that hardly mean milliseconds, and of 
   for (const job of [PLAIN, {}, null, 7, { timeout: 100 }, { timeout: null, retention: null }]) {
     assert.deepEqual(jobWarnings(job), []);
   }
-  assert.match(jobWarnings({ id: "./a" }).join(), /^id: \.\/a has a part/);
+  assert.match(jobWarnings({ id: "./a" }).join(), /^id: \.\/a contains a/);
   for (const id of ["a/.b", "a../b", "a.b"]) assert.deepEqual(jobWarnings({ id }), []);
 });
 

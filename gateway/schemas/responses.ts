@@ -11,16 +11,16 @@ export const moment = z.iso.datetime({ precision: 3 });
 export const ms = z.int().min(0).meta({ format: "int64", description: "Milliseconds." });
 /** Of answers to whoever has just asked for a thing: not stored with it. */
 export const warnings = z.array(z.string()).optional()
-  .meta({ description: "What may surprise whoever asked for it so." });
+  .meta({ description: "Warnings about settings that may not behave as you expect." });
 /** Where a list goes on. */
 export const cursorResponseSchema = z.string().nullable().meta({
-  description: "Null: this was the last page.",
+  description: "Null on the last page.",
 });
 
 const rate = z.strictObject({
   limit: z.int(),
   per: z.union([z.enum(["second", "minute", "hour", "day"]), z.int()])
-    .meta({ description: "A span by name, or ms." }),
+    .meta({ description: "A named interval, or a number of milliseconds." }),
 }).nullable();
 
 /** A queue's settings. */
@@ -28,17 +28,23 @@ export const queueResponseSchema = z.strictObject({
   name: z.string(),
   paused: z.boolean(),
   pausedBy: z.string().optional().meta({
-    description: "`*` while all queues are paused, `NAME.*` while those of its namespace are. " +
-      "It then starts no job, whatever `paused` says.",
+    description:
+      "`*` while all queues are paused, `NAME.*` while its namespace is paused. The queue then " +
+      "starts no jobs, regardless of `paused`.",
   }),
   concurrency: z.int().nullable(),
   rate,
   perKey: z.strictObject({ concurrency: z.int().nullable(), rate }),
   keys: z.record(z.string(), z.strictObject({ concurrency: z.int().nullable(), rate })).optional()
-    .meta({ description: "Keys with limits of their own, if any; null: as in `perKey`." }),
+    .meta({
+      description:
+        "Concurrency keys with their own limits; null means that the `perKey` limit applies.",
+    }),
   inUse: z.strictObject({
-    running: z.int().meta({ description: "Attempts under way on all nodes." }),
-    starts: z.int().nullable().meta({ description: "Starts within the rate's last span." }),
+    running: z.int().meta({ description: "Attempts running across all nodes." }),
+    starts: z.int().nullable().meta({
+      description: "Job starts in the current rate limit interval.",
+    }),
   }),
 }).meta({ id: "Queue" });
 
@@ -66,17 +72,17 @@ export const handlersResponseSchema = z.strictObject({
     timeout: ms.nullable(),
     file: z.string().nullable(),
     warnings: z.array(z.string()).optional()
-      .describe("What its file may mean otherwise than it was taken"),
+      .describe("Warnings about settings in the handler's file that may be mistakes"),
   })),
   problems: z.array(z.strictObject({
     file: z.string(),
     problem: z.string(),
     handler: z.string().nullable().describe(
-      "The handler that the file gave before, and that goes on with the code that worked",
+      "The handler from this file that keeps running its last working version",
     ),
-    names: z.array(z.string()).describe("The handlers in the file, as far as they were found"),
+    names: z.array(z.string()).describe("The handlers that were found in the file"),
   })),
-  loading: z.array(z.string()).describe("Files that are still being read"),
+  loading: z.array(z.string()).describe("Files that are still loading"),
 }).meta({ id: "Handlers" });
 
 /** The nodes and the owners of the shards. */
@@ -104,8 +110,8 @@ export const problemResponseSchema = z.looseObject({
   detail: z.string(),
   instance: z.string(),
   errors: z.array(z.strictObject({ path: z.string(), message: z.string() })).optional(),
-  id: z.string().optional().meta({ description: "Of a conflict: the id that is already in use." }),
+  id: z.string().optional().meta({ description: "On a conflict: the id that is already in use." }),
   signIn: z.string().optional().meta({
-    description: "Of a 401 where people sign in: where a browser does.",
+    description: "On a 401 with single sign-on: the URL where a browser signs in.",
   }),
 }).meta({ id: "Problem" });

@@ -29,28 +29,36 @@ const PATTERN_RULE = "must be 1 to 200 characters";
 const pattern = z.string().min(1, PATTERN_RULE).max(200, PATTERN_RULE);
 const patterns = z.array(pattern).max(PATTERNS_MAX).default([])
   .meta({
-    description: "Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.",
+    description:
+      "Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty " +
+      "matches all.",
   });
 
 const SECRET_RULE = "must be whsec_ and 24 to 64 bytes in base64, or 24 to 200 other characters";
 const secretText = z.string().refine(isSecret, SECRET_RULE);
 const ENV_RULE = "must be a variable that begins with ORRERY_WEBHOOK_";
-const FILE_RULE = "must be a file's name in the folder of secrets, 1 to 100 of A-Z a-z 0-9 . _ -";
+const FILE_RULE =
+  "must be the name of a file in the secrets folder: 1 to 100 characters from A-Z a-z 0-9 . _ -";
 
 const settings = {
   url: z.string().min(1).max(URL_CHARS_MAX)
-    .meta({ description: "An address that begins with https, or http on this machine." }),
+    .meta({ description: "An https URL, or an http URL on this machine." }),
   description: z.string().max(500).nullable().default(null),
   states: z.array(jobStateName).max(JOB_STATES.length).default([])
-    .meta({ description: "States whose beginning is told. Empty: all." }),
+    .meta({ description: "Send an event when a job enters one of these states. Empty means all." }),
   queues: patterns,
   names: patterns,
   tags: patterns,
   progress: z.boolean().default(false)
-    .meta({ description: "Whether progress within an attempt is told too." }),
+    .meta({ description: "Whether to also send progress events." }),
   batch: whole(1, BATCH_MAX).default(1)
-    .meta({ description: "Events of one request at most; above 1 they are a JSON array." }),
-  secret: secretText.optional().meta({ writeOnly: true, description: "It is never shown again." }),
+    .meta({
+      description: "The maximum number of events per request. Above 1, the body is a JSON array.",
+    }),
+  secret: secretText.optional().meta({
+    writeOnly: true,
+    description: "The signing secret. It is never returned.",
+  }),
   secretEnv: z.string().regex(/^ORRERY_WEBHOOK_[A-Z0-9_]{1,100}$/, ENV_RULE).optional(),
   secretFile: z.string().regex(/^[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}$/, FILE_RULE).optional(),
 };
@@ -60,7 +68,7 @@ type Settings = z.output<z.ZodObject<typeof settings>>;
 const oneSecret = {
   test: ({ secret, secretEnv, secretFile }: Settings) =>
     [secret, secretEnv, secretFile].filter((one) => one !== undefined).length < 2,
-  rule: { path: ["secret"], message: "give one of secret, secretEnv and secretFile" },
+  rule: { path: ["secret"], message: "set only one of secret, secretEnv and secretFile" },
 };
 
 /** The body of `PUT /webhook/{id}`; a secret that is left out stays. */
@@ -75,7 +83,7 @@ export const webhookPostSchema = z.strictObject({ id: webhookName, ...settings }
 export const replaySchema = z.union([
   z.strictObject({ from: instant }).transform(({ from }) => ({ atMs: from })),
   z.strictObject({ sequence: whole(1, SEQUENCE_MAX) }),
-], "give one of from, a moment, and sequence, an event's number").meta({ id: "WebhookReplay" });
+], "set exactly one of from (a time) and sequence (an event number)").meta({ id: "WebhookReplay" });
 
 /** What this node does not let webhooks do. */
 export function problemsOf(
@@ -86,7 +94,7 @@ export function problemsOf(
   const wrong = addressProblem(url, allowHttp);
   if (wrong !== null) problems.push({ path: "url", message: wrong });
   if (secretFile !== undefined && !secretFiles) {
-    const message = "this node has no folder of secrets: webhooks.secretsDir names one";
+    const message = "this node has no secrets folder: set webhooks.secretsDir";
     problems.push({ path: "secretFile", message });
   }
   return problems;
@@ -110,8 +118,8 @@ export function addressProblem(text: string, allowHttp: boolean): string | null 
   if (url === null || url.hostname === "" || !["http:", "https:"].includes(url.protocol)) {
     return "must begin with https:// and name a host";
   }
-  if (url.username !== "" || url.password !== "") return "must not hold a user or a password";
-  if (url.hash !== "") return "must not hold a fragment";
+  if (url.username !== "" || url.password !== "") return "must not contain a user or a password";
+  if (url.hash !== "") return "must not contain a fragment";
   if (url.protocol === "https:" || allowHttp || isLoopback(url.hostname)) return null;
   return "must be https, unless it is on this machine or webhooks.allowHttp is set";
 }

@@ -40,7 +40,7 @@ export interface WebhookDeps {
 const params = z.strictObject({ id: webhookName });
 const access = { scope: "admin", over: "cluster" } as const;
 const tag = "webhooks" as const;
-const AS_NOW = { 200: { description: "The webhook as it is now", schema: webhookResponseSchema } };
+const AS_NOW = { 200: { description: "The updated webhook", schema: webhookResponseSchema } };
 
 /** The routes. */
 export function webhookRoutes(deps: WebhookDeps): Route[] {
@@ -65,7 +65,9 @@ function listRoute({ webhooks }: WebhookDeps): Route {
     id: "listWebhooks",
     tag,
     summary: "List the webhooks",
-    responses: { 200: { description: "All of them, by name", schema: webhooksResponseSchema } },
+    responses: {
+      200: { description: "All calendars, sorted by name", schema: webhooksResponseSchema },
+    },
     handle: async () => ({ webhooks: (await webhooks.list()).map(webhookView) }),
   });
 }
@@ -77,12 +79,13 @@ function createRoute({ webhooks, rules }: WebhookDeps): Route {
     access,
     id: "createWebhook",
     tag,
-    summary: "Have the events of jobs sent to a receiver",
-    description: "It hears of what happens from now on, on other nodes within some seconds.",
+    summary: "Create a webhook that receives job events",
+    description:
+      "The webhook receives events from now on. Other nodes pick it up within a few seconds.",
     body: { schema: webhookPostSchema },
     responses: {
       201: { description: "The webhook, and its secret", schema: webhookCreatedResponseSchema },
-      409: { description: "There is one of this name, or there are too many" },
+      409: { description: "A key with this name exists, or there are too many keys" },
     },
     handle: async ({ body }) => {
       const problems = problemsOf(body, rules);
@@ -99,7 +102,7 @@ function getRoute({ webhooks }: WebhookDeps): Route {
     access,
     id: "getWebhook",
     tag,
-    summary: "Get a webhook, and how far its receiver is",
+    summary: "Get a webhook and its delivery status",
     params,
     responses: AS_NOW,
     handle: async ({ params: { id } }) => {
@@ -116,9 +119,9 @@ function putRoute({ webhooks, rules }: WebhookDeps): Route {
     access,
     id: "putWebhook",
     tag,
-    summary: "Give a webhook other settings",
+    summary: "Replace a webhook's settings",
     params,
-    description: "What is left out has its default; a secret that is left out stays as it is.",
+    description: "Omitted fields are reset to their defaults, except the secret, which is kept.",
     body: { schema: webhookPutSchema },
     responses: AS_NOW,
     handle: async ({ params: { id }, body }) => {
@@ -136,9 +139,9 @@ function deleteRoute({ webhooks }: WebhookDeps): Route {
     access,
     id: "deleteWebhook",
     tag,
-    summary: "Delete a webhook; what waits is sent no more",
+    summary: "Delete a webhook and drop its undelivered events",
     params,
-    responses: { 200: { description: "As it was", schema: webhookResponseSchema } },
+    responses: { 200: { description: "The revoked key", schema: webhookResponseSchema } },
     handle: async ({ params: { id } }) => result(await webhooks.remove(id), id),
   });
 }
@@ -153,8 +156,8 @@ function stopRoute({ webhooks }: WebhookDeps, verb: "pause" | "resume"): Route {
     params,
     responses: AS_NOW,
     summary: verb === "pause"
-      ? "Send nothing for a while; events wait"
-      : "Send what waits, and what comes",
+      ? "Pause delivery; events are kept until you resume"
+      : "Resume delivery, starting with the waiting events",
     handle: async ({ params: { id } }) => result(await webhooks[verb](id), id),
   });
 }
@@ -166,8 +169,10 @@ function replayRoute({ webhooks }: WebhookDeps): Route {
     access,
     id: "replayWebhook",
     tag,
-    summary: "Go on with an earlier event, or a later one",
-    description: "`from`: with the first kept event that came then; `sequence`: with this one.",
+    summary: "Replay events from an earlier point, or skip ahead",
+    description:
+      "`from` starts at the first retained event since that time; `sequence` starts at that " +
+      "event number.",
     params,
     body: { schema: replaySchema },
     responses: AS_NOW,
@@ -182,9 +187,9 @@ function testRoute({ webhooks }: WebhookDeps): Route {
     access,
     id: "testWebhook",
     tag,
-    summary: "Send an event that is none, and say what came of it",
+    summary: "Send a test event and return the result",
     params,
-    responses: { 200: { description: "What came", schema: webhookTestResponseSchema } },
+    responses: { 200: { description: "The delivery result", schema: webhookTestResponseSchema } },
     handle: async ({ params: { id } }) => {
       const tried = await webhooks.test(id);
       if (tried.kind === "missing") return missing("webhook", id);
@@ -204,9 +209,12 @@ function created(
       return new Reply(201, webhook, { location, "cache-control": "no-store" });
     }
     case "exists":
-      return new Problem("conflict", `there is a webhook ${name}`);
+      return new Problem("conflict", `a webhook named ${name} already exists`);
     case "too-many":
-      return new Problem("conflict", `there are ${outcome.max} webhooks: delete one first`);
+      return new Problem(
+        "conflict",
+        `the limit of ${outcome.max} webhooks is reached: delete one first`,
+      );
     default:
       return unmetProblem(outcome, "webhook", name);
   }

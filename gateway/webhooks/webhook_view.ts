@@ -20,12 +20,16 @@ export const webhookResponseSchema = z.strictObject({
   tags: z.array(z.string()),
   progress: z.boolean(),
   batch: z.int(),
-  secret: z.string().meta({ description: "Where it is: `stored`, `env:NAME` or `file:NAME`." }),
+  secret: z.string().meta({
+    description: "Where the secret is kept: `stored`, `env:NAME` or `file:NAME`.",
+  }),
   status: z.enum(["active", "failing", "paused"]),
   why: z.string().nullable().meta({ description: "Why it is paused." }),
-  sequence: z.int().meta({ description: "The number of the latest event that came for it." }),
-  waiting: z.int().meta({ description: "Events that the receiver has not taken." }),
-  lost: z.int().meta({ description: "Events that were given up: too many waited, or too long." }),
+  sequence: z.int().meta({ description: "The sequence number of the webhook's latest event." }),
+  waiting: z.int().meta({ description: "Events that have not been delivered yet." }),
+  lost: z.int().meta({
+    description: "Events that were dropped because the backlog was too large or too old.",
+  }),
   createdAt: moment,
   deliveredAt: moment.nullable(),
   failingSince: moment.nullable(),
@@ -36,7 +40,7 @@ export const webhookResponseSchema = z.strictObject({
 /** The answer to a creation. */
 export const webhookCreatedResponseSchema = webhookResponseSchema.extend({
   signingSecret: z.string().nullable()
-    .meta({ description: "The secret that was made for it: shown now and never again." }),
+    .meta({ description: "The generated signing secret. It is only returned once." }),
 }).meta({ id: "WebhookCreated" });
 
 /** All webhooks. */
@@ -67,7 +71,7 @@ export function webhookView(state: WebhookState): z.input<typeof webhookResponse
     lost,
     secret: placeOf(secret),
     status: paused !== null ? "paused" : failingSinceMs !== null ? "failing" : "active",
-    why: paused === null ? null : paused === "asked" ? "it was asked for" : "the receiver failed",
+    why: paused === null ? null : paused === "asked" ? "paused on request" : "the receiver failed",
     sequence: next - 1,
     waiting: next - cursor - ahead.length,
     createdAt: iso(state.createdAtMs),

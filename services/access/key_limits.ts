@@ -34,7 +34,7 @@ export function withKeyLimits(
   const limits: JobLimits = { handlers, waitingMax };
   const demand: AssertHandlerAllowed = (name) => {
     if (handlers === null || handlers.includes(name)) return;
-    throw new Refused("not-permitted", `the key may not have ${name} run`);
+    throw new Refused("not-permitted", `the key is not allowed to run ${name}`);
   };
   return {
     jobs: limitedJobs(jobs, { assertHandler: demand, limits }),
@@ -81,7 +81,10 @@ function limitedJobs(
         if (name !== undefined) assertHandler(name);
         else if (request.ids !== undefined) {
           await Promise.all(request.ids.map((id) => demandOf(id)));
-        } else throw new Refused("not-permitted", "the key must say a name in the filter");
+        } else {throw new Refused(
+            "not-permitted",
+            "this key is restricted to certain handlers, so the filter must include a name",
+          );}
       }
       return await jobs.bulk(request);
     },

@@ -62,7 +62,10 @@ class Calendars implements CalendarService {
     }
     if (outcome.kind !== "missing") return outcome;
     if (cache.storedCount >= CALENDARS_MAX) {
-      return { kind: "refused", why: `there are ${CALENDARS_MAX} calendars: delete one first` };
+      return {
+        kind: "refused",
+        why: `the limit of ${CALENDARS_MAX} calendars is reached: delete one first`,
+      };
     }
     const made = await system.create(draft);
     // Someone else was first: theirs is there to be set now.
@@ -97,7 +100,7 @@ class Calendars implements CalendarService {
 
 const KEPT_IN_A_FILE = {
   kind: "refused",
-  why: "this node's configuration keeps it in a file: change that, and send SIGHUP",
+  why: "this calendar is defined in a file on the node: edit the file and send SIGHUP",
 } as const;
 
 function isFile(calendar: CalendarView | undefined): boolean {

@@ -49,7 +49,7 @@ interface PendingSubscription {
   readonly done: () => void;
 }
 
-const UNSUBSCRIBED = "nobody listened here meanwhile";
+const UNSUBSCRIBED = "this node was not subscribed to events for a while";
 
 /** The feed of one node of a cluster. */
 export class ClusterFeed implements WritableJobFeed {
@@ -189,7 +189,7 @@ export class ClusterFeed implements WritableJobFeed {
       this.#acknowledge(boot);
       const late = this.#late.delete(boot);
       if (source.hasStarted || late) {
-        this.#all.markGap("a node has gone, and with it what it had not told");
+        this.#all.markGap("a node left the cluster before sending all its events");
       }
     }
     for (const peer of others.values()) {
@@ -217,7 +217,9 @@ export class ClusterFeed implements WritableJobFeed {
       missed: (why) => this.#all.markGap(why),
       onAcknowledged: (revision, past) => {
         this.#acknowledge(peer.boot, { revision, past });
-        if (this.#late.delete(peer.boot)) this.#all.markGap(`node ${peer.name} was heard late`);
+        if (this.#late.delete(peer.boot)) {
+          this.#all.markGap(`this node subscribed late to the events of node ${peer.name}`);
+        }
       },
     });
   }

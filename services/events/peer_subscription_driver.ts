@@ -90,7 +90,7 @@ export class PeerSubscription {
       this.#acknowledged = change.revision;
       if (this.#position === null) {
         this.#position = answer.at;
-        if (answer.gap) onGap(`node ${peer.name} was found late`);
+        if (answer.gap) onGap(`node ${peer.name} was discovered late`);
         void this.#poll();
       }
       onAcknowledged(change.revision, answer.past);
@@ -109,7 +109,7 @@ export class PeerSubscription {
         await this.#untilAcknowledged();
         continue;
       }
-      if (answer.gap) onGap(`events of node ${peer.name} came too fast`);
+      if (answer.gap) onGap(`events from node ${peer.name} arrived too fast`);
       this.#position = answer.to;
       onEvents(answer.events);
     }

@@ -80,7 +80,7 @@ class Flows implements FlowService {
       const record = await this.#insert(plan, this.deps.ids.next(this.deps.clock.wallMs()));
       if (record !== undefined) return { kind: "accepted", record };
     }
-    throw new Fault("flow.create", "unavailable", { message: "no generated id was free" });
+    throw new Fault("flow.create", "unavailable", { message: "could not generate an unused id" });
   }
 
   async get(id: string): Promise<FlowRecord | undefined> {
@@ -133,7 +133,9 @@ class Flows implements FlowService {
     const left = await this.deps.system.find(earlier);
     if (left.snapshots.length > 0) {
       const there = await this.get(id) !== undefined;
-      const why = there ? "a flow with this id exists" : "jobs of an earlier flow of this id exist";
+      const why = there
+        ? "a flow with this id exists"
+        : "jobs from an earlier flow with this id still exist";
       return { kind: "taken", id, why };
     }
     const refused = await this.#refusal(plan, id);
@@ -150,7 +152,7 @@ class Flows implements FlowService {
     const taken = await firstTakenId(this.deps.system, ids);
     // Where a flow of this id has come meanwhile, the job is its own.
     if (taken === undefined || await this.get(id) !== undefined) return undefined;
-    return { kind: "taken", id: taken, why: "another job has the id of one of its jobs" };
+    return { kind: "taken", id: taken, why: "the id of one of the flow's jobs is already in use" };
   }
 
   async #createIdempotent(plan: FlowPlan, naming: IdempotentNaming): Promise<FlowCreation> {
@@ -169,7 +171,9 @@ class Flows implements FlowService {
         ? { kind: "replayed", record }
         : { kind: "key-reused" };
     }
-    throw new Fault("flow.create", "unavailable", { message: `${id} comes and goes` });
+    throw new Fault("flow.create", "unavailable", {
+      message: `${id} is being created and deleted concurrently`,
+    });
   }
 
   /** Inserts a flow; undefined when the id is taken. */

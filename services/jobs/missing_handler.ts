@@ -36,7 +36,8 @@ function explainMissingHandler(
   { node, handlers, problems, loading }: HandlersStatus & { readonly node: string },
 ): string {
   if (handlers.some((handler) => handler.name === name)) {
-    return `no node that runs jobs has the handler "${name}"; node ${node} has it, but runs none`;
+    return `no node that runs jobs has the handler "${name}"; node ${node} has it, but does not run ` +
+      "jobs";
   }
   const broken = problems.find(({ names }) => names.includes(name));
   if (broken) {
@@ -46,7 +47,7 @@ function explainMissingHandler(
   const meant = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
   const coming = loading.length === 0 ? "" : `; still being loaded: ${loading.join(", ")}`;
   return `no handler named "${name}" is loaded on node ${node}${
-    meant || "; it runs when one appears"
+    meant || "; the job runs once the handler is deployed"
   }${coming}`;
 }
 

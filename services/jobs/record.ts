@@ -61,7 +61,7 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (job.waiting === "key") {
     return {
       reason: "concurrency-limit",
-      detail: "the job before it, of the same key, is not over",
+      detail: "the previous job with the same key has not finished",
     };
   }
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
@@ -99,26 +99,28 @@ function waitingForRoom(
   const perKey = limitsOfKey(settings, key ?? "");
   const whose = ownLimits(keys, key ?? "").concurrency === null ? "each key" : `key "${key}"`;
   const atOnce = [
-    ...(concurrency === null ? [] : [`queue "${queue}" runs at most ${concurrency} at once`]),
+    ...(concurrency === null ? [] : [`queue "${queue}" runs at most ${concurrency} jobs at once`]),
     ...(key === null || perKey.concurrency === null
       ? []
-      : [`${whose} of queue "${queue}" at most ${perKey.concurrency}`]),
+      : [`${whose} of queue "${queue}" runs at most ${perKey.concurrency}`]),
     ...queues.namespaceSlotsOf(queue)
-      .map(({ name, slots }) => `the queues of namespace "${name}" together at most ${slots}`),
+      .map(({ name, slots }) => `the queues of namespace "${name}" together run at most ${slots}`),
   ];
   const paced = rate !== null || (key !== null && perKey.rate !== null);
   const why = refusalOf?.(laneOf(queue, key)) ??
     (atOnce.length > 0 ? "concurrency" : paced ? "rate" : null);
   if (why === "rate") {
-    return { reason: "rate-limit", detail: `as many as its rate allows have started lately` };
+    return { reason: "rate-limit", detail: "the rate limit is reached" };
   }
   if (why === "concurrency") {
-    const detail = `${atOnce.join(", ") || "as many run as may"}, or every slot is taken`;
+    const detail = `${
+      atOnce.join(", ") || "a concurrency limit is reached"
+    }, or all slots are busy`;
     return { reason: "concurrency-limit", detail };
   }
   // In a cluster, only the job's own node knows whether its handler has a worker.
   const taken = waiting === "handler"
     ? "every slot, or every worker for its handler,"
     : "every slot";
-  return { reason: "no-free-slot", detail: `${taken} is taken by jobs before it` };
+  return { reason: "no-free-slot", detail: `${taken} is busy with earlier jobs` };
 }

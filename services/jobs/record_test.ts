@@ -44,7 +44,7 @@ Deno.test("waitingOf() names the queue's limit where it has one", () => {
   const queues = new QueueSettingsCache([{ ...defaultQueueSettings("default"), concurrency: 5 }]);
   const waiting = waitingOf(jobIn("pending", late), { nowMs: NOW_MS, queues });
   assert.equal(waiting?.reason, "concurrency-limit");
-  assert.match(waiting?.detail ?? "", /at most 5 at once/);
+  assert.match(waiting?.detail ?? "", /at most 5 jobs at once/);
 });
 
 Deno.test("waitingOf() names the slots that the queue shares with others of its namespace", () => {
@@ -54,7 +54,7 @@ Deno.test("waitingOf() names the slots that the queue shares with others of its 
   }]);
   const waiting = waitingOf(jobIn("pending", late), { nowMs: NOW_MS, queues });
   assert.equal(waiting?.reason, "concurrency-limit");
-  assert.match(waiting?.detail ?? "", /^the queues of namespace "default" together at most 3,/);
+  assert.match(waiting?.detail ?? "", /^the queues of namespace "default" together run at most 3,/);
 });
 
 Deno.test("waitingOf() says what jobs of its key were refused for, where that is known", () => {

@@ -13,14 +13,14 @@ export function excessiveGrantReason(
   const { scopes, untilMs, limits, person } = principal;
   const lacking = (grant.scopes ?? []).filter((scope) => !scopes.has(scope));
   if (lacking.length > 0) {
-    return `a key can give scopes that it has itself, and yours lacks ${lacking.join(", ")}`;
+    return `a key can only grant scopes that it has, and yours lacks ${lacking.join(", ")}`;
   }
-  if (limits !== undefined) return "a key that is limited to handlers or jobs makes no others";
+  if (limits !== undefined) return "a key with handler or job limits can't create other keys";
   // What tokens and people prove ends soon, and is proved again.
   const isKey = person === undefined && !principal.name.startsWith("jwt:");
   const later = grant.expiresMs === null || (grant.expiresMs ?? 0) > (untilMs ?? Infinity);
   return isKey && untilMs !== null && later
-    ? "a key can't give another that ends later than itself: say expires"
+    ? "a key can't create a key that outlives it: set an earlier expires"
     : null;
 }
 

@@ -153,7 +153,7 @@ export class KeyCache {
     this.#held = held;
     for (const [name, { end }] of before) {
       if (held.get(name)?.end === end) continue;
-      end.abort(held.has(name) ? "the key was changed: come back" : "the key was revoked");
+      end.abort(held.has(name) ? "the key was changed: reconnect" : "the key was revoked");
     }
   }
 }

@@ -136,7 +136,7 @@ export class Keys {
     const { cache, system, clock, randomBytes } = this.deps;
     if (cache.get(name) !== undefined) return TAKEN;
     if (cache.list().length >= KEYS_MAX) {
-      return { kind: "refused", why: `there are ${KEYS_MAX} keys: revoke one first` };
+      return { kind: "refused", why: `the limit of ${KEYS_MAX} keys is reached: revoke one first` };
     }
     const secret = newKeyText(randomBytes);
     const terms = { ...grant, sha256: hashOfKey(secret) };
@@ -190,9 +190,9 @@ export class Keys {
   }
 }
 
-const TAKEN = { kind: "refused", why: "there is a key of this name" } as const;
+const TAKEN = { kind: "refused", why: "a key with this name already exists" } as const;
 
 const KEPT_IN_A_FILE = {
   kind: "refused",
-  why: "the nodes' configuration holds it: change that, and send SIGHUP",
+  why: "the key is defined in the configuration file: edit the file and send SIGHUP",
 } as const;

@@ -58,13 +58,13 @@ const NAMING_TRIES_MAX = 3;
 
 /** Why another spec is refused that would end its schedule at once. */
 const NOTHING_LEFT =
-  "it would never fire again: its rule, counted from the schedule's creation, names no time " +
-  "that is left, or it has fired as often as count says";
+  "the schedule would never fire again: counted from its creation, its rule has no times " +
+  "left or has reached count";
 
 /** Why nothing can be said of the times of a rule that another version or other time zones understood. */
 const UNREADABLE =
-  "its rule or one of its calendars can't be read by this node, so its times are not known: " +
-  "replace or delete that";
+  "this node can't read the schedule's rule or one of its calendars, so its times are " +
+  "unknown: replace or delete the unreadable record";
 
 /** Decisions with a job. */
 const HAD_JOB: readonly Decision[] = ["fired", "backfilled"];
@@ -255,7 +255,7 @@ class Schedules implements ScheduleService {
     const { clock, calendars } = this.deps;
     const unknown = spec.exclude.calendars.find((name) => !calendars.has(name));
     if (unknown !== undefined) {
-      const message = `there is no calendar ${unknown}: PUT /calendar/${unknown} makes one`;
+      const message = `there is no calendar ${unknown}: create it with PUT /calendar/${unknown}`;
       return { kind: "unreadable", path: "exclude.calendars", message };
     }
     const { known, id = "", ...wanted } = options;

@@ -29,7 +29,7 @@ Deno.test("a startAt or endAt in a skipped or repeated hour keeps its time of da
   const mornings = ["03-28T02:30", "03-29T02:30", "03-30T02:30", "03-31T02:30"];
   assert.deepEqual(await fires(daily), mornings);
   assert.deepEqual(await fires({ cron: "30 2 * * *", startAt: skipped, timezone }), mornings);
-  assert.match(await warnings(daily), /^startAt: the clocks in Europe\/Berlin skip/);
+  assert.match(await warnings(daily), /^startAt: daylight saving in Europe\/Berlin skips/);
   assert.deepEqual(
     (await fires({ every: "1h", startAt: skipped, timezone })).slice(0, 2),
     ["03-28T03:30", "03-28T04:30"],

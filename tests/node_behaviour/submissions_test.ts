@@ -64,7 +64,7 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
     assert.equal((await client.list("name=echo")).length, before);
   },
 
-  "may have an id or a key of its own; the log tells what was not made": async ({ client }) => {
+  "may have an id or a key of its own; the log tells what was not created": async ({ client }) => {
     const unique = { key: "one-at-a-time" };
     const jobs = [
       ["sleep", { ms: 1 }, { id: "receipt-7" }],
@@ -84,8 +84,8 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
       const { body: { lines } } = await client.request<Log>(`/job/${second.id}/logs`);
       return lines.length === 2 ? lines.map(({ text }) => text).join("\n") : undefined;
     }, { what: "the log tells of both" });
-    assert.match(log, /receipt-7 was not made: a job with this id exists$/m);
-    assert.ok(log.includes(`was not made: its unique key has ${held}`));
+    assert.match(log, /receipt-7 was not created: a job with this id exists$/m);
+    assert.ok(log.includes(`was not created: its unique key has ${held}`));
     assert.equal((await client.list("name=sleep")).length, 2);
   },
 

@@ -28,7 +28,9 @@ const TOO_LARGE = `it is larger than ${JWKS_BYTES_MAX} bytes`;
 
 function reasonOf(cause: unknown): string {
   if (cause instanceof Deno.errors.NotFound) return "there is no such file";
-  if (cause instanceof Deno.errors.PermissionDenied) return "the node may not read the file";
+  if (cause instanceof Deno.errors.PermissionDenied) {
+    return "the node has no permission to read the file";
+  }
   if (cause instanceof Deno.errors.IsADirectory) return "it is a folder";
   if (cause instanceof DOMException && cause.name === "TimeoutError") {
     return `there was no answer within ${JWKS_FETCH_MS} ms`;
@@ -51,7 +53,7 @@ async function fetchText(url: string): Promise<string> {
   });
   if (!response.ok || response.body === null) {
     await response.body?.cancel();
-    throw new Unreadable(`the answer was ${response.status}`);
+    throw new Unreadable(`the server responded with status ${response.status}`);
   }
   const reader = new TextReader();
   let text = "";

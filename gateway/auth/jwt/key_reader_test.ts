@@ -22,7 +22,7 @@ Deno.test("keyReader() says why a key set can't be had, and keeps paths and host
     () => new Response("", { status: 404 }),
   );
   const url = `http://127.0.0.1:${server.addr.port}/jwks`;
-  assert.equal((await whyNot(url)).message, "the answer was 404");
+  assert.equal((await whyNot(url)).message, "the server responded with status 404");
   await server.shutdown();
   assert.equal((await whyNot(url)).message, "its server cannot be reached");
 });

@@ -17,10 +17,10 @@ export function parseKeySet(text: string): JSONWebKeySet {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw new Error("it is no key set, for it is not JSON", { cause });
+    throw new Error("it is not a key set: invalid JSON", { cause });
   }
   const { keys } = (value ?? {}) as { readonly keys?: unknown };
-  if (!Array.isArray(keys)) throw new Error("it is no key set, for it has no list `keys`");
+  if (!Array.isArray(keys)) throw new Error("it is not a key set: the `keys` array is missing");
   if (keys.length > JWKS_KEYS_MAX) throw new Error(`it has more than ${JWKS_KEYS_MAX} keys`);
   return { keys: keys.map((key: Partial<JWK> | null) => publicPart(key ?? {})).filter(isStrong) };
 }

@@ -32,10 +32,10 @@ Deno.test("parseKeySet() keeps what a key is for, but for the two names of Ed255
 
 Deno.test("parseKeySet() knows what is no key set", () => {
   for (const text of ["", "{", '{"keys":[],}']) {
-    assert.throws(() => parseKeySet(text), /not JSON/, text);
+    assert.throws(() => parseKeySet(text), /invalid JSON/, text);
   }
   for (const text of ["null", "[]", "{}", '{"keys":{}}', "5"]) {
-    assert.throws(() => parseKeySet(text), /no list `keys`/, text);
+    assert.throws(() => parseKeySet(text), /the `keys` array is missing/, text);
   }
   assert.throws(() => parse(...Array(JWKS_KEYS_MAX + 1).fill(EC)), /more than/);
 });

@@ -32,7 +32,7 @@ export class KeySource {
   #readAtMs = -Infinity;
   #triedAtMs = -Infinity;
   #reading: Promise<void> | undefined;
-  #failure = "it was not read yet";
+  #failure = "it has not been loaded yet";
   /** Grows with every reading: what was proved by earlier keys is to be proved again. */
   generation = 0;
 
@@ -95,7 +95,7 @@ export class KeySource {
       this.#keys = keys;
       this.#readAtMs = clock.monotonicMs();
       this.generation++;
-      if (!await canProve(keys)) failed("it holds no key of RS256, ES256 or EdDSA");
+      if (!await canProve(keys)) failed("it contains no RS256, ES256 or EdDSA key");
     } catch (error) {
       const { message, cause } = error instanceof Error ? error : new Error(String(error));
       failed(message, cause);

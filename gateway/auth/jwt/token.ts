@@ -50,19 +50,19 @@ const REFUSALS: Readonly<Record<string, string>> = {
   ERR_JWS_INVALID: NOT_SIGNED,
   ERR_JWT_INVALID: NOT_SIGNED,
   ERR_JOSE_ALG_NOT_ALLOWED: "the token's algorithm is not accepted",
-  ERR_JOSE_NOT_SUPPORTED: "the token needs what is not understood here (crit)",
-  ERR_JWKS_NO_MATCHING_KEY: "the token's key is not known",
-  ERR_JWKS_MULTIPLE_MATCHING_KEYS: "the token does not say which key it is of",
-  ERR_JWS_SIGNATURE_VERIFICATION_FAILED: "the token's signature does not hold",
+  ERR_JOSE_NOT_SUPPORTED: "the token has an unsupported critical header (crit)",
+  ERR_JWKS_NO_MATCHING_KEY: "the token's signing key is unknown",
+  ERR_JWKS_MULTIPLE_MATCHING_KEYS: "the token has no key id (kid)",
+  ERR_JWS_SIGNATURE_VERIFICATION_FAILED: "the token's signature is invalid",
   ERR_JWT_EXPIRED: "the token has expired",
 };
 /** By the claim that does not hold. */
 const CLAIM_REFUSALS: Readonly<Record<string, string>> = {
   iss: "the token is from another issuer",
-  aud: "the token is for someone else",
+  aud: "the token is for another audience (aud)",
   exp: "the token has no expiry",
   nbf: "the token is not valid yet",
-  iat: "the token is from the future",
+  iat: "the token's issue time (iat) is in the future",
 };
 
 /** Tells whether a bearer token has the form of a JWT at all. */
@@ -88,7 +88,7 @@ export function verifyOptions(
 /** Refuses tokens that are for something else than access (RFC 8725 §3.11). */
 export function requireJwtType({ typ }: { readonly typ?: unknown }): void {
   if (typ === undefined || (typeof typ === "string" && TYPE.test(typ))) return;
-  throw new InvalidToken("the token is of another type than JWT");
+  throw new InvalidToken("the token's type (typ) is not JWT");
 }
 
 /** Why `jose` refused a token (auth.T3). */
@@ -107,7 +107,7 @@ export function principalOf(
   const { sub, exp, iat = 0 } = claims;
   if (!audiencesOf(claims).includes(rules.audience)) throw new InvalidToken(CLAIM_REFUSALS.aud);
   if (typeof sub !== "string" || !SUBJECT.test(sub)) {
-    throw new InvalidToken("the token names no subject");
+    throw new InvalidToken("the token has no subject (sub)");
   }
   const untilMs = Number(exp) * 1_000 + rules.leewayMs;
   if (!Number.isFinite(untilMs)) throw new InvalidToken(CLAIM_REFUSALS.exp);
@@ -132,10 +132,10 @@ function scopesOf(claim: unknown, prefix: string): ReadonlySet<Scope> {
   return new Set(SCOPES.filter((scope) => given.includes(prefix + scope)));
 }
 
-const NO_GROUPS = "the token names no namespaces";
+const NO_GROUPS = "the token grants no namespaces";
 const NO_NAMESPACE =
-  "the token names no namespaces: none of its groups is called as a queue can be " +
-  "(A-Z a-z 0-9 . _ : -, a letter or digit first)";
+  "the token grants no namespaces: none of its groups is a valid queue name (A-Z a-z 0-9 . _ " +
+  ": -, starting with a letter or digit)";
 
 /** Groups are made for many programs: one that can't be a namespace is none of ours. */
 function namespacesOf(

@@ -68,8 +68,8 @@ Deno.test("tokens with a header that is not understood are refused", async () =>
     [{ typ: "JWE" }, /type/],
     [{ typ: "logout+jwt" }, /type/],
     [{ typ: 5 }, /type/],
-    [{ kid: 5 }, /key is not known/],
-    [{ kid: "k".repeat(201) }, /key is not known/],
+    [{ kid: 5 }, /signing key is unknown/],
+    [{ kid: "k".repeat(201) }, /signing key is unknown/],
   ];
   for (const [header, why] of broken) {
     assert.match(await whyNotHeader(header) ?? "", why, JSON.stringify(header).slice(0, 80));
@@ -119,7 +119,7 @@ Deno.test("a token must name our issuer, our audience, a subject and an expiry (
     assert.match(await whyNot({ iss }) ?? "", /issuer/);
   }
   for (const aud of [undefined, "", "orrery2", ["a", "b"], [["orrery"]], { orrery: 1 }]) {
-    assert.match(await whyNot({ aud }) ?? "", /someone else/);
+    assert.match(await whyNot({ aud }) ?? "", /another audience \(aud\)/);
   }
   assert.equal(await whyNot({ aud: ["a", "orrery"] }), null);
   for (const sub of ["a b", "Jérôme", "CN=ci,O=Example Ltd", "s".repeat(200)]) {
@@ -171,7 +171,7 @@ Deno.test("a token must name a namespace where they are configured; other groups
   for (const teams of [undefined, null, [], [""], ["Domain Users"], [5], "/billing", [".x"]]) {
     assert.match(
       await whyNot({ teams }, rules) ?? "",
-      /names no namespaces/,
+      /grants no namespaces/,
       JSON.stringify(teams),
     );
   }
@@ -189,6 +189,6 @@ Deno.test("Cognito's access tokens name the audience in client_id, and only they
   assert.equal(await whyNot(access), null);
   const changes = [{ client_id: "other" }, { aud: "other" }, { token_use: undefined }];
   for (const change of changes) {
-    assert.match(await whyNot({ ...access, ...change }) ?? "", /for someone else/);
+    assert.match(await whyNot({ ...access, ...change }) ?? "", /for another audience \(aud\)/);
   }
 });

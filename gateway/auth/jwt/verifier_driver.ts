@@ -75,7 +75,10 @@ export class JwtVerifier {
       return principal;
     } catch (error) {
       if (error instanceof NoKeySet) {
-        return new Problem("no-issuer-keys", `the key set of the tokens' issuer: ${error.message}`);
+        return new Problem(
+          "no-issuer-keys",
+          `cannot load the token issuer's key set: ${error.message}`,
+        );
       }
       const refusal = error instanceof errors.JOSEError ? refusalOf(error) : error;
       if (!(refusal instanceof InvalidToken)) throw error;

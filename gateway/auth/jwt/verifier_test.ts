@@ -112,7 +112,7 @@ Deno.test("JwtVerifier takes a token without a key id only where there is no dou
     const sets = await Promise.all([issuer, stranger].map((one) => one.keySet(["ES256"])));
     return JSON.stringify({ keys: sets.flatMap((set) => JSON.parse(set).keys) });
   };
-  assert.match(name(await setup(both).verifier.verify(token)), /which key/);
+  assert.match(name(await setup(both).verifier.verify(token)), /has no key/);
 });
 
 Deno.test("JwtVerifier remembers what was proved, until it expires (auth.J2)", async () => {
@@ -204,10 +204,10 @@ Deno.test("KeySource does without keys that are for something else, and says whe
     const { verifier, told } = setup(() =>
       Promise.resolve(JSON.stringify({ keys: [{ ...key, ...other }] }))
     );
-    assert.equal(name(await verifier.verify(token)), "the token's key is not known");
+    assert.equal(name(await verifier.verify(token)), "the token's signing key is unknown");
     assert.deepEqual(
       told.failures,
-      ["it holds no key of RS256, ES256 or EdDSA"],
+      ["it contains no RS256, ES256 or EdDSA key"],
       JSON.stringify(other),
     );
   }

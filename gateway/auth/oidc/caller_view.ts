@@ -14,7 +14,7 @@ export const callerResponseSchema = z.strictObject({
     name: z.string(),
     subject: z.string().meta({ description: "The user's id at the identity provider." }),
     until: z.iso.datetime().meta({ description: "When the user has to sign in again." }),
-  }).optional().meta({ description: "Who signed in; absent: it is a key or a token." }),
+  }).optional().meta({ description: "The signed-in user. Absent for an API key or a token." }),
 }).meta({ id: "Caller", description: "The caller and its permissions." });
 
 /** `principal` as {@link callerResponseSchema}. */

@@ -142,7 +142,9 @@ export class OidcClient {
       const { refresh, id, ...access } = this.#tokensOf(answer);
       const next = { ...access, refresh: refresh ?? tokens.refresh, id: id ?? tokens.id };
       const claims: Claims = answer.claims() ?? { sub: subject };
-      if (claims["sub"] !== subject) throw new ProviderError("refused", "it is somebody else now");
+      if (claims["sub"] !== subject) {
+        throw new ProviderError("refused", "the identity provider returned a different user");
+      }
       try {
         return { claims: await this.#withGroups(found, claims, next), tokens: next };
       } catch (error) {
@@ -212,7 +214,7 @@ export class OidcClient {
     tokens: readonly (string | null)[] = [],
   ): Promise<Result> {
     if (this.#asking >= PROVIDER_ASKS_MAX) { // (auth.O2)
-      throw new ProviderError("away", "Too many people sign in at this moment. Try again.");
+      throw new ProviderError("away", "Too many sign-ins are in progress. Try again.");
     }
     this.#asking++;
     try {
@@ -240,7 +242,7 @@ export class OidcClient {
     const { openid: library } = await import("./deps.ts");
     try {
       const secret = await this.deps.secret().catch((cause) => {
-        throw new ProviderError("away", "The client secret of this Orrery cannot be read.", cause);
+        throw new ProviderError("away", "The node cannot read its OIDC client secret.", cause);
       });
       const execute = issuer.startsWith("http:") ? [library.allowInsecureRequests] : [];
       const authenticate: openid.ClientAuth = (server, client, body, headers) => {

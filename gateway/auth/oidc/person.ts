@@ -25,8 +25,8 @@ export interface Person {
 const NAME_CHARS_MAX = 200;
 const GROUPS_MAX = 1_000;
 const TOO_MANY =
-  "The identity provider left the groups out, because there are too many for a token. It can be told to " +
-  "send only those that are assigned to this application.";
+  "The identity provider omitted your groups because there are too many for a token. " +
+  "Configure it to send only the groups assigned to this application.";
 
 /** Reads claims; `groupsClaim`: a claim's name, or a path into objects. (auth.P1) */
 export function personOf(claims: Claims, groupsClaim: string): Person {
@@ -51,11 +51,11 @@ function whyNone(claims: Claims, groupsClaim: string): string {
   const elsewhere = (claims["_claim_names"] ?? {}) as Claims;
   if (Object.hasOwn(elsewhere, groupsClaim)) return TOO_MANY;
   if (claimAt(claims, groupsClaim) === undefined) {
-    return `The identity provider told no groups: there is no claim "${groupsClaim}" in its answer.`;
+    return `The identity provider sent no groups: its response has no "${groupsClaim}" claim.`;
   }
   return groupsClaim === "email"
-    ? "The identity provider has not verified your mail address."
-    : "The identity provider says that you are in no group.";
+    ? "The identity provider has not verified your email address."
+    : "The identity provider reports that you are not in any group.";
 }
 
 /** A claim by its name, which may hold dots, or by its path; undefined: there is none. */

@@ -42,7 +42,7 @@ Deno.test("it is told why there are no groups", () => {
   const cases: readonly [claims: object, why: RegExp | null][] = [
     [{ _claim_names: { groups: "src1" } }, /too many/],
     [{}, /no claim "groups"/],
-    [{ groups: [] }, /you are in no group/],
+    [{ groups: [] }, /you are not in any group/],
     [{ groups: ["ops"] }, null],
   ];
   for (const [claims, why] of cases) {

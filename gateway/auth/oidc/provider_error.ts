@@ -70,24 +70,25 @@ export async function providerErrorOf(
   const { code, cause, message } = error as { code?: string; cause?: unknown; message?: string };
   const body = (cause as { readonly body?: { readonly issuer?: unknown } } | undefined)?.body;
   if (code === "OAUTH_JSON_ATTRIBUTE_COMPARISON_FAILED" && typeof body?.issuer === "string") {
-    const about = `${host} calls itself ${body.issuer}: security.oidc.issuer must say just that.`;
+    const about =
+      `${host} reports its issuer as ${body.issuer}: security.oidc.issuer must match it exactly.`;
     return new ProviderError("away", about, error);
   }
   const isSilent = code === undefined || code === "OAUTH_TIMEOUT";
   const about = isSilent
     ? `${host} cannot be reached.`
-    : `${host} does not answer as an OpenID provider should: ${message}.`;
+    : `${host} sent an invalid OpenID Connect response: ${message}.`;
   return new ProviderError("away", about, error);
 }
 
 /** The error for an endpoint's error code. */
 export function refusalError(code: string, host: string, cause: unknown): ProviderError {
   if (ABOUT_THE_PERSON.includes(code)) {
-    return new ProviderError("refused", `${host} takes this sign-in no more.`, cause);
+    return new ProviderError("refused", `${host} no longer accepts this sign-in.`, cause);
   }
   const about = OUTAGES.includes(code)
     ? `${host} is not available now: ${code}.`
-    : `${host} does not accept this Orrery as its client: ${code}.`;
+    : `${host} rejected Orrery's client credentials: ${code}.`;
   return new ProviderError("away", about, cause);
 }
 

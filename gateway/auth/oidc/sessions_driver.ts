@@ -76,7 +76,7 @@ interface CachedSession {
 }
 
 const ENDED = "session/ended";
-const OVER = signInFirst("the session is over: sign in again", { invalid: true });
+const OVER = signInFirst("the session has ended: sign in again", { invalid: true });
 const BUSY = new Problem("overloaded", "the session cannot be checked now");
 
 /** The sessions of people. */
@@ -84,7 +84,7 @@ export class Sessions {
   readonly #held = new Map<ActorId, CachedSession>();
 
   constructor(readonly rules: SessionOptions, private readonly deps: SessionsDeps) {
-    deps.peers?.serve(ENDED, (id) => this.#drop(id as ActorId, "the session is over"));
+    deps.peers?.serve(ENDED, (id) => this.#drop(id as ActorId, "the session has ended"));
   }
 
   /** Whom the request's cookie stands for, as far as `access` goes; undefined: it brings none. (auth.N1) */
@@ -121,7 +121,7 @@ export class Sessions {
     const token = this.deps.cookies.session(headers);
     const state = token === undefined ? undefined : await this.#read(idOf(token));
     if (token === undefined || state === undefined) return null;
-    await this.#finish(idOf(token), "the session is over: somebody signed out");
+    await this.#finish(idOf(token), "the session has ended: the user signed out");
     return { name: state.facts.name, tokens: await opened(state.facts.sealed, token) };
   }
 
@@ -163,8 +163,8 @@ export class Sessions {
       const isUntold = tokens.refresh === null && claimAt(said.claims, groupsClaim) === undefined;
       const groups = isUntold ? facts.groups : knownGroups(person.groups, rights);
       if (groups.length === 0) {
-        log("info", "a session ended: none of the person's groups may do anything now", about);
-        await this.#finish(id, "your groups were taken away");
+        log("info", "a session ended: the user's groups no longer have any permissions", about);
+        await this.#finish(id, "your groups no longer have access");
         return OVER;
       }
       const next = { ...facts, groups, sealed: await sealed(said.tokens, token) };

@@ -37,8 +37,7 @@ export type SignInFailure =
   /** He is known, and may do nothing. */
   | { readonly kind: "no-rights"; readonly person: Person; readonly contact: string | null };
 
-const NOT_BEGUN =
-  "This sign-in was not begun in this browser, or it is over already, or it took too long.";
+const NOT_BEGUN = "This sign-in has expired, was already used, or was started in another browser.";
 
 /** The way in and out. */
 export class SignIn {
@@ -81,7 +80,7 @@ export class SignIn {
       const session = await sessions.begin(said, person);
       if (session === null) {
         const { name, groups, missing } = person;
-        log("warn", "somebody signed in none of whose groups is in security.oidc.groups", {
+        log("warn", "sign-in denied: none of the user's groups is in security.oidc.groups", {
           event: "session.refused",
           "user.name": name,
           groups: groups.slice(0, 100),

@@ -22,35 +22,34 @@ a { margin-right: 1.5rem; }
 export function signInFailurePage(reason: SignInFailure, top: "./" | "../"): Response {
   const signIn = top + SIGN_IN_PATH.slice(1);
   if (reason.kind === "no-rights") {
-    return shell("You may not use this Orrery yet", rightsText(reason), {
+    return shell("You don't have access to Orrery yet", rightsText(reason), {
       status: 403,
-      links: [[`${signIn}?afresh=true`, "Sign in as somebody else"], [top, "Use an API key"]],
+      links: [[`${signIn}?afresh=true`, "Sign in as another user"], [top, "Use an API key"]],
     });
   }
   const { status, why } = reason;
   // Who went back to an old page may be signed in.
   const other = status === 400 ? "Open the dashboard" : "Use an API key";
-  return shell("The sign-in did not work", `<p>${escapeHtml(why)}</p>`, {
+  return shell("Sign-in failed", `<p>${escapeHtml(why)}</p>`, {
     status,
     links: [[signIn, "Sign in again"], [top, other]],
   });
 }
 
 function rightsText({ person, contact }: Extract<SignInFailure, { kind: "no-rights" }>): string {
-  const whom = escapeHtml(contact ?? "whoever runs this Orrery");
+  const whom = escapeHtml(contact ?? "your Orrery administrator");
   return `<p>You signed in as <strong>${escapeHtml(person.name)}</strong>, but none of your groups
-is allowed anything here.</p>${groupsText(person)}
-<p>Ask ${whom} to add one of your groups to <code>security.oidc.groups</code>, or you to a
-group that is there. Then sign in again.</p>`;
+has access.</p>${groupsText(person)}
+<p>Ask ${whom} to add one of your groups to <code>security.oidc.groups</code>, or to add you to a
+group that is listed there. Then sign in again.</p>`;
 }
 
 function groupsText({ groups, missing }: Person): string {
   if (missing !== null) return `<p>${escapeHtml(missing)}</p>`;
   const shown = groups.slice(0, GROUPS_SHOWN).map((one) => `<li>${escapeHtml(one)}</li>`).join("");
   const more = groups.length - GROUPS_SHOWN;
-  return `<p>Your groups, as the identity provider tells them:</p><ul>${shown}${
-    more > 0 ? `<li>and ${more} more</li>` : ""
-  }</ul>`;
+  return "<p>Your groups, according to the identity " +
+    `provider:</p><ul>${shown}${more > 0 ? `<li>and ${more} more</li>` : ""}</ul>`;
 }
 
 function shell(

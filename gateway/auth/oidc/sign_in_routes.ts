@@ -27,25 +27,26 @@ export interface SignInRouteDeps {
 const tag = "operations" as const;
 const signInQuery = z.object({
   to: z.string().regex(DASHBOARD_PAGE, "must be a page of the dashboard").default("/").meta({
-    description: "The dashboard's page to come back to, as `/jobs`.",
+    description: "The dashboard page to return to, such as `/jobs`.",
   }),
   afresh: booleanText.optional().meta({
-    description: "`true`: choose whom to sign in as, also if the provider knows you already.",
+    description:
+      "`true` shows the provider's account chooser even if you are already signed in there.",
   }),
 });
 const signedOutResponseSchema = z.strictObject({
   next: z.string().nullable().meta({
-    description: "Where the browser ends its session at the identity provider, too.",
+    description: "The URL that also ends the session at the identity provider.",
   }),
 }).meta({ id: "SignedOut" });
 const NOBODY_SIGNS_IN = new Problem(
   "not-found",
-  "nobody signs in here: the nodes' configuration names no identity provider (security.oidc)",
+  "single sign-on is not configured: set security.oidc on the nodes",
 );
 const PAGE = "text/html";
 const TURNED_AWAY = {
-  403: { description: "Not let in: why, and what to do", type: PAGE },
-  503: { description: "The identity provider cannot be asked now", type: PAGE },
+  403: { description: "Access denied, with the reason and what to do", type: PAGE },
+  503: { description: "The identity provider is unavailable", type: PAGE },
 };
 
 /** The routes. */
@@ -62,7 +63,7 @@ function beginRoute({ signIn }: SignInRouteDeps): Route {
     tag,
     summary: "Sign in to the dashboard, in a browser",
     query: signInQuery,
-    responses: { 302: { description: "To the identity provider" }, ...TURNED_AWAY },
+    responses: { 302: { description: "Redirect to the identity provider" }, ...TURNED_AWAY },
     handle: async ({ query: { to, afresh = false } }) => {
       if (signIn === undefined) return NOBODY_SIGNS_IN;
       return answer(await signIn.begin({ to, afresh }), "./");
@@ -77,10 +78,10 @@ function callbackRoute({ signIn, audit }: SignInRouteDeps): Route {
     access: "open",
     id: "finishSignIn",
     tag,
-    summary: "Where the identity provider sends browsers back to",
+    summary: "Callback URL for the identity provider",
     responses: {
-      302: { description: "To the dashboard, with a session" },
-      400: { description: "This browser began no such sign-in", type: PAGE },
+      302: { description: "Redirect to the dashboard, with a session cookie" },
+      400: { description: "The sign-in was not started in this browser", type: PAGE },
       ...TURNED_AWAY,
     },
     handle: async ({ raw, context }) => {
@@ -103,7 +104,7 @@ function endRoute({ signIn, audit }: SignInRouteDeps): Route {
     id: "signOut",
     tag,
     summary: "End the browser's session, on all nodes",
-    responses: { 200: { description: "It is over", schema: signedOutResponseSchema } },
+    responses: { 200: { description: "Signed out", schema: signedOutResponseSchema } },
     handle: async ({ raw, context }) => {
       if (signIn === undefined) return NOBODY_SIGNS_IN;
       const { name, location, cookies } = await signIn.end(raw.headers);
@@ -125,7 +126,7 @@ function meRoute(): Route {
     tag,
     summary: "The caller and its permissions",
     responses: {
-      200: { description: "The key, or who signed in", schema: callerResponseSchema },
+      200: { description: "The API key or the signed-in user", schema: callerResponseSchema },
     },
     handle: (_, { principal }) => callerView(principal),
   });

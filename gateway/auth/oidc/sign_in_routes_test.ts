@@ -95,7 +95,7 @@ Deno.test("a sign-out ends streams and is written down, as is the sign-in", asyn
   const left = await ask("POST /sign-out", { headers });
   assert.deepEqual(left.json, { next: "https://id.example/leave" });
   assert.match(left.headers.get("set-cookie") ?? "", /orrery-session=; Max-Age=0/);
-  assert.match(await stream.toEnd(), /event: bye\ndata: .*somebody signed out/);
+  assert.match(await stream.toEnd(), /event: bye\ndata: .*the user signed out/);
   assert.equal((await ask("GET /jobs", { headers })).status, 401);
   assert.deepEqual((await ask("POST /sign-out", { headers })).json, { next: null });
   assert.deepEqual(lines.map(({ who, action, outcome }) => [who, action, outcome]), [
@@ -111,9 +111,9 @@ Deno.test("who is turned away is told why, as text, and gets no session", async 
   const cases: readonly [query: string, status: number, says: RegExp][] = [
     ["code=good&state=s1", 403, /alice<\/strong>.*<li>&lt;i&gt;guests&lt;\/i&gt;<\/li>/s],
     ["code=bad&state=s1", 403, /&lt;id&gt; said no/],
-    ["code=good&state=s2", 400, /not begun in this browser/],
-    ["code=good&state=s1&state=s1", 400, /not begun/],
-    ["", 400, /not begun/],
+    ["code=good&state=s2", 400, /started in another browser/],
+    ["code=good&state=s1&state=s1", 400, /started in another browser/],
+    ["", 400, /started in another browser/],
   ];
   for (const [query, status, says] of cases) {
     const answer = await ask(`GET /sign-in/callback?${query}`, { headers });

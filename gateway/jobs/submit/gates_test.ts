@@ -95,7 +95,7 @@ Deno.test("POST /job refuses what a shared key excludes, and rules that are none
   const headers = { "idempotency-key": "k1" };
   const keyed = await ask("POST /job", { headers, body: { name: "mail", unique } });
   assert.equal(keyed.status, 400);
-  assert.match(keyed.text, /"path":"unique".*Idempotency-Key exclude each other/);
+  assert.match(keyed.text, /"path":"unique".*Idempotency-Key can't be used together/);
   assert.equal(jobs.records.size, 0);
 });
 

@@ -42,7 +42,7 @@ import { check, type FieldError } from "../../schemas/validate.ts";
 import { z } from "../../../deps.ts";
 
 const NOT_BY_HANDLERS_RULE =
-  "is for POST /job: a handler submits single jobs, of unique keys at most";
+  "is only supported by POST /job: ctx.submit accepts single jobs, optionally with a unique key";
 const notByHandlers = z.never(NOT_BY_HANDLERS_RULE).optional();
 
 /** What a handler may give `ctx.submit`, but for the payload. */
@@ -65,7 +65,7 @@ const submissionSchema = z.strictObject({
   checkExpires({ ...request, schedule: undefined }, refuse);
   const names = Object.entries({ unique, id, key }).filter(([, given]) => given !== undefined);
   const [first, second] = names.map(([name]) => name);
-  if (first && second) refuse(second, `${first} and ${second} exclude each other`);
+  if (first && second) refuse(second, `${first} and ${second} can't be used together`);
 });
 
 /** Hex digits of a submission's name: two of one shard never have the same. */
@@ -88,7 +88,8 @@ export function readSubmission(
     const { namespaces, limits, queue: own } = origin.submitter;
     const queue = request.queue ?? own;
     if (limits?.handlers?.includes(request.name) === false) { // (submit.HS2)
-      const message = `the key that asked for this job may not have ${request.name} run`;
+      const message =
+        `the API key that submitted this job is not allowed to submit ${request.name}`;
       throw refusal([{ path: "name", message }]);
     }
     if (!covers(namespaces ?? null, queue)) { // (submit.HS1)
@@ -119,7 +120,7 @@ export function readSubmission(
 function payloadOf(text: string): JsonPart {
   const refuse = (message: string) => refusal([{ path: "payload", message }]);
   if (scanJson(text).depth > JSON_DEPTH_MAX) {
-    throw refuse(`must nest at most ${JSON_DEPTH_MAX} deep`);
+    throw refuse(`must be nested at most ${JSON_DEPTH_MAX} levels deep`);
   }
   try {
     JSON.parse(text);

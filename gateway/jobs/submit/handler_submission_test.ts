@@ -101,24 +101,27 @@ Deno.test("a submission is part of its attempt's span", () => {
 Deno.test("what is wrong is refused by the words of the API", () => {
   const cases: [Asked, RegExp][] = [
     [{}, /^name: is required$/],
-    [{ name: "orrery.x" }, /^name: names that begin with orrery\. are Orrery's own$/],
+    [{ name: "orrery.x" }, /^name: names that begin with orrery\. are reserved$/],
     [{ name: "x", priority: 10 }, /^priority: must be a whole number from 0 to 9$/],
     [
       { name: "x", qeue: "y", retry: { attempts: 0 } },
       /^retry\.attempts: .*; qeue: unknown field$/,
     ],
-    [{ name: "x", runAt: "tomorrow" }, /^runAt: must be an existing date/],
-    [{ name: "x", runAt: "2027-01-01T00:00:00Z", delay: 5 }, /^delay: runAt and delay exclude/],
-    [{ name: "x", key: "a", id: "b" }, /^key: id and key exclude each other$/],
+    [{ name: "x", runAt: "tomorrow" }, /^runAt: must be a valid date/],
+    [
+      { name: "x", runAt: "2027-01-01T00:00:00Z", delay: 5 },
+      /^delay: runAt and delay can't be used together/,
+    ],
+    [{ name: "x", key: "a", id: "b" }, /^key: id and key can't be used together$/],
     [{ name: "x", id: "a@schedule" }, /^id: must not end in @schedule$/],
     [{ name: "x", unique: { key: "a", onConflict: "replace" } }, /^unique\.onConflict: unknown/],
-    [{ name: "x", debounce: { key: "a", wait: 5 } }, /^debounce: is for POST \/job/],
+    [{ name: "x", debounce: { key: "a", wait: 5 } }, /^debounce: is only supported by POST \/job/],
     [{ name: "x", payload: 1 }, /^payload: is the second argument of ctx\.submit$/],
   ];
   for (const [request, message] of cases) assert.throws(() => ask(request), { message });
   const payloads: [string, RegExp][] = [
     [`"${"é".repeat(200_000)}"`, /^payload: must be at most 262144 bytes/],
-    ["[".repeat(65) + "]".repeat(65), /^payload: must nest at most 64 deep$/],
+    ["[".repeat(65) + "]".repeat(65), /^payload: must be nested at most 64 levels deep$/],
     ['1,"x":2', /^payload: is not JSON$/],
   ];
   for (const [payload, message] of payloads) {
@@ -131,7 +134,7 @@ Deno.test("a submission is held to what the submitting job's key is (submit.HS2)
   const submitter = { series: "1.0", queue: "red", namespaces: ["red"], limits };
   assert.equal(ask({ name: "mail" }, { submitter }).job.name, "mail");
   assert.throws(() => ask({ name: "purge" }, { submitter }), {
-    message: "name: the key that asked for this job may not have purge run",
+    message: "name: the API key that submitted this job is not allowed to submit purge",
     retryable: false,
   });
   const asked: unknown[] = [];

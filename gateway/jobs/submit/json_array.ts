@@ -20,7 +20,7 @@ const TOO_MANY = invalid([{
 }], "too-large");
 const TOO_DEEP = invalid([{
   path: "payload",
-  message: `must nest at most ${JSON_DEPTH_MAX} deep`,
+  message: `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
 }]);
 
 /** The items, or what is wrong with the whole. A job that is too deep or too large spoils only itself. */

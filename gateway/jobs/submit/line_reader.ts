@@ -42,7 +42,7 @@ export async function readLines(
   const splitter = new LineSplitter(options.lineBytesMax);
   try {
     for (;;) {
-      const done = options.idle.watch(() => end("nothing arrived for too long"));
+      const done = options.idle.watch(() => end("timed out waiting for the request body"));
       const read = await reader.read().finally(done);
       if (read.done) break;
       await addLines(splitter.push(read.value), options, end);
@@ -50,7 +50,7 @@ export async function readLines(
     // A line that we cut short ourselves is not a job: it is left to the client to send it again.
     if (cut === undefined) await addLines(splitter.end(), options, end);
   } catch {
-    cut ??= "the body broke off";
+    cut ??= "the request body was cut off";
   } finally {
     options.stopping.removeEventListener("abort", onStop);
   }
@@ -64,7 +64,7 @@ async function addLines(lines: Iterable<Line>, options: LineOptions, end: (why: 
     if (wait !== undefined) await wait;
     const room = answer?.room();
     if (room === undefined) continue;
-    const done = idle.watch(() => end("nobody read the answer for too long"));
+    const done = idle.watch(() => end("timed out waiting for the client to read the response"));
     await room.finally(done);
   }
 }

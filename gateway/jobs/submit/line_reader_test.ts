@@ -58,7 +58,7 @@ Deno.test("readLines() stops at a silence, without the line that it cut (submit.
   await write("1\n2");
   await flushPromises();
   clock.advance(1_000);
-  assert.match(await reading ?? "", /nothing arrived/);
+  assert.match(await reading ?? "", /timed out waiting/);
   assert.deepEqual(told, ["0 1"]);
 });
 
@@ -76,7 +76,7 @@ Deno.test("readLines() tells a body that breaks off", async () => {
   const { read, writer } = setup();
   const reading = read();
   await writer.abort(new Error("reset"));
-  assert.equal(await reading, "the body broke off");
+  assert.equal(await reading, "the request body was cut off");
 });
 
 Deno.test("readLines() gives up on an answer that nobody reads, and releases it (submit.R1)", async () => {
@@ -94,6 +94,6 @@ Deno.test("readLines() gives up on an answer that nobody reads, and releases it 
   write("1\n2\n").catch(() => {});
   await flushPromises();
   clock.advance(1_000);
-  assert.match(await reading ?? "", /nobody read the answer/);
+  assert.match(await reading ?? "", /timed out waiting for the client to read the response/);
   assert.equal(released, 1);
 });

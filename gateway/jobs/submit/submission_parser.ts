@@ -62,11 +62,11 @@ export class SubmissionParser {
     const { id } = request;
     const gate = dedupRuleOf(request);
     if (id !== undefined && idempotencyKey !== null) {
-      const message = "an own id and an Idempotency-Key exclude each other";
+      const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
     if (gate !== null && idempotencyKey !== null) {
-      const message = `${gate.mode} and an Idempotency-Key exclude each other`;
+      const message = `${gate.mode} and an Idempotency-Key can't be used together`;
       return invalid([{ path: gate.mode, message }]);
     }
     const why = id === undefined ? null : whyReserved(id);

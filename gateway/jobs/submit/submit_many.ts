@@ -70,15 +70,16 @@ export function bulkRoute(deps: BulkDeps): Route {
     tag: "jobs",
     summary: "Submit many jobs",
     description:
-      `A JSON array (at most ${BULK_ITEMS_MAX} jobs), or ${LINES} without end: one job ` +
-      "per line, read as fast as they become durable. A bad job rejects only itself. The answer " +
-      `comes after the last line; with Accept: ${LINES} it is streamed, one line per job as soon ` +
-      "as it is durable and a summary as the last line. Read it while you write.",
+      `A JSON array (at most ${BULK_ITEMS_MAX} jobs), or a ${LINES} stream of any length ` +
+      "with one job per line, read as fast as the jobs are stored. An invalid job is " +
+      "rejected without affecting the others. The response is sent after the last line. With " +
+      `Accept: ${LINES} it is streamed instead: one line per job as soon as it is durable, ` +
+      "then a summary line. Read a streamed response while you write.",
     rawBody: { schema: z.array(jobRequestSchema).max(BULK_ITEMS_MAX), types: TYPES },
-    responses: { 202: { description: "What became of each job", schema: bulkResponseSchema } },
+    responses: { 202: { description: "The result for each job", schema: bulkResponseSchema } },
     handle: async (request, caller) => {
       if (state.open >= BULK_REQUESTS_MAX) {
-        return new Problem("overloaded", "too many bulk requests are under way");
+        return new Problem("overloaded", "too many bulk requests are in progress");
       }
       state.open++;
       deps.lifecycle.begin();
@@ -101,7 +102,8 @@ async function submitMany(asked: Asked, done: () => void): Promise<Response | Pr
   try {
     if (type instanceof Problem) return type;
     if (keyed) {
-      const message = "is for one job: give each job of a bulk request an own id instead";
+      const message =
+        "only applies to a single job: give each job of a bulk request a custom id instead";
       return invalid([{ path: "Idempotency-Key", message }]);
     }
     return type === LINES ? await collectLines(asked) : await collectArray(asked);

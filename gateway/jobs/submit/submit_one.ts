@@ -40,8 +40,9 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
     id: "submitJob",
     tag: "jobs",
     summary: "Submit a job",
-    description: "A 202 means that the job is durable. A 504 means that nobody knows: repeat it " +
-      "with the same Idempotency-Key, which answers 200 with the job if it was accepted.",
+    description:
+      "A 202 means that the job is durable. A 504 means that the outcome is unknown: retry " +
+      "with the same Idempotency-Key, which returns 200 and the job if it was accepted.",
     headers: {
       "Idempotency-Key": IDEMPOTENCY_KEY,
       "Prefer": PREFER,
@@ -59,10 +60,15 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
         schema: scheduleResponseSchema,
       },
       202: {
-        description: "Accepted, and durable; with `Deduplicated`, as an earlier job of its key",
+        description:
+          "Accepted and durable. With `Deduplicated`, it was merged into an earlier job with " +
+          "the same key",
         schema: submitResponseSchema,
       },
-      409: { description: "The id exists, or another job has the unique key: its `id`" },
+      409: {
+        description:
+          "The id is in use, or another job has the unique key; `id` identifies that job",
+      },
     },
     handle: async ({ headers, raw }, caller) => {
       const type = mediaType(raw.headers, JSON_TYPES);

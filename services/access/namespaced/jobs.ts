@@ -138,7 +138,7 @@ export class NamespacedJobs implements JobService {
     else if (request.ids === undefined) {
       throw new Refused(
         "not-permitted",
-        "a key with namespaces must name a queue of its own in the filter",
+        "a key with namespaces must filter by one of its own queues",
       );
     }
     return await this.jobs.bulk({ ...request, ...this.#requestedBy });

@@ -18,7 +18,7 @@ import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 
 /** What is said of an id that is another's: not more. */
-export const TAKEN_BY_OTHERS = "is taken by somebody else";
+export const TAKEN_BY_OTHERS = "is already in use by another caller";
 
 /** Ids that are made of keys: of idempotent jobs and flows, and of jobs that share a key. */
 const OF_KEYS = /^(?:k[\w-]{43}(?:$|\/)|[udt][\w-]{43}@)/;
@@ -31,7 +31,7 @@ const SUBMITTED = /^~[0-9a-f]{20}$/;
  */
 export function whyOfKeys(id: string, namespaces: readonly string[] | undefined): string | null {
   return namespaces !== undefined && OF_KEYS.test(id)
-    ? "has a form that is kept for ids made of keys"
+    ? "has a form that is reserved for ids generated from keys"
     : null;
 }
 
@@ -52,12 +52,14 @@ export async function whyClaimed(
       : spec.nodes.find((node) => node.key === key)?.job;
     if (job) {
       const { queue } = readFlowJob(job, { createdAtMs, nowMs: createdAtMs });
-      return covers(namespaces, queue) ? `is that of a job of the flow ${owner}` : TAKEN_BY_OTHERS;
+      return covers(namespaces, queue)
+        ? `is reserved for a job of the flow ${owner}`
+        : TAKEN_BY_OTHERS;
     }
   }
   if (!SUBMITTED.test(key)) return null;
   if (snapshot !== undefined || await isThere(system, owner)) {
-    return "has the form of those that jobs submit";
+    return "has a form that is reserved for jobs submitted by handlers";
   }
   return null;
 }

@@ -41,7 +41,7 @@ Deno.test("a flow's ids are its own while it is there, those that it does not us
   const plan = { ...planOf({ a: [], b: ["a"] }), callback: jobPlan() };
   system.insert(draftOfFlow(plan, { id: "r", nowMs: NOW_MS }));
   for (const id of ["r/a", "r/b", "r/~callback", "r/~callback-2"]) {
-    assert.deepEqual(await as(null, own(id)), ["taken", "is that of a job of the flow r"], id);
+    assert.deepEqual(await as(null, own(id)), ["taken", "is reserved for a job of the flow r"], id);
     assert.deepEqual(await as("red", own(id)), ["taken", TAKEN_BY_OTHERS], id);
   }
   for (const id of ["r", "r/c", "r/a/b", "s/a", "/a"]) {
@@ -54,7 +54,10 @@ Deno.test("ids of submitted jobs are kept where there is one who submits", async
   const child = `~${"0123456789".repeat(2)}`;
   assert.equal(await whyClaimed(system, `order-7/${child}`), null);
   plant("order-7");
-  assert.match(await whyClaimed(system, `order-7/${child}`) ?? "", /that jobs submit/);
+  assert.match(
+    await whyClaimed(system, `order-7/${child}`) ?? "",
+    /that is reserved for jobs submitted by handlers/,
+  );
   assert.equal(await whyClaimed(system, "order-7/~mine"), null);
 });
 
@@ -77,7 +80,7 @@ Deno.test("no team can take an id that is made of another's key", async () => {
     ]
   ) {
     const [kind, why] = await as("blue", own(id));
-    assert.deepEqual([kind, /made of keys/.test(why ?? "")], ["taken", true], id);
+    assert.deepEqual([kind, /generated from keys/.test(why ?? "")], ["taken", true], id);
     assert.deepEqual(
       await as(null, own(id)),
       ["accepted", undefined],

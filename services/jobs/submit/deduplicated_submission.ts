@@ -90,7 +90,9 @@ export async function submitDeduplicated(
       waitedMs += pauseMs;
     }
   }
-  throw new Fault("job.submit", "overloaded", { message: `${gate.mode} key: too many at once` });
+  throw new Fault("job.submit", "overloaded", {
+    message: `${gate.mode} key: too many concurrent submissions`,
+  });
 }
 
 /** Names a key: 44 characters, the same on every node. */
@@ -243,5 +245,7 @@ async function merge(
 function unreplied(kind: Exclude<AskOutcome<never>["kind"], "replied">): "outrun" | "busy" {
   if (kind === "missing") return "outrun";
   if (kind === "busy") return "busy";
-  throw new Fault("job.submit", "timeout", { message: `the key's gatekeeper or job: ${kind}` });
+  throw new Fault("job.submit", "timeout", {
+    message: `could not reach the key's record or its job: ${kind}`,
+  });
 }

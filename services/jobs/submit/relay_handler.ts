@@ -54,6 +54,6 @@ async function logExistingJob(
 ): Promise<void> {
   if (spec.submittedBy === undefined) return;
   const why = gate === null ? "a job with this id exists" : `its unique key has ${there}`;
-  const line = `${new Date(deps.clock.wallMs()).toISOString()} ${id} was not made: ${why}`;
+  const line = `${new Date(deps.clock.wallMs()).toISOString()} ${id} was not created: ${why}`;
   await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines: [line] });
 }

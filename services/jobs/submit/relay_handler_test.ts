@@ -67,7 +67,7 @@ Deno.test("an id that is taken stays whose it is, and the submitting job's log s
   assert.deepEqual(await relay("receipt-7"), { id: "receipt-7", made: false });
   assert.equal((await job("receipt-7"))?.spec.name, "noop");
   assert.deepEqual(told, [
-    "order-7: 2027-01-15T08:00:00.000Z receipt-7 was not made: a job with this id exists",
+    "order-7: 2027-01-15T08:00:00.000Z receipt-7 was not created: a job with this id exists",
   ]);
 });
 
@@ -77,7 +77,7 @@ Deno.test("of a unique key there is one job: the other submission says whose it 
   assert.deepEqual(await relay(first, GATE), { id: first, made: true });
   assert.deepEqual(await relay(second, GATE), { id: first, made: false });
   assert.equal(await job(second), undefined);
-  assert.match(told[0] ?? "", /@2 was not made: its unique key has .*@1$/);
+  assert.match(told[0] ?? "", /@2 was not created: its unique key has .*@1$/);
   await cancel(first);
   assert.deepEqual(await relay(first, GATE), { id: first, made: true }, "repeated after its end");
   assert.deepEqual(await relay(second, GATE), { id: second, made: true });

@@ -97,7 +97,7 @@ async function submitGenerated(deps: SubmissionDeps, spec: JobSpec): Promise<Sub
     const record = await insert(deps, job, { id, mayExist: false });
     if (record !== undefined) return { kind: "accepted", record };
   }
-  throw new Fault("job.submit", "unavailable", { message: "no generated id was free" });
+  throw new Fault("job.submit", "unavailable", { message: "could not generate an unused id" });
 }
 
 async function submitOwn(deps: SubmissionDeps, spec: JobSpec, id: string): Promise<SubmitOutcome> {
@@ -138,7 +138,9 @@ async function submitIdempotent(
     const same = isSameRequest(existing.job.spec.fingerprint, prints);
     return same ? { kind: "replayed", record: existing } : { kind: "key-reused", id };
   }
-  throw new Fault("job.submit", "unavailable", { message: `${id} comes and goes` });
+  throw new Fault("job.submit", "unavailable", {
+    message: `${id} is being created and deleted concurrently`,
+  });
 }
 
 /** Inserts a job and tells the feed; undefined when the id is taken. */
