@@ -202,7 +202,7 @@ const HTTP: readonly Hostile[] = [
     path: "Idempotency-Key",
   },
   {
-    name: "a key and a custom id",
+    name: "a key and an own id",
     headers: { ...json, "idempotency-key": "k" },
     body: '{"name":"mail","id":"x"}',
     status: 400,

@@ -73,7 +73,7 @@ export class Importer {
       throw error;
     }
     for (const name of this.#handlers) {
-      this.report.note(name, ["the node has no such handler; jobs wait until it has"]);
+      this.report.note(name, ["the node has no such handler; jobs wait until it is deployed"]);
     }
   }
 
@@ -90,7 +90,9 @@ export class Importer {
   }
 
   async #schedule({ from, id, timing, job, paused = false, notes }: ScheduleEntry): Promise<void> {
-    if (this.#createdAtMs.has(id)) return this.#skip({ from }, `an earlier one has its id, ${id}`);
+    if (this.#createdAtMs.has(id)) {
+      return this.#skip({ from }, `an earlier entry has the same id, ${id}`);
+    }
     const request = { ...timing, job };
     const before = await storedSchedule(this.client, id);
     const exists = before !== undefined && before["startAt"] !== HELD_UNTIL;

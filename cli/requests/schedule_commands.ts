@@ -225,7 +225,7 @@ function scheduleLine(answer: Answer): string {
 function nextTable({ next }: Answer): string {
   return table(
     (next as Answer[]).map(({ at, local, fires, note = "" }) =>
-      [at, local, fires === true ? "" : "no upcoming runs", note].map(String)
+      [at, local, fires === true ? "" : "does not fire", note].map(String)
     ),
     ["AT", "LOCAL", "", ""],
   );

@@ -38,7 +38,7 @@ Deno.test("apply makes the schedules of files and folders so, as often as one li
 Deno.test("apply --dry-run makes nothing", async () => {
   const under = setup();
   const { code, outcomes } = await applied(under, { "a.json": NIGHTLY }, "a.json", "--dry-run");
-  assert.deepEqual([code, outcomes], [0, ["nightly would be put"]]);
+  assert.deepEqual([code, outcomes], [0, ["nightly would be applied"]]);
   assert.deepEqual((await under.ask("GET /schedule/nightly")).status, 404);
 });
 
@@ -48,12 +48,12 @@ Deno.test("apply --dry-run says of what is there already that nothing changes, a
   under.clock.advance(1_234_567);
   const files = { "a.json": [NIGHTLY, HOURLY, { ...NIGHTLY, id: "new" }] };
   const { outcomes, times } = await applied(under, files, "a.json", "--dry-run");
-  assert.deepEqual(outcomes, ["nightly unchanged", "hourly unchanged", "new would be put"]);
+  assert.deepEqual(outcomes, ["nightly unchanged", "hourly unchanged", "new would be applied"]);
   const { nextAt } = (await under.ask("GET /schedule/hourly")).json;
   assert.equal(times[1], nextAt);
   const changed = { "a.json": { ...NIGHTLY, job: { name: "mail", payload: 1 } } };
   const second = await applied(under, changed, "a.json", "--dry-run");
-  assert.deepEqual(second.outcomes, ["nightly would be put"]);
+  assert.deepEqual(second.outcomes, ["nightly would be applied"]);
 });
 
 Deno.test("apply goes on behind a schedule that is refused", async () => {
@@ -68,7 +68,7 @@ Deno.test("apply sends nothing when a file is wrong", async () => {
     [{ "a.json": "{" }, /^a\.json: is not JSON/],
     [{ "a.json": "" }, /^a\.json: is not JSON/],
     [{ "a.json": [NIGHTLY, nameless] }, /^a\.json: schedule 2 has no id/],
-    [{ "a.json": [NIGHTLY, NIGHTLY] }, /^nightly is in the files twice/],
+    [{ "a.json": [NIGHTLY, NIGHTLY] }, /^nightly is defined twice in the files/],
     [
       { "a.json": "# m h dom\n17 *\t* * *\tcd / && run" },
       /^a\.json: is a crontab: use orrery import/,
@@ -114,8 +114,8 @@ Deno.test("a folder with JSON files stands for these alone, and it is told what 
   const { code, outcomes, complaints } = await applied(setup(), files, "s/");
   assert.deepEqual([code, outcomes], [0, ["nightly created"]]);
   assert.deepEqual(complaints.map((line) => line.split(":")[0]), [
-    "s/a.yaml is left out",
-    "s/compose.yml is left out",
+    "s/a.yaml was skipped",
+    "s/compose.yml was skipped",
   ]);
 });
 

@@ -23,7 +23,8 @@ const READ = { scope: "read", over: "cluster", or: "alerts" } as const;
 /** As for webhooks: whoever sets these decides where the errors of all teams are sent. */
 const ADMIN = { scope: "admin", over: "cluster" } as const;
 
-const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ -, and begin with a letter or digit";
+const NAME_RULE =
+  "must be 1 to 100 characters from A-Z a-z 0-9 . _ - and start with a letter or digit";
 const params = z.strictObject({
   // Incidents keep their channels in plain objects, by name.
   name: z.string().regex(/^[A-Za-z0-9][\w.-]{0,99}$/, NAME_RULE).refine(
@@ -49,7 +50,7 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
       access: READ,
       id: "listAlertRules",
       tag: "alerts",
-      summary: "List alert rules, those of the configuration file too",
+      summary: "List alert rules, including those from the configuration file",
       responses: { 200: { description: "All rules", schema: list } },
       handle: async () => {
         await settings.read();
@@ -72,7 +73,7 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
       responses: { 200: { description: "The rule", schema: ruleResponseSchema } },
       handle: async ({ params: { name }, body }) => {
         if ((body.name ?? name) !== name) {
-          return invalid([{ path: "name", message: "must be that of the path" }]);
+          return invalid([{ path: "name", message: "must match the name in the path" }]);
         }
         const outcome = await settings.putRule({ ...body, name });
         if (outcome.kind !== "done") return unmetProblem(outcome, "rule", name);
@@ -146,7 +147,7 @@ function deleteRoute(settings: AlertSettingsService, what: "rule" | "channel"): 
     summary: `Delete an alert ${what}`,
     params,
     responses: {
-      200: { description: "It is deleted", schema: z.strictObject({ name: z.string() }) },
+      200: { description: "Deleted", schema: z.strictObject({ name: z.string() }) },
     },
     handle: async ({ params: { name } }) => {
       const outcome = await settings.remove(what, name);

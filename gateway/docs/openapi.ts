@@ -51,15 +51,15 @@ export function openApiDocument(
       version,
       description:
         "Jobs that run on time and are never lost. Times are ISO 8601 UTC with milliseconds; " +
-        "errors are RFC 9457 problem documents. A request that was answered with an error was not " +
-        "accepted, except a 504.",
+        "errors are RFC 9457 problem documents. An error response means that the request was " +
+        "not accepted, except for 504, where the outcome is unknown.",
     },
     ...(publicUrl !== null && { servers: [{ url: publicUrl }] }),
     paths,
     components: {
       schemas: schemas.components,
       securitySchemes: {
-        bearer: { type: "http", scheme: "bearer", description: "A key, or a JWT" },
+        bearer: { type: "http", scheme: "bearer", description: "An API key or a JWT" },
         apiKey: { type: "apiKey", in: "header", name: "X-API-Key", description: "A key" },
       },
     },

@@ -133,7 +133,7 @@ Deno.test("expires is a duration or a time; a schedule's job takes a duration al
   for (const expires of [0, "soon", "", null, "2027-02-30T00:00:00Z", -5]) {
     const refused = await submit({ expires });
     assert.equal(refused.status, 400, String(expires));
-    assert.match(refused.text, /duration like \\"10m\\"/);
+    assert.match(refused.text, /duration of at least 1 ms, like \\"10m\\"/);
   }
   const cron = "0 2 * * *";
   const schedule = (expires: string) =>

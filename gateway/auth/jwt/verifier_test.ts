@@ -70,16 +70,16 @@ Deno.test("JwtVerifier believes nothing else", async () => {
       await stranger.sign(CLAIMS, "ES256", { jwk: publicKey }),
       /signature/,
     ],
-    ["an unknown key", await issuer.sign(CLAIMS, "ES256", { kid: "other" }), /not known/],
+    ["an unknown key", await issuer.sign(CLAIMS, "ES256", { kid: "other" }), /signing key is unknown/],
     [
       "a key of another algorithm",
       await issuer.sign(CLAIMS, "ES256", { kid: "k-RS256" }),
-      /not known/,
+      /signing key is unknown/,
     ],
     [
       "the algorithm of another key",
       await issuer.sign(CLAIMS, "ES256", { alg: "RS256" }),
-      /not known/,
+      /signing key is unknown/,
     ],
     ["an expired one", await issuer.sign({ ...CLAIMS, exp: NOW_MS / 1_000 - 60 }), /expired/],
   ];
@@ -148,7 +148,7 @@ Deno.test("JwtVerifier says later, not no, while there are no keys to prove with
   const found = await verifier.verify(token);
   assert.ok(found instanceof Problem);
   assert.deepEqual([found.status, found.title], [503, "Tokens cannot be checked now"]);
-  assert.match(found.detail, /key set .*connection refused/);
+  assert.match(found.detail, /key set: .*connection refused/);
   assert.deepEqual(told.failures, ["connection refused"]);
   await verifier.verify(token);
   assert.equal(told.reads, 1, "not at every request (auth.Z1)");
@@ -182,7 +182,7 @@ Deno.test("KeySource keeps its keys while the issuer is away, for a day (auth.Z2
   assert.equal(name(await verifier.verify(other)), "jwt:alice");
   clock.advance(1);
   const late = await issuer.sign({ ...CLAIMS, exp: CLAIMS.exp + 200_002 });
-  assert.match(name(await verifier.verify(late)), /key set .*gone/);
+  assert.match(name(await verifier.verify(late)), /key set: .*gone/);
 });
 
 Deno.test("KeySource does without keys that the platform refuses", async () => {

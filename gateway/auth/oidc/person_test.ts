@@ -41,7 +41,7 @@ Deno.test("people are called what they are known by, in one line", () => {
 Deno.test("it is told why there are no groups", () => {
   const cases: readonly [claims: object, why: RegExp | null][] = [
     [{ _claim_names: { groups: "src1" } }, /too many/],
-    [{}, /no claim "groups"/],
+    [{}, /no "groups" claim/],
     [{ groups: [] }, /you are not in any group/],
     [{ groups: ["ops"] }, null],
   ];
