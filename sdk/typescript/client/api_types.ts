@@ -14,7 +14,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Submit a job
-         * @description A 202 means that the job is durable. A 504 means that nobody knows: repeat it with the same Idempotency-Key, which answers 200 with the job if it was accepted.
+         * @description A 202 means that the job is durable. A 504 means that the outcome is unknown: retry with the same Idempotency-Key, which returns 200 and the job if it was accepted.
          */
         readonly post: operations["submitJob"];
         readonly delete?: never;
@@ -32,13 +32,13 @@ export interface paths {
         };
         /**
          * List jobs
-         * @description Every given condition must hold. A page may be shorter than its limit, even empty: only a null cursor ends the list. `previous` leads back, to jobs that have come since, too.
+         * @description Jobs must match all given filters. A page may be shorter than its limit, even empty: only a null cursor ends the list. `previous` pages backwards, and also reaches jobs created since the first page.
          */
         readonly get: operations["listJobs"];
         readonly put?: never;
         /**
          * Submit many jobs
-         * @description A JSON array (at most 50000 jobs), or application/x-ndjson without end: one job per line, read as fast as they become durable. A bad job rejects only itself. The answer comes after the last line; with Accept: application/x-ndjson it is streamed, one line per job as soon as it is durable and a summary as the last line. Read it while you write.
+         * @description A JSON array (at most 50000 jobs), or a application/x-ndjson stream of any length with one job per line, read as fast as the jobs are stored. An invalid job is rejected without affecting the others. The response is sent after the last line. With Accept: application/x-ndjson it is streamed instead: one line per job as soon as it is durable, then a summary line. Read a streamed response while you write.
          */
         readonly post: operations["submitJobs"];
         readonly delete?: never;
@@ -72,8 +72,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Count the jobs of a filter
-         * @description Repeat it with the cursor of the answer until that is null, and add the counts up.
+         * Count the jobs that match a filter
+         * @description Repeat the request with the returned cursor until it is null, and add up the counts.
          */
         readonly get: operations["countMatchingJobs"];
         readonly put?: never;
@@ -95,7 +95,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Retry jobs by filter
-         * @description At most 500 jobs per call: repeat it with the cursor of the answer until that is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
          */
         readonly post: operations["retryJobs"];
         readonly delete?: never;
@@ -115,7 +115,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Cancel jobs by filter
-         * @description At most 500 jobs per call: repeat it with the cursor of the answer until that is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
          */
         readonly post: operations["cancelJobs"];
         readonly delete?: never;
@@ -134,8 +134,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Delete finished jobs for good by filter
-         * @description At most 500 jobs per call: repeat it with the cursor of the answer until that is null. Without a filter, all: true is required.
+         * Permanently delete finished jobs by filter
+         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
          */
         readonly post: operations["purgeJobs"];
         readonly delete?: never;
@@ -154,8 +154,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Take failed jobs out of the inbox; they stay failed
-         * @description At most 500 jobs per call: repeat it with the cursor of the answer until that is null. Without a filter, all: true is required.
+         * Dismiss failed jobs from the failure inbox; they stay failed
+         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
          */
         readonly post: operations["dismissJobs"];
         readonly delete?: never;
@@ -174,8 +174,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Put dismissed jobs back into the inbox
-         * @description At most 500 jobs per call: repeat it with the cursor of the answer until that is null. Without a filter, all: true is required.
+         * Restore dismissed jobs to the failure inbox
+         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
          */
         readonly post: operations["restoreJobs"];
         readonly delete?: never;
@@ -200,8 +200,8 @@ export interface paths {
         readonly options?: never;
         readonly head?: never;
         /**
-         * Change a job that waits
-         * @description What is left out stays. Either the whole change is there when it starts, or none of it: then it has started, and the answer is a 409.
+         * Update a waiting job
+         * @description Omitted fields stay unchanged. The update is atomic: if the job has already started, nothing changes and the response is 409.
          */
         readonly patch: operations["updateJob"];
         readonly trace?: never;
@@ -217,7 +217,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Run a finished job again
-         * @description With a payload in the body it runs with that one; its log tells what it was. Steps that are done, and the checkpoint, are kept, unless it is to begin anew: fromStart. A completed job runs again only with that.
+         * @description A payload in the body replaces the job's payload, and the old one is recorded in its log. Completed steps and the checkpoint are kept unless fromStart is true. A completed job can only be rerun with fromStart.
          */
         readonly post: operations["retryJob"];
         readonly delete?: never;
@@ -250,7 +250,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Lines that the job's attempts have logged */
+        /** Get a job's log */
         readonly get: operations["getJobLogs"];
         readonly put?: never;
         readonly post?: never;
@@ -267,7 +267,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Steps that the job's attempts have completed, with their results */
+        /** List a job's completed steps and their results */
         readonly get: operations["getJobSteps"];
         readonly put?: never;
         readonly post?: never;
@@ -287,8 +287,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Delete a finished job for good
-         * @description Its record, log and steps are gone when this answers, and so is what its flow and its children there had of it. Its id, and its Idempotency-Key, are free.
+         * Permanently delete a finished job
+         * @description Deletes the job's record, log and steps, and the copies of its data in its flow and in that flow's dependent jobs. Its id and Idempotency-Key can be used again.
          */
         readonly post: operations["purgeJob"];
         readonly delete?: never;
@@ -306,7 +306,7 @@ export interface paths {
         };
         /**
          * Follow the changes of all jobs
-         * @description Changes that any node makes are told on every node. Besides `job` there are `reset` (events are missing), `cut` (you read too slowly), and `bye` (the stream ends). Come back with Last-Event-ID. A first `hello` tells where the stream begins. After a `reset` read again what you need.
+         * @description Every node streams the changes from all nodes. Besides `job` events there are `reset` (events were missed), `cut` (the client read too slowly), and `bye` (the stream is ending). Reconnect with Last-Event-ID. The first event, `hello`, gives the stream's starting position. After a `reset`, fetch the current state again.
          */
         readonly get: operations["followEvents"];
         readonly put?: never;
@@ -326,7 +326,7 @@ export interface paths {
         };
         /**
          * Follow the changes of one job
-         * @description Changes that any node makes are told on every node. Besides `job` there are `reset` (events are missing), `cut` (you read too slowly), and `bye` (the stream ends). Come back with Last-Event-ID. Without Last-Event-ID it begins with the current state, which also follows a `reset`.
+         * @description Every node streams the changes from all nodes. Besides `job` events there are `reset` (events were missed), `cut` (the client read too slowly), and `bye` (the stream is ending). Reconnect with Last-Event-ID. Without Last-Event-ID, and after a `reset`, the stream starts with the job's current state.
          */
         readonly get: operations["followJob"];
         readonly put?: never;
@@ -361,9 +361,9 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Get a queue's settings, and what of its limits is in use */
+        /** Get a queue's settings and its current usage */
         readonly get: operations["getQueue"];
-        /** Pause a queue, or set its limits: they hold for all nodes together */
+        /** Pause a queue or set its cluster-wide limits */
         readonly put: operations["setQueue"];
         readonly post?: never;
         readonly delete?: never;
@@ -382,7 +382,7 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Pause all queues, or all of a namespace
+         * Pause all queues, or all queues in a namespace
          * @description This includes queues that appear later. Running jobs continue, and new jobs are accepted.
          */
         readonly post: operations["pauseQueues"];
@@ -402,8 +402,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Resume all queues, or all of a namespace
-         * @description Queues and namespaces that were paused by themselves stay paused.
+         * Resume all queues, or all queues in a namespace
+         * @description Queues and namespaces that were paused individually stay paused.
          */
         readonly post: operations["resumeQueues"];
         readonly delete?: never;
@@ -421,7 +421,7 @@ export interface paths {
         };
         /**
          * List schedules
-         * @description The newest first. A page may be shorter than its limit, even empty: only a null cursor ends the list.
+         * @description Newest first. A page may be shorter than its limit, even empty: only a null cursor ends the list.
          */
         readonly get: operations["listSchedules"];
         readonly put?: never;
@@ -443,7 +443,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Create a recurring schedule
-         * @description A 504 means that nobody knows: with an own id, PUT /schedule/{id} repeats it.
+         * @description A 504 means that the outcome is unknown. To retry safely, choose an id and use PUT /schedule/{id}.
          */
         readonly post: operations["createSchedule"];
         readonly delete?: never;
@@ -462,14 +462,14 @@ export interface paths {
         /** Get a schedule */
         readonly get: operations["getSchedule"];
         /**
-         * Create a schedule, or give it another spec
-         * @description Everything that is left out has its default again. Times that were due before are decided by the old spec: no fire is lost or repeated. A paused schedule stays paused, one that has ended goes on.
+         * Create or replace a schedule
+         * @description Omitted fields are reset to their defaults. Times that were already due follow the old definition, so no run is lost or repeated. A paused schedule stays paused, and an ended one becomes active again.
          */
         readonly put: operations["putSchedule"];
         readonly post?: never;
         /**
          * Delete a schedule
-         * @description Jobs that it made stay; nothing that waits is made any more.
+         * @description Jobs that it already created are kept. Queued runs are dropped.
          */
         readonly delete: operations["deleteSchedule"];
         readonly options?: never;
@@ -487,8 +487,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Stop a schedule from firing
-         * @description What comes while it is paused is noted in the ledger and never made up for.
+         * Pause a schedule
+         * @description Runs that fall in the pause are recorded in the schedule's history and are not caught up.
          */
         readonly post: operations["pauseSchedule"];
         readonly delete?: never;
@@ -507,8 +507,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Let a paused schedule fire again
-         * @description From its next time on. One that is not paused stays as it is.
+         * Resume a paused schedule
+         * @description The schedule continues with its next run time. Has no effect if it is not paused.
          */
         readonly post: operations["resumeSchedule"];
         readonly delete?: never;
@@ -525,8 +525,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * The times that come next
-         * @description Times that don't fire are told as well, with the reason. A fire's job is due at its time, or later by the jitter.
+         * List a schedule's next run times
+         * @description Skipped times are listed too, with the reason. Each job is due at its scheduled time plus any jitter.
          */
         readonly get: operations["getScheduleNext"];
         readonly put?: never;
@@ -547,8 +547,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * The times at which a schedule would fire
-         * @description Nothing is stored. With the `id` of a schedule that is there, these are the times that it would have after a PUT; with its job, too, `change` says what that would do. Times that don't fire are told as well, with the reason. A fire's job is due at its time, or later by the jitter.
+         * Preview a schedule's run times
+         * @description Nothing is stored. With the `id` of an existing schedule, returns the times that it would have after a PUT. If the job is given too, `change` says what the PUT would do. Skipped times are listed too, with the reason. Each job is due at its scheduled time plus any jitter.
          */
         readonly post: operations["previewSchedule"];
         readonly delete?: never;
@@ -565,8 +565,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * The ledger: what was decided about each nominal time
-         * @description The latest 1000 lines are kept.
+         * List a schedule's past run times and the outcome of each
+         * @description The latest 1000 entries are kept.
          */
         readonly get: operations["getScheduleOccurrences"];
         readonly put?: never;
@@ -587,8 +587,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Fire now
-         * @description Whatever the rule and the overlap policy say, paused or not. It does not count as one of the schedule's fires. Each call makes a job.
+         * Run a schedule now
+         * @description Ignores the rule and the overlap policy, and works while the schedule is paused. It does not count toward the schedule's runs. Each call creates a job.
          */
         readonly post: operations["triggerSchedule"];
         readonly delete?: never;
@@ -607,8 +607,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Make the jobs of past times that have none
-         * @description Of all nominal times from `from` to `to`, as far as they are decided. Times that have a job, or had one by the ledger, are left as they are: the call may be repeated.
+         * Create jobs for past run times that have none
+         * @description Covers the scheduled times from `from` to `to` that the schedule has already processed. Times that have a job, or had one according to the schedule's history, are skipped, so the call is safe to retry.
          */
         readonly post: operations["backfillSchedule"];
         readonly delete?: never;
@@ -624,7 +624,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** List the calendars that schedules can name */
+        /** List calendars */
         readonly get: operations["listCalendars"];
         readonly put?: never;
         readonly post?: never;
@@ -644,14 +644,14 @@ export interface paths {
         /** Get a calendar */
         readonly get: operations["getCalendar"];
         /**
-         * Make a calendar, or give it other dates
-         * @description Schedules that name it heed the dates from their next fire on, on every node within about a second.
+         * Create a calendar or replace its dates
+         * @description Schedules that use the calendar apply the new dates from their next run. All nodes see the change within about a second.
          */
         readonly put: operations["putCalendar"];
         readonly post?: never;
         /**
          * Delete a calendar
-         * @description Schedules that name it go on; nothing is excluded by it any more.
+         * @description Schedules that use the calendar keep running, and its dates are no longer excluded.
          */
         readonly delete: operations["deleteCalendar"];
         readonly options?: never;
@@ -669,8 +669,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Submit jobs that wait for one another
-         * @description A 202 means that the flow is durable: its jobs are made as their parents end. A 504 means that nobody knows: repeat it with the same Idempotency-Key or own id.
+         * Submit a flow of jobs with dependencies
+         * @description A 202 means that the flow is durable: each job is created when its parents finish. A 504 means that the outcome is unknown: retry with the same Idempotency-Key or custom id.
          */
         readonly post: operations["createFlow"];
         readonly delete?: never;
@@ -688,7 +688,7 @@ export interface paths {
         };
         /**
          * List flows
-         * @description The newest first, without their jobs. A page may be shorter than its limit, even empty: only a null cursor ends the list.
+         * @description Newest first, without their jobs. A page may be shorter than its limit, even empty: only a null cursor ends the list.
          */
         readonly get: operations["listFlows"];
         readonly put?: never;
@@ -712,7 +712,7 @@ export interface paths {
         readonly post?: never;
         /**
          * Cancel a flow
-         * @description Jobs that wait are not made any more, compensations neither; open ones are stopped.
+         * @description Unfinished jobs are cancelled. Jobs that have not been created yet, including compensations, never run.
          */
         readonly delete: operations["cancelFlow"];
         readonly options?: never;
@@ -730,8 +730,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Run again what did not complete
-         * @description Jobs that failed, were cancelled or skipped get another chance, in order. Completed ones stay, compensations that ran as well.
+         * Retry the jobs of a flow that did not complete
+         * @description Failed, cancelled and skipped jobs run again in dependency order. Completed jobs and compensations that already ran are not repeated.
          */
         readonly post: operations["retryFlow"];
         readonly delete?: never;
@@ -783,7 +783,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Raise no job.failed alerts for this error for a while */
+        /** Silence job.failed alerts for a failure group */
         readonly post: operations["silenceFailure"];
         readonly delete?: never;
         readonly options?: never;
@@ -798,7 +798,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** List alert rules, those of the configuration file too */
+        /** List alert rules, including those from the configuration file */
         readonly get: operations["listAlertRules"];
         readonly put?: never;
         readonly post?: never;
@@ -869,8 +869,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * List incidents, those that are over too
-         * @description Those that were first seen last come first. Only a null cursor ends the list.
+         * List incidents, including resolved ones
+         * @description Newest first. Only a null cursor ends the list.
          */
         readonly get: operations["listAlerts"];
         readonly put?: never;
@@ -888,7 +888,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** How many events of each kind this node took on since its start */
+        /** Count this node's alert events by kind since it started */
         readonly get: operations["countAlerts"];
         readonly put?: never;
         readonly post?: never;
@@ -907,7 +907,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Tell a channel something, and wait for what comes of it */
+        /** Send a test alert to a channel and wait for the result */
         readonly post: operations["testAlert"];
         readonly delete?: never;
         readonly options?: never;
@@ -941,7 +941,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Tell nobody of an incident for a while, but that it is over */
+        /** Silence an incident for a while; its resolution is still sent */
         readonly post: operations["silenceAlert"];
         readonly delete?: never;
         readonly options?: never;
@@ -959,8 +959,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Say that an incident is over that nothing else ends
-         * @description Of a node that was removed, for instance. Whoever was told of it is told that it is closed.
+         * Resolve an incident manually
+         * @description For example, an incident about a node that was removed. The channels that were notified receive the resolution.
          */
         readonly post: operations["closeAlert"];
         readonly delete?: never;
@@ -996,8 +996,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Have the events of jobs sent to a receiver
-         * @description It hears of what happens from now on, on other nodes within some seconds.
+         * Create a webhook that receives job events
+         * @description The webhook receives events from now on. Other nodes pick it up within a few seconds.
          */
         readonly post: operations["createWebhook"];
         readonly delete?: never;
@@ -1013,15 +1013,15 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Get a webhook, and how far its receiver is */
+        /** Get a webhook and its delivery status */
         readonly get: operations["getWebhook"];
         /**
-         * Give a webhook other settings
-         * @description What is left out has its default; a secret that is left out stays as it is.
+         * Replace a webhook's settings
+         * @description Omitted fields are reset to their defaults, except the secret, which is kept.
          */
         readonly put: operations["putWebhook"];
         readonly post?: never;
-        /** Delete a webhook; what waits is sent no more */
+        /** Delete a webhook and drop its undelivered events */
         readonly delete: operations["deleteWebhook"];
         readonly options?: never;
         readonly head?: never;
@@ -1037,7 +1037,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Send nothing for a while; events wait */
+        /** Pause delivery; events are kept until you resume */
         readonly post: operations["pauseWebhook"];
         readonly delete?: never;
         readonly options?: never;
@@ -1054,7 +1054,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Send what waits, and what comes */
+        /** Resume delivery, starting with the waiting events */
         readonly post: operations["resumeWebhook"];
         readonly delete?: never;
         readonly options?: never;
@@ -1072,8 +1072,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Go on with an earlier event, or a later one
-         * @description `from`: with the first kept event that came then; `sequence`: with this one.
+         * Replay events from an earlier point, or skip ahead
+         * @description `from` starts at the first retained event since that time; `sequence` starts at that event number.
          */
         readonly post: operations["replayWebhook"];
         readonly delete?: never;
@@ -1091,7 +1091,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Send an event that is none, and say what came of it */
+        /** Send a test event and return the result */
         readonly post: operations["testWebhook"];
         readonly delete?: never;
         readonly options?: never;
@@ -1125,7 +1125,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Read a CSV, Excel, JSON or YAML file of jobs, and submit nothing */
+        /** Parse a CSV, Excel, JSON or YAML file of jobs without submitting them */
         readonly post: operations["readJobFile"];
         readonly delete?: never;
         readonly options?: never;
@@ -1142,7 +1142,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Read the dates of a file, and store nothing */
+        /** Parse a calendar file without storing it */
         readonly post: operations["readCalendarFile"];
         readonly delete?: never;
         readonly options?: never;
@@ -1157,7 +1157,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Is the process alive? */
+        /** Liveness check */
         readonly get: operations["health"];
         readonly put?: never;
         readonly post?: never;
@@ -1174,7 +1174,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Can the node do its work? */
+        /** Readiness check */
         readonly get: operations["readiness"];
         readonly put?: never;
         readonly post?: never;
@@ -1191,7 +1191,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** What the node measures of itself, for Prometheus */
+        /** Get the node's Prometheus metrics */
         readonly get: operations["metrics"];
         readonly put?: never;
         readonly post?: never;
@@ -1208,7 +1208,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** The handlers that are loaded on this node, and what is wrong with which file */
+        /** List this node's handlers and any errors in their files */
         readonly get: operations["listHandlers"];
         readonly put?: never;
         readonly post?: never;
@@ -1227,7 +1227,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Read this node's handlers folder again, as SIGHUP does */
+        /** Reload this node's handlers folder, as SIGHUP does */
         readonly post: operations["reloadHandlers"];
         readonly delete?: never;
         readonly options?: never;
@@ -1242,7 +1242,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** The nodes and the owners of the shards */
+        /** List the cluster's nodes and shard owners */
         readonly get: operations["cluster"];
         readonly put?: never;
         readonly post?: never;
@@ -1261,7 +1261,7 @@ export interface paths {
         };
         readonly get?: never;
         readonly put?: never;
-        /** Let a node finish its work and leave */
+        /** Drain a node: let it finish its running jobs and leave the cluster */
         readonly post: operations["drainNode"];
         readonly delete?: never;
         readonly options?: never;
@@ -1279,8 +1279,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Download the embedded store as it is at this moment
-         * @description Needs the scope `read`, too. `Backup-Time` is the moment.
+         * Download a consistent backup of the SQLite store
+         * @description Also needs the `read` scope. The `Backup-Time` header gives the time of the snapshot.
          */
         readonly post: operations["backup"];
         readonly delete?: never;
@@ -1301,7 +1301,7 @@ export interface paths {
         readonly post?: never;
         /**
          * Delete a stored record of any kind that can't be read
-         * @description `orrery doctor`, the log and error responses name such records.
+         * @description `orrery doctor`, the log and error responses report the ids of such records.
          */
         readonly delete: operations["deleteUnreadable"];
         readonly options?: never;
@@ -1336,8 +1336,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Make an API key
-         * @description It holds on every node within a second. Where no key was asked for, keys are from now on: the first one needs the scope admin.
+         * Create an API key
+         * @description The key works on every node within a second. Creating the first key turns authentication on, so that key needs the admin scope.
          */
         readonly post: operations["createKey"];
         readonly delete?: never;
@@ -1355,14 +1355,14 @@ export interface paths {
         };
         readonly get?: never;
         /**
-         * Let a key do more or less, or give it an end
-         * @description What is left out stays. Event streams that it opened end, and can come back.
+         * Change a key's permissions, limits or expiry
+         * @description Omitted fields stay unchanged. The key's event streams are closed, and clients can reconnect.
          */
         readonly put: operations["changeKey"];
         readonly post?: never;
         /**
          * Revoke a key
-         * @description It is refused on every node within a second, and what it has opened ends.
+         * @description Within a second every node rejects the key and closes its streams.
          */
         readonly delete: operations["revokeKey"];
         readonly options?: never;
@@ -1394,7 +1394,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Where the identity provider sends browsers back to */
+        /** Callback URL for the identity provider */
         readonly get: operations["finishSignIn"];
         readonly put?: never;
         readonly post?: never;
@@ -1448,8 +1448,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Query, change and follow by GraphQL
-         * @description Each field that asks needs the scope of the request that it stands for, and counts as one for the key's rate. Subscriptions need `Accept: text/event-stream`.
+         * Run a GraphQL query, mutation or subscription
+         * @description Each field that fetches or changes data needs the same scope as the equivalent REST request, and counts as one request toward the key's rate limit. Subscriptions need `Accept: text/event-stream`.
          */
         readonly post: operations["graphql"];
         readonly delete?: never;
@@ -1482,7 +1482,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** What the dashboard shows of the node and the key */
+        /** Node and caller details for the dashboard */
         readonly get: operations["dashboardSettings"];
         readonly put?: never;
         readonly post?: never;
@@ -1499,7 +1499,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** This document */
+        /** Get the OpenAPI document */
         readonly get: operations["openApi"];
         readonly put?: never;
         readonly post?: never;
@@ -1516,7 +1516,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** This document for people */
+        /** Browse the API reference */
         readonly get: operations["docs"];
         readonly put?: never;
         readonly post?: never;
@@ -1540,9 +1540,9 @@ export interface components {
                 readonly path: string;
                 readonly message: string;
             }[];
-            /** @description Of a conflict: the id that is already in use. */
+            /** @description On a conflict: the id that is already in use. */
             readonly id?: string;
-            /** @description Of a 401 where people sign in: where a browser does. */
+            /** @description On a 401 with single sign-on: the URL where a browser signs in. */
             readonly signIn?: string;
         } & {
             readonly [key: string]: unknown;
@@ -1555,7 +1555,7 @@ export interface components {
             readonly queue: string;
             readonly attempt: number;
             readonly progress: number | null;
-            /** @description How late the attempt under way was started, ms. */
+            /** @description How late the current attempt started, in ms. */
             readonly lag: number | null;
             /** Format: date-time */
             readonly at: string;
@@ -1581,7 +1581,7 @@ export interface components {
             readonly createdAt: string;
             /** Format: date-time */
             readonly runAt: string;
-            /** @description Unless it has begun by then it is cancelled. */
+            /** @description The job is cancelled if it has not started by this time. */
             readonly expiresAt: string | null;
             readonly startedAt: string | null;
             readonly finishedAt: string | null;
@@ -1597,20 +1597,20 @@ export interface components {
             readonly tags: readonly string[];
             readonly scheduleId: string | null;
             readonly flowId: string | null;
-            /** @description The job whose handler submitted it. */
+            /** @description The job whose handler submitted this one. */
             readonly submittedBy: string | null;
-            /** @description Ids of the jobs that its handler submitted with its successful end. */
+            /** @description Ids of the jobs that this job's handler submitted, created when it completed. */
             readonly submitted: readonly string[];
-            /** @description The key, `jwt:` and the subject, or `oidc:` and who signed in. */
+            /** @description The submitter: an API key's name, `jwt:` and the token's subject, or `oidc:` and the user. */
             readonly submitter: string | null;
-            /** @description Who changed it last, or had it run again or at once. */
+            /** @description The caller that last updated, retried or manually started the job. */
             readonly changedBy: string | null;
-            /** @description Who cancelled it last. */
+            /** @description The caller that last cancelled the job. */
             readonly cancelledBy: string | null;
             readonly shard: number;
             readonly node: string | null;
             readonly traceId: string | null;
-            /** @description Why a due job does not run yet. */
+            /** @description Why a due job has not started yet. */
             readonly waiting: {
                 /** @enum {string} */
                 readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot";
@@ -1651,24 +1651,24 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey: string | null;
-            /** @description One more with every change. */
+            /** @description Increases with every change. */
             readonly version: number;
-            /** @description What may surprise whoever asked for it so. */
+            /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
         readonly ErrorReport: {
             readonly name: string;
             readonly message: string;
             readonly stack?: string;
-            /** @description As systems and libraries number their errors: ECONNREFUSED, 23505. */
+            /** @description The error code from the system or library, such as ECONNREFUSED or 23505. */
             readonly code?: string | number;
-            /** @description What else they say of it: status, errno, constraint, stderr. */
+            /** @description Other properties of the error, such as status, errno, constraint or stderr. */
             readonly details?: {
                 readonly [key: string]: string | number | boolean;
             };
-            /** @description What led to it. */
+            /** @description The error that caused this one. */
             readonly cause?: components["schemas"]["ErrorReport"];
-            /** @description Those that it gathers. */
+            /** @description The errors inside an AggregateError. */
             readonly errors?: readonly components["schemas"]["ErrorReport"][];
         };
         readonly Attempt: {
@@ -1679,7 +1679,7 @@ export interface components {
             /** Format: date-time */
             readonly finishedAt: string;
             /**
-             * @description An interrupted one is repeated under its number, and so is one by which the handler postponed the job: its error is named Postponed.
+             * @description An interrupted attempt is repeated with the same number. So is an attempt that postponed the job; its error is named Postponed.
              * @enum {string}
              */
             readonly outcome: "ok" | "error" | "timeout" | "lost" | "cancelled" | "interrupted";
@@ -1688,12 +1688,12 @@ export interface components {
         /** @description With `Prefer: return=minimal`. */
         readonly AcceptedJob: {
             readonly id: components["schemas"]["JobId"];
-            /** @description What may surprise whoever asked for it so. */
+            /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
         readonly Schedule: {
             readonly id: components["schemas"]["ScheduleId"];
-            /** @description How its rule is read: 1 for the first way, 2 for the present one. */
+            /** @description The version of the rule semantics: 1 is the original, 2 is the current one. */
             readonly reading: number;
             readonly cron?: string;
             /** @enum {string} */
@@ -1707,12 +1707,12 @@ export interface components {
             readonly timezone: string;
             /**
              * Format: date-time
-             * @description In UTC. A local time that the clock skips has the offset from before the change.
+             * @description In UTC. A local time that daylight saving skips has the offset from before the change.
              */
             readonly startAt?: string;
             /**
              * Format: date-time
-             * @description In UTC. A local time that the clock skips has the offset from before the change.
+             * @description In UTC. A local time that daylight saving skips has the offset from before the change.
              */
             readonly endAt?: string;
             readonly count?: number;
@@ -1754,7 +1754,7 @@ export interface components {
                 readonly move?: "next-workday" | "previous-workday";
             };
             readonly job?: components["schemas"]["JobTemplate"];
-            /** @description What each fire makes instead of a job, as it was asked for. */
+            /** @description The flow to start on each run, as it was submitted. */
             readonly flow?: {
                 readonly [key: string]: unknown;
             };
@@ -1763,30 +1763,30 @@ export interface components {
             readonly pauseNote: string | null;
             /** Format: date-time */
             readonly createdAt: string;
-            /** @description When it fires next; null: not any more, or not while it is paused. */
+            /** @description The next run time; null if the schedule has ended or is paused. */
             readonly nextAt: string | null;
-            /** @description Fires so far, without triggers and backfills. */
+            /** @description The number of runs so far, excluding manual triggers and backfills. */
             readonly fired: number;
-            /** @description The latest job that it made. */
+            /** @description The latest job that the schedule created. */
             readonly last: {
                 /** Format: date-time */
                 readonly nominalAt: string;
                 readonly jobId: components["schemas"]["JobId"] | null;
-                /** @description Of a schedule that makes flows. */
+                /** @description Set if the schedule starts flows. */
                 readonly flowId?: string;
-                /** @description Of that job or flow, as long as it is kept. Only in answers to GET. */
+                /** @description The state of that job or flow, while it is retained. Only in GET responses. */
                 readonly state?: string;
             } | null;
-            /** @description Fires that wait for the run before them. */
+            /** @description Runs that are waiting for the previous run to finish. */
             readonly waiting: number;
-            /** @description Runs that failed in a row, with `pauseAfterFailures` or `alertAfterFailures`. */
+            /** @description Consecutive failed runs. Counted with `pauseAfterFailures` or `alertAfterFailures`. */
             readonly failures?: number;
-            /** @description One more with every change. */
+            /** @description Increases with every change. */
             readonly version: number;
-            /** @description What may surprise whoever asked for it so. */
+            /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
-        /** @description must be 1 to 150 of A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
+        /** @description must be 1 to 150 characters from A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
         readonly ScheduleId: string;
         readonly JobTemplate: {
             readonly name: string;
@@ -1864,99 +1864,99 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description The queue. If omitted: the queue of the API key, or `default`. */
+            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
             readonly queue?: string;
             /**
-             * @description 9 goes first.
+             * @description Priority; 9 runs first.
              * @default 0
              */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
-            /** @description The longest that an attempt may take. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
-            /** @description A job that has not begun by then is cancelled: a duration, counted from when it is due, or a time. One that has begun is retried as ever. */
+            /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description By when it is to have started, ended (however) and completed, after its time. What is missed is noted at once, and raised as an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
             readonly sla?: {
-                /** @description Alert when it has not started that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
-                /** @description Alert when it has not ended that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not finished this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly finishWithin?: number | string;
-                /** @description Alert when it has not completed that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
             };
             /**
-             * @description Whether a lost attempt is made again.
+             * @description Whether to run the job again if an attempt is lost in a crash.
              * @enum {string}
              */
             readonly delivery?: "at-least-once" | "at-most-once";
             /** @description A tag. */
             readonly tags?: readonly string[];
             readonly retention?: {
-                /** @description How long it is kept when it has completed. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly completed?: number | string;
-                /** @description How long it is kept when it has failed or was cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly failed?: number | string;
             };
-            /** @description One of a tenant, say: the queue's limits of each key hold for it. */
+            /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
-            /** @description An id of your own. */
+            /** @description Custom id. */
             readonly id?: components["schemas"]["JobId"];
-            /** @description Start then, as in 2027-01-01T00:00:00Z. */
+            /** @description Start at this time, such as 2027-01-01T00:00:00Z. */
             readonly runAt?: components["schemas"]["Instant"];
-            /** @description Start that much later. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+            /** @description Start after this delay. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly delay?: number | string;
-            /** @description While a job of the key is not over, there is no other. */
+            /** @description Allows only one unfinished job with this key. */
             readonly unique?: {
                 /** @example invoice-7 */
                 readonly key: string;
-                /** @description From a job's acceptance on no other one of the key, though it be completed. */
+                /** @description Keeps the key reserved this long after submission, even if the job has completed. */
                 readonly window?: number | string;
                 /**
-                 * @description queue-one: while the job of the key runs, one more waits for its end, which is the latest of those that come meanwhile.
+                 * @description The action to take when the key is in use. queue-one: while a job with the key runs, the latest new submission waits and runs next.
                  * @default reject
                  * @enum {string}
                  */
                 readonly onConflict?: "reject" | "keep" | "replace" | "queue-one";
             };
-            /** @description Of the submissions of the key, the last runs after `wait`. */
+            /** @description Runs only the last submission with this key, after `wait` without a new one. */
             readonly debounce?: {
                 /** @example invoice-7 */
                 readonly key: string;
                 /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly wait: number | string;
-                /** @description From the first submission on, however many follow. */
+                /** @description The maximum total delay, measured from the first submission. */
                 readonly maxWait?: number | string;
             };
-            /** @description One run per period: the first at once, the last at its end. */
+            /** @description One run per period: the first submission runs immediately, and the last at the end of the period. */
             readonly throttle?: {
                 /** @example invoice-7 */
                 readonly key: string;
                 /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly every: number | string;
             };
-            /** @description Makes it the job of a new recurring schedule, under the id. */
+            /** @description Creates a recurring schedule for this job, using `id` as the schedule's id. */
             readonly schedule?: components["schemas"]["ScheduleTiming"];
         };
         readonly RetryRequest: {
-            /** @description Attempts in all, the first included. */
+            /** @description Maximum attempts, including the first. */
             readonly attempts?: number;
             /**
-             * @description Whether delays between attempts grow.
+             * @description Backoff strategy between retries.
              * @enum {string}
              */
             readonly backoff?: "exponential" | "fixed";
             /** @description The delay before the first retry. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly base?: number | string;
-            /** @description By how much delays grow. */
+            /** @description Multiplier for exponential backoff. */
             readonly factor?: number;
             /** @description The longest delay between attempts. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly max?: number | string;
-            /** @description The share by which delays vary. */
+            /** @description Fraction by which retry delays vary at random. */
             readonly jitter?: number;
-            /** @description Only errors of these names are retried. */
+            /** @description Retry only errors with these names. */
             readonly on?: readonly string[];
-            /** @description Errors of these names are never retried. */
+            /** @description Never retry errors with these names. */
             readonly notOn?: readonly string[];
         };
         /**
@@ -1966,7 +1966,7 @@ export interface components {
         readonly Instant: string;
         readonly ScheduleTiming: {
             /**
-             * @description How the rule is read; 1: as schedules were that were made before there were readings.
+             * @description The version of the rule semantics. Use 1 for the behaviour of schedules created before this field existed.
              * @default 2
              */
             readonly reading?: 1 | 2;
@@ -1976,7 +1976,7 @@ export interface components {
              */
             readonly cron?: string;
             /**
-             * @description Whose cron text it is: they differ in their fields and the numbers of weekdays.
+             * @description The syntax of the cron expression. Dialects differ in their fields and weekday numbers.
              * @default crontab
              * @enum {string}
              */
@@ -1989,25 +1989,25 @@ export interface components {
              */
             readonly rrule?: string;
             /**
-             * @description IANA name.
+             * @description IANA time zone name, such as Europe/Berlin.
              * @default UTC
              */
             readonly timezone?: string;
-            /** @description Nothing fires before. */
+            /** @description No runs before this time. */
             readonly startAt?: components["schemas"]["ZonedMoment"];
-            /** @description Nothing fires after. */
+            /** @description No runs after this time. */
             readonly endAt?: components["schemas"]["ZonedMoment"];
-            /** @description Fires in all. */
+            /** @description The total number of runs. */
             readonly count?: number;
-            /** @description By when each run must have succeeded: the first such local time after its own. */
+            /** @description A local time of day by which each run must succeed: its first occurrence after the run's scheduled time. */
             readonly succeedBy?: string;
-            /** @description So many runs that fail in a row pause it; resuming counts anew. */
+            /** @description Pause the schedule after this many consecutive failures. Resuming resets the count. */
             readonly pauseAfterFailures?: number;
-            /** @description So many runs that fail in a row raise `schedule.failing`; the next success resolves it. */
+            /** @description Raise `schedule.failing` after this many consecutive failures. The next success resolves it. */
             readonly alertAfterFailures?: number;
-            /** @description Each fire is late by up to this, at most a day; the same one always by the same. */
+            /** @description Delays each run by a random time up to this long, at most a day. A given run always gets the same delay. */
             readonly jitter?: number | string;
-            /** @description The part of each day in which it fires, both ends included; an `every` begins anew with it. */
+            /** @description The daily window in which the schedule runs, including both ends. An `every` interval restarts with each window. */
             readonly daily?: {
                 readonly from: string;
                 readonly to: string;
@@ -2023,10 +2023,10 @@ export interface components {
                  * @enum {string}
                  */
                 readonly policy?: "fire-once" | "skip" | "catch-up";
-                /** @description Older fires are never made up for. */
+                /** @description Missed runs older than this are ignored. */
                 readonly window?: number | string;
                 /**
-                 * @description Fires that a catch-up makes up for.
+                 * @description The maximum number of missed runs to catch up.
                  * @default 10
                  */
                 readonly max?: number;
@@ -2044,20 +2044,20 @@ export interface components {
                 readonly overlap?: "auto" | "first" | "last" | "both";
             };
             readonly exclude?: {
-                /** @description Local dates on which nothing fires, or single times, like 2027-12-25T09:00. */
+                /** @description Local dates to skip, or single times such as 2027-12-25T09:00. */
                 readonly dates?: readonly string[];
-                /** @description Names of calendars, on whose dates nothing fires. */
+                /** @description Names of calendars whose dates are skipped. */
                 readonly calendars?: readonly string[];
-                /** @description True: Saturdays and Sundays are excluded dates too. */
+                /** @description If true, Saturdays and Sundays are excluded too. */
                 readonly weekends?: boolean;
                 /**
-                 * @description Where times of excluded dates go: to the nearest day from Monday to Friday that is not excluded.
+                 * @description Moves runs on excluded dates to the next or previous weekday (Monday to Friday) that is not excluded.
                  * @enum {string}
                  */
                 readonly move?: "next-workday" | "previous-workday";
             };
         };
-        /** @description must be an existing date and time from 1970 to 2199, like 2027-01-01T08:00 in the schedule's zone, or with a zone like 2027-01-01T08:00:00Z */
+        /** @description must be a valid date and time from 1970 to 2199, like 2027-01-01T08:00 in the schedule's zone, or with a zone like 2027-01-01T08:00:00Z */
         readonly ZonedMoment: string;
         readonly BulkAnswer: {
             readonly accepted: number;
@@ -2065,7 +2065,7 @@ export interface components {
             readonly jobs: readonly {
                 readonly index: number;
                 readonly id: components["schemas"]["JobId"];
-                /** @description What may surprise whoever asked for it so. */
+                /** @description Warnings about settings that may not behave as you expect. */
                 readonly warnings?: readonly string[];
             }[];
             readonly errors: readonly {
@@ -2078,12 +2078,12 @@ export interface components {
                     readonly message: string;
                 }[];
                 /**
-                 * @description Of a 409: the id is not that of a job of yours. Absent: it is.
+                 * @description Set on a 409 if the id is in use by something other than one of your jobs.
                  * @constant
                  */
                 readonly takenBy?: "others";
             }[];
-            /** @description Counted, but not listed: the lists are bounded. */
+            /** @description Items that are counted but not listed, because the lists have a size limit. */
             readonly omitted?: {
                 readonly jobs: number;
                 readonly errors: number;
@@ -2093,9 +2093,9 @@ export interface components {
         };
         readonly JobPage: {
             readonly jobs: readonly components["schemas"]["Job"][];
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
-            /** @description Ask with before= this for the page before; null: this is the first one. */
+            /** @description Pass as `before` to get the previous page; null on the first page. */
             readonly previous: string | null;
         };
         readonly JobCounts: {
@@ -2132,7 +2132,7 @@ export interface components {
                 readonly cancelled: number;
             };
             readonly total: number;
-            /** @description With `by`: the jobs of each concurrency key in each queue. */
+            /** @description With `by`: job counts per concurrency key and queue. */
             readonly keys?: readonly {
                 readonly queue: string;
                 readonly concurrencyKey: string;
@@ -2148,17 +2148,17 @@ export interface components {
             }[];
             /**
              * Format: date-time
-             * @description Now, or `to` if earlier. As `to`, it leaves out later jobs.
+             * @description The current time, or `to` if earlier. Pass it as `to` to exclude jobs created later.
              */
             readonly at: string;
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
         };
         readonly JobActionAnswer: {
             readonly matched: number;
             readonly done: number;
             readonly refused: number;
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
         };
         readonly JobRetryAction: {
@@ -2171,7 +2171,7 @@ export interface components {
             readonly flowId?: components["schemas"]["JobId"];
             /** @description Only the jobs of this failure group. */
             readonly failure?: string;
-            /** @description A part of the payload, the error, the name or a tag, in any case. */
+            /** @description Case-insensitive text to find in the payload, error, name or tags. */
             readonly search?: string;
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
@@ -2179,13 +2179,13 @@ export interface components {
             readonly to?: components["schemas"]["Instant"];
             /** @description Only these jobs. */
             readonly ids?: readonly components["schemas"]["JobId"][];
-            /** @description an empty filter means every job: ask for that with all: true */
+            /** @description an empty filter matches every job: confirm with all: true */
             readonly all?: boolean;
-            /** @description Jobs that one call may touch. */
+            /** @description The maximum number of jobs to change in one call. */
             readonly limit?: number;
-            /** @description From the page before; null there means that it was the last. */
+            /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
-            /** @description Begins anew: no step and no checkpoint is kept. Completed jobs run again only so. */
+            /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
         };
         readonly JobAction: {
@@ -2198,7 +2198,7 @@ export interface components {
             readonly flowId?: components["schemas"]["JobId"];
             /** @description Only the jobs of this failure group. */
             readonly failure?: string;
-            /** @description A part of the payload, the error, the name or a tag, in any case. */
+            /** @description Case-insensitive text to find in the payload, error, name or tags. */
             readonly search?: string;
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
@@ -2206,17 +2206,17 @@ export interface components {
             readonly to?: components["schemas"]["Instant"];
             /** @description Only these jobs. */
             readonly ids?: readonly components["schemas"]["JobId"][];
-            /** @description an empty filter means every job: ask for that with all: true */
+            /** @description an empty filter matches every job: confirm with all: true */
             readonly all?: boolean;
-            /** @description Jobs that one call may touch. */
+            /** @description The maximum number of jobs to change in one call. */
             readonly limit?: number;
-            /** @description From the page before; null there means that it was the last. */
+            /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
         };
         readonly JobRetryRequest: {
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description Begins anew: no step and no checkpoint is kept. Completed jobs run again only so. */
+            /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
         };
         readonly JobLog: {
@@ -2224,7 +2224,7 @@ export interface components {
                 readonly n: number;
                 readonly text: string;
             }[];
-            /** @description Ask with after= this for later lines. */
+            /** @description Pass as `after` to get later lines. */
             readonly next: number;
         };
         readonly JobSteps: {
@@ -2237,23 +2237,23 @@ export interface components {
         };
         readonly JobUpdate: {
             readonly runAt?: components["schemas"]["Instant"];
-            /** @description From now on. */
+            /** @description Measured from now. */
             readonly delay?: number | string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
             /** @description The queue. */
             readonly queue?: string;
-            /** @description 9 goes first. */
+            /** @description Priority; 9 runs first. */
             readonly priority?: number;
-            /** @description What of it is left out stays. */
+            /** @description Omitted fields stay unchanged. */
             readonly retry?: components["schemas"]["RetryRequest"];
-            /** @description Null: none. */
+            /** @description Null removes it. */
             readonly timeout?: (number | string) | null;
-            /** @description Null: none. */
+            /** @description Null removes it. */
             readonly expires?: (number | string) | null;
             /** @description A tag. */
             readonly tags?: readonly string[];
-            /** @description Null: none. */
+            /** @description Null removes it. */
             readonly concurrencyKey?: string | null;
         };
         readonly PurgedJob: {
@@ -2266,37 +2266,37 @@ export interface components {
         readonly Queue: {
             readonly name: string;
             readonly paused: boolean;
-            /** @description `*` while all queues are paused, `NAME.*` while those of its namespace are. It then starts no job, whatever `paused` says. */
+            /** @description `*` while all queues are paused, `NAME.*` while its namespace is paused. The queue then starts no jobs, regardless of `paused`. */
             readonly pausedBy?: string;
             readonly concurrency: number | null;
             readonly rate: {
                 readonly limit: number;
-                /** @description A span by name, or ms. */
+                /** @description A named interval, or a number of milliseconds. */
                 readonly per: ("second" | "minute" | "hour" | "day") | number;
             } | null;
             readonly perKey: {
                 readonly concurrency: number | null;
                 readonly rate: {
                     readonly limit: number;
-                    /** @description A span by name, or ms. */
+                    /** @description A named interval, or a number of milliseconds. */
                     readonly per: ("second" | "minute" | "hour" | "day") | number;
                 } | null;
             };
-            /** @description Keys with limits of their own, if any; null: as in `perKey`. */
+            /** @description Concurrency keys with their own limits; null means that the `perKey` limit applies. */
             readonly keys?: {
                 readonly [key: string]: {
                     readonly concurrency: number | null;
                     readonly rate: {
                         readonly limit: number;
-                        /** @description A span by name, or ms. */
+                        /** @description A named interval, or a number of milliseconds. */
                         readonly per: ("second" | "minute" | "hour" | "day") | number;
                     } | null;
                 };
             };
             readonly inUse: {
-                /** @description Attempts under way on all nodes. */
+                /** @description Attempts running across all nodes. */
                 readonly running: number;
-                /** @description Starts within the rate's last span. */
+                /** @description Job starts in the current rate limit interval. */
                 readonly starts: number | null;
             };
         };
@@ -2307,34 +2307,34 @@ export interface components {
             readonly namespaces: readonly string[];
         };
         readonly QueueUpdate: {
-            /** @description A paused queue starts no job. */
+            /** @description A paused queue starts no jobs. */
             readonly paused?: boolean;
-            /** @description Jobs of it that may run at once on all nodes; null: no limit. */
+            /** @description The maximum number of jobs running at once across all nodes; null: no limit. */
             readonly concurrency?: number | null;
-            /** @description How fast jobs are started; null: as fast as they come. */
+            /** @description Rate limit for starting jobs; null: no limit. */
             readonly rate?: {
-                /** @description Starts in any span of that length. */
+                /** @description The maximum number of job starts in any interval of this length. */
                 readonly limit: number;
                 readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
             } | null;
-            /** @description Limits of each concurrency key; null: none. */
+            /** @description Limits that apply to each concurrency key; null: none. */
             readonly perKey?: {
-                /** @description The same of each concurrency key. */
+                /** @description The maximum number of jobs running at once per concurrency key. */
                 readonly concurrency?: number | null;
-                /** @description How fast jobs are started; null: as fast as they come. */
+                /** @description Rate limit for starting jobs; null: no limit. */
                 readonly rate?: {
-                    /** @description Starts in any span of that length. */
+                    /** @description The maximum number of job starts in any interval of this length. */
                     readonly limit: number;
                     readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
                 } | null;
             } | null;
-            /** @description Limits of single concurrency keys, which go before `perKey`. Keys that are left out stay as they are; null removes a key's limits, or one of them. */
+            /** @description Limits for individual concurrency keys, which override `perKey`. Omitted keys stay unchanged; null removes all of a key's limits, or one of them. */
             readonly keys?: {
                 readonly [key: string]: {
                     readonly concurrency?: number | null;
-                    /** @description How fast jobs are started; null: as fast as they come. */
+                    /** @description Rate limit for starting jobs; null: no limit. */
                     readonly rate?: {
-                        /** @description Starts in any span of that length. */
+                        /** @description The maximum number of job starts in any interval of this length. */
                         readonly limit: number;
                         readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
                     } | null;
@@ -2342,18 +2342,18 @@ export interface components {
             };
         };
         readonly QueuePauseRequest: {
-            /** @description Only the queue of this name, and those whose names continue it after a dot. */
+            /** @description A namespace: the queue NAME and all queues NAME.*. */
             readonly namespace?: string;
         };
         readonly SchedulePage: {
             readonly schedules: readonly components["schemas"]["Schedule"][];
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
         };
         readonly ScheduleRequest: {
             readonly id?: components["schemas"]["ScheduleId"];
             /**
-             * @description How the rule is read; 1: as schedules were that were made before there were readings.
+             * @description The version of the rule semantics. Use 1 for the behaviour of schedules created before this field existed.
              * @default 2
              */
             readonly reading?: 1 | 2;
@@ -2363,7 +2363,7 @@ export interface components {
              */
             readonly cron?: string;
             /**
-             * @description Whose cron text it is: they differ in their fields and the numbers of weekdays.
+             * @description The syntax of the cron expression. Dialects differ in their fields and weekday numbers.
              * @default crontab
              * @enum {string}
              */
@@ -2376,25 +2376,25 @@ export interface components {
              */
             readonly rrule?: string;
             /**
-             * @description IANA name.
+             * @description IANA time zone name, such as Europe/Berlin.
              * @default UTC
              */
             readonly timezone?: string;
-            /** @description Nothing fires before. */
+            /** @description No runs before this time. */
             readonly startAt?: components["schemas"]["ZonedMoment"];
-            /** @description Nothing fires after. */
+            /** @description No runs after this time. */
             readonly endAt?: components["schemas"]["ZonedMoment"];
-            /** @description Fires in all. */
+            /** @description The total number of runs. */
             readonly count?: number;
-            /** @description By when each run must have succeeded: the first such local time after its own. */
+            /** @description A local time of day by which each run must succeed: its first occurrence after the run's scheduled time. */
             readonly succeedBy?: string;
-            /** @description So many runs that fail in a row pause it; resuming counts anew. */
+            /** @description Pause the schedule after this many consecutive failures. Resuming resets the count. */
             readonly pauseAfterFailures?: number;
-            /** @description So many runs that fail in a row raise `schedule.failing`; the next success resolves it. */
+            /** @description Raise `schedule.failing` after this many consecutive failures. The next success resolves it. */
             readonly alertAfterFailures?: number;
-            /** @description Each fire is late by up to this, at most a day; the same one always by the same. */
+            /** @description Delays each run by a random time up to this long, at most a day. A given run always gets the same delay. */
             readonly jitter?: number | string;
-            /** @description The part of each day in which it fires, both ends included; an `every` begins anew with it. */
+            /** @description The daily window in which the schedule runs, including both ends. An `every` interval restarts with each window. */
             readonly daily?: {
                 readonly from: string;
                 readonly to: string;
@@ -2410,10 +2410,10 @@ export interface components {
                  * @enum {string}
                  */
                 readonly policy?: "fire-once" | "skip" | "catch-up";
-                /** @description Older fires are never made up for. */
+                /** @description Missed runs older than this are ignored. */
                 readonly window?: number | string;
                 /**
-                 * @description Fires that a catch-up makes up for.
+                 * @description The maximum number of missed runs to catch up.
                  * @default 10
                  */
                 readonly max?: number;
@@ -2431,21 +2431,21 @@ export interface components {
                 readonly overlap?: "auto" | "first" | "last" | "both";
             };
             readonly exclude?: {
-                /** @description Local dates on which nothing fires, or single times, like 2027-12-25T09:00. */
+                /** @description Local dates to skip, or single times such as 2027-12-25T09:00. */
                 readonly dates?: readonly string[];
-                /** @description Names of calendars, on whose dates nothing fires. */
+                /** @description Names of calendars whose dates are skipped. */
                 readonly calendars?: readonly string[];
-                /** @description True: Saturdays and Sundays are excluded dates too. */
+                /** @description If true, Saturdays and Sundays are excluded too. */
                 readonly weekends?: boolean;
                 /**
-                 * @description Where times of excluded dates go: to the nearest day from Monday to Friday that is not excluded.
+                 * @description Moves runs on excluded dates to the next or previous weekday (Monday to Friday) that is not excluded.
                  * @enum {string}
                  */
                 readonly move?: "next-workday" | "previous-workday";
             };
-            /** @description What each fire makes; or a `flow`. */
+            /** @description The job to create on each run. Required unless `flow` is given. */
             readonly job?: components["schemas"]["JobTemplateRequest"];
-            /** @description What each fire makes instead of a job: as for `POST /flow`, without `id`. */
+            /** @description The flow to start on each run instead of a job, as for `POST /flow` but without `id`. */
             readonly flow?: {
                 readonly [key: string]: unknown;
             };
@@ -2458,41 +2458,41 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description The queue. If omitted: the queue of the API key, or `default`. */
+            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
             readonly queue?: string;
             /**
-             * @description 9 goes first.
+             * @description Priority; 9 runs first.
              * @default 0
              */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
-            /** @description The longest that an attempt may take. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
-            /** @description A job that has not begun by then is cancelled: a duration, counted from when it is due, or a time. One that has begun is retried as ever. */
+            /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description By when it is to have started, ended (however) and completed, after its time. What is missed is noted at once, and raised as an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
             readonly sla?: {
-                /** @description Alert when it has not started that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
-                /** @description Alert when it has not ended that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not finished this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly finishWithin?: number | string;
-                /** @description Alert when it has not completed that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
             };
             /**
-             * @description Whether a lost attempt is made again.
+             * @description Whether to run the job again if an attempt is lost in a crash.
              * @enum {string}
              */
             readonly delivery?: "at-least-once" | "at-most-once";
             /** @description A tag. */
             readonly tags?: readonly string[];
             readonly retention?: {
-                /** @description How long it is kept when it has completed. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly completed?: number | string;
-                /** @description How long it is kept when it has failed or was cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly failed?: number | string;
             };
-            /** @description One of a tenant, say: the queue's limits of each key hold for it. */
+            /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
             readonly id?: never;
             readonly runAt?: never;
@@ -2503,18 +2503,18 @@ export interface components {
             readonly throttle?: never;
         };
         readonly SchedulePause: {
-            /** @description Why, for people. */
+            /** @description A note that explains why. */
             readonly note?: string | null;
         };
         readonly ScheduleNext: {
             readonly next: readonly {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description The wall clock's time in the schedule's zone. */
+                /** @description The local time in the schedule's time zone. */
                 readonly local: string;
                 readonly fires: boolean;
                 /**
-                 * @description What is special about it.
+                 * @description Why this time was moved or skipped, if it was.
                  * @enum {string}
                  */
                 readonly note?: "dst-gap" | "dst-overlap" | "excluded" | "moved";
@@ -2524,11 +2524,11 @@ export interface components {
             readonly next: readonly {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description The wall clock's time in the schedule's zone. */
+                /** @description The local time in the schedule's time zone. */
                 readonly local: string;
                 readonly fires: boolean;
                 /**
-                 * @description What is special about it.
+                 * @description Why this time was moved or skipped, if it was.
                  * @enum {string}
                  */
                 readonly note?: "dst-gap" | "dst-overlap" | "excluded" | "moved";
@@ -2538,13 +2538,13 @@ export interface components {
              * @enum {string}
              */
             readonly change?: "created" | "changed" | "unchanged";
-            /** @description What may surprise whoever asked for it so. */
+            /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
         readonly SchedulePreviewRequest: {
             readonly id?: components["schemas"]["ScheduleId"];
             /**
-             * @description How the rule is read; 1: as schedules were that were made before there were readings.
+             * @description The version of the rule semantics. Use 1 for the behaviour of schedules created before this field existed.
              * @default 2
              */
             readonly reading?: 1 | 2;
@@ -2554,7 +2554,7 @@ export interface components {
              */
             readonly cron?: string;
             /**
-             * @description Whose cron text it is: they differ in their fields and the numbers of weekdays.
+             * @description The syntax of the cron expression. Dialects differ in their fields and weekday numbers.
              * @default crontab
              * @enum {string}
              */
@@ -2567,25 +2567,25 @@ export interface components {
              */
             readonly rrule?: string;
             /**
-             * @description IANA name.
+             * @description IANA time zone name, such as Europe/Berlin.
              * @default UTC
              */
             readonly timezone?: string;
-            /** @description Nothing fires before. */
+            /** @description No runs before this time. */
             readonly startAt?: components["schemas"]["ZonedMoment"];
-            /** @description Nothing fires after. */
+            /** @description No runs after this time. */
             readonly endAt?: components["schemas"]["ZonedMoment"];
-            /** @description Fires in all. */
+            /** @description The total number of runs. */
             readonly count?: number;
-            /** @description By when each run must have succeeded: the first such local time after its own. */
+            /** @description A local time of day by which each run must succeed: its first occurrence after the run's scheduled time. */
             readonly succeedBy?: string;
-            /** @description So many runs that fail in a row pause it; resuming counts anew. */
+            /** @description Pause the schedule after this many consecutive failures. Resuming resets the count. */
             readonly pauseAfterFailures?: number;
-            /** @description So many runs that fail in a row raise `schedule.failing`; the next success resolves it. */
+            /** @description Raise `schedule.failing` after this many consecutive failures. The next success resolves it. */
             readonly alertAfterFailures?: number;
-            /** @description Each fire is late by up to this, at most a day; the same one always by the same. */
+            /** @description Delays each run by a random time up to this long, at most a day. A given run always gets the same delay. */
             readonly jitter?: number | string;
-            /** @description The part of each day in which it fires, both ends included; an `every` begins anew with it. */
+            /** @description The daily window in which the schedule runs, including both ends. An `every` interval restarts with each window. */
             readonly daily?: {
                 readonly from: string;
                 readonly to: string;
@@ -2601,10 +2601,10 @@ export interface components {
                  * @enum {string}
                  */
                 readonly policy?: "fire-once" | "skip" | "catch-up";
-                /** @description Older fires are never made up for. */
+                /** @description Missed runs older than this are ignored. */
                 readonly window?: number | string;
                 /**
-                 * @description Fires that a catch-up makes up for.
+                 * @description The maximum number of missed runs to catch up.
                  * @default 10
                  */
                 readonly max?: number;
@@ -2622,20 +2622,20 @@ export interface components {
                 readonly overlap?: "auto" | "first" | "last" | "both";
             };
             readonly exclude?: {
-                /** @description Local dates on which nothing fires, or single times, like 2027-12-25T09:00. */
+                /** @description Local dates to skip, or single times such as 2027-12-25T09:00. */
                 readonly dates?: readonly string[];
-                /** @description Names of calendars, on whose dates nothing fires. */
+                /** @description Names of calendars whose dates are skipped. */
                 readonly calendars?: readonly string[];
-                /** @description True: Saturdays and Sundays are excluded dates too. */
+                /** @description If true, Saturdays and Sundays are excluded too. */
                 readonly weekends?: boolean;
                 /**
-                 * @description Where times of excluded dates go: to the nearest day from Monday to Friday that is not excluded.
+                 * @description Moves runs on excluded dates to the next or previous weekday (Monday to Friday) that is not excluded.
                  * @enum {string}
                  */
                 readonly move?: "next-workday" | "previous-workday";
             };
             readonly job?: components["schemas"]["JobTemplateRequest"];
-            /** @description What each fire makes instead of a job: as for `POST /flow`, without `id`. */
+            /** @description The flow to start on each run instead of a job, as for `POST /flow` but without `id`. */
             readonly flow?: {
                 readonly [key: string]: unknown;
             };
@@ -2650,9 +2650,9 @@ export interface components {
                 /** @enum {string} */
                 readonly decision: "fired" | "skipped-overlap" | "misfired" | "dst-gap" | "excluded" | "paused" | "backfilled" | "triggered" | "over-quota" | "dst-overlap" | "auto-paused";
                 readonly jobId: components["schemas"]["JobId"] | null;
-                /** @description Of a schedule that makes flows. */
+                /** @description Set if the schedule starts flows. */
                 readonly flowId?: string;
-                /** @description Who decided. */
+                /** @description The node that made the decision. */
                 readonly node: string;
                 /**
                  * Format: date-time
@@ -2660,24 +2660,24 @@ export interface components {
                  */
                 readonly at: string;
             }[];
-            /** @description Ask with after= this for more; null: no more. */
+            /** @description Pass as `after` to get the next page; null on the last page. */
             readonly cursor: string | null;
         };
         readonly ScheduleTriggered: {
             readonly jobId: components["schemas"]["JobId"] | null;
-            /** @description Of a schedule that makes flows. */
+            /** @description Set if the schedule starts flows. */
             readonly flowId?: string;
         };
         readonly ScheduleBackfilled: {
-            /** @description Of a schedule that makes flows: their ids. */
+            /** @description The flow ids, if the schedule starts flows. */
             readonly jobIds: readonly components["schemas"]["JobId"][];
-            /** @description Too many for one request: repeat it from here on. Null: it is done. */
+            /** @description If the range was too large for one request, repeat it from this time. Null when complete. */
             readonly next: string | null;
         };
         readonly ScheduleBackfill: {
-            /** @description The first nominal time, included. */
+            /** @description The first scheduled time, inclusive. */
             readonly from: components["schemas"]["Instant"];
-            /** @description The last one, included. */
+            /** @description The last scheduled time, inclusive. */
             readonly to: components["schemas"]["Instant"];
         };
         readonly Calendars: {
@@ -2696,7 +2696,7 @@ export interface components {
         };
         readonly CalendarRequest: {
             /**
-             * @description Local dates on which nothing fires.
+             * @description Local dates on which schedules do not run.
              * @example [
              *       "2027-12-25"
              *     ]
@@ -2709,7 +2709,7 @@ export interface components {
             /** Format: date-time */
             readonly createdAt: string;
             readonly endedAt: string | null;
-            /** @description 1, and one more with every retry. */
+            /** @description Starts at 1 and increases with every retry. */
             readonly run: number;
             readonly counts: {
                 readonly total: number;
@@ -2723,29 +2723,29 @@ export interface components {
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
             readonly callbackJobId: components["schemas"]["JobId"] | null;
-            /** @description The schedule that started it. */
+            /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
             /**
              * Format: date-time
-             * @description The time of that fire.
+             * @description The scheduled time of that run.
              */
             readonly scheduledFor?: string;
             /**
              * Format: date-time
-             * @description When it must have completed.
+             * @description The deadline for the flow to complete.
              */
             readonly succeedBy?: string;
-            /** @description Whether it has missed `succeedBy`. */
+            /** @description Whether the flow has missed `succeedBy`. */
             readonly late?: boolean;
-            /** @description One more with every change. */
+            /** @description Increases with every change. */
             readonly version: number;
             readonly jobs: readonly {
                 readonly key: string;
                 readonly name: string;
                 readonly state: components["schemas"]["FlowNodeState"];
-                /** @description Null: there is no job of it. */
+                /** @description Null if no job has been created for it. */
                 readonly jobId: components["schemas"]["JobId"] | null;
-                /** @description Why its job could not be made: another job has its id. */
+                /** @description Why the job could not be created: another job has its id. */
                 readonly error?: {
                     readonly name: string;
                     readonly message: string;
@@ -2756,10 +2756,10 @@ export interface components {
                     readonly onFailure: "fail" | "ignore" | "compensate";
                 }[];
             }[];
-            /** @description What may surprise whoever asked for it so. */
+            /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
-        /** @description must be 1 to 99 of A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
+        /** @description must be 1 to 99 characters from A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
         readonly FlowId: string;
         /** @enum {string} */
         readonly FlowStateName: "running" | "cancelling" | "completed" | "failed" | "cancelled";
@@ -2769,18 +2769,18 @@ export interface components {
             readonly id?: components["schemas"]["FlowId"];
             readonly jobs: readonly components["schemas"]["FlowNodeRequest"][];
             /**
-             * @description For edges that say nothing, and for jobs without children.
+             * @description The default for dependencies without their own policy, and for jobs without children.
              * @default fail
              */
             readonly onFailure?: components["schemas"]["FlowPolicy"];
-            /** @description A job that is made when all others are over. Its payload, an object, gets the member `flow`: how it went. An `http` job sends that as its body, unless it has one. */
+            /** @description A job that is created when all others have finished. Its payload must be an object, and receives the flow's outcome as `flow`. An `http` job sends the outcome as its body, unless it already has one. */
             readonly callback?: components["schemas"]["FlowJobRequest"];
         };
         readonly FlowNodeRequest: {
-            /** @description Unique in the flow; the job's name, unless given. The job's id is <flow>/<key>. */
+            /** @description Unique in the flow; defaults to the job's name. The job's id is <flow>/<key>. */
             readonly key?: string;
             readonly job: components["schemas"]["FlowJobRequest"];
-            /** @description Jobs that must be over before this one is made. */
+            /** @description Jobs that must finish before this one is created. */
             readonly dependsOn?: readonly components["schemas"]["FlowParent"][];
         };
         readonly FlowJobRequest: {
@@ -2791,41 +2791,41 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description The queue. If omitted: the queue of the API key, or `default`. */
+            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
             readonly queue?: string;
             /**
-             * @description 9 goes first.
+             * @description Priority; 9 runs first.
              * @default 0
              */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
-            /** @description The longest that an attempt may take. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
-            /** @description A job that has not begun by then is cancelled: a duration, counted from when it is due, or a time. One that has begun is retried as ever. */
+            /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description By when it is to have started, ended (however) and completed, after its time. What is missed is noted at once, and raised as an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
             readonly sla?: {
-                /** @description Alert when it has not started that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
-                /** @description Alert when it has not ended that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not finished this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly finishWithin?: number | string;
-                /** @description Alert when it has not completed that long after its time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
             };
             /**
-             * @description Whether a lost attempt is made again.
+             * @description Whether to run the job again if an attempt is lost in a crash.
              * @enum {string}
              */
             readonly delivery?: "at-least-once" | "at-most-once";
             /** @description A tag. */
             readonly tags?: readonly string[];
             readonly retention?: {
-                /** @description How long it is kept when it has completed. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly completed?: number | string;
-                /** @description How long it is kept when it has failed or was cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly failed?: number | string;
             };
-            /** @description One of a tenant, say: the queue's limits of each key hold for it. */
+            /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
             readonly runAt?: components["schemas"]["Instant"];
             /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
@@ -2838,13 +2838,13 @@ export interface components {
             readonly onFailure?: components["schemas"]["FlowPolicy"];
         };
         /**
-         * @description What a child does when its parent does not complete. `fail`: it is skipped, and the flow fails; `ignore`: it runs all the same; `compensate`: it runs only then.
+         * @description What happens to a job when its parent does not complete. `fail`: it is skipped, and the flow fails; `ignore`: it runs anyway; `compensate`: it runs only in that case.
          * @enum {string}
          */
         readonly FlowPolicy: "fail" | "ignore" | "compensate";
         readonly FlowPage: {
             readonly flows: readonly components["schemas"]["FlowSummary"][];
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
         };
         readonly FlowSummary: {
@@ -2853,7 +2853,7 @@ export interface components {
             /** Format: date-time */
             readonly createdAt: string;
             readonly endedAt: string | null;
-            /** @description 1, and one more with every retry. */
+            /** @description Starts at 1 and increases with every retry. */
             readonly run: number;
             readonly counts: {
                 readonly total: number;
@@ -2867,21 +2867,21 @@ export interface components {
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
             readonly callbackJobId: components["schemas"]["JobId"] | null;
-            /** @description The schedule that started it. */
+            /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
             /**
              * Format: date-time
-             * @description The time of that fire.
+             * @description The scheduled time of that run.
              */
             readonly scheduledFor?: string;
             /**
              * Format: date-time
-             * @description When it must have completed.
+             * @description The deadline for the flow to complete.
              */
             readonly succeedBy?: string;
-            /** @description Whether it has missed `succeedBy`. */
+            /** @description Whether the flow has missed `succeedBy`. */
             readonly late?: boolean;
-            /** @description One more with every change. */
+            /** @description Increases with every change. */
             readonly version: number;
         };
         readonly FailureGroups: {
@@ -2890,7 +2890,7 @@ export interface components {
             readonly unlisted: number;
         };
         readonly FailureGroup: {
-            /** @description For `failure` in a filter of jobs. */
+            /** @description Use it as `failure` in a job filter. */
             readonly id: string;
             readonly queue: string;
             readonly name: string;
@@ -2902,7 +2902,7 @@ export interface components {
             /** @description The job that failed at `lastAt`. */
             readonly jobId: components["schemas"]["JobId"];
             readonly error: components["schemas"]["ErrorReport"] | null;
-            /** @description Where the handler threw it: `file:line`. */
+            /** @description Where the handler threw the error, as `file:line`. */
             readonly location: string | null;
             readonly dismissed: boolean;
             readonly silence: {
@@ -2912,15 +2912,15 @@ export interface components {
             } | null;
         };
         readonly AlertSilence: {
-            /** @description 0: it is silent no longer. */
+            /** @description 0 ends the silence. */
             readonly for: number | string;
-            /** @description Why, for people. */
+            /** @description A note that explains why. */
             readonly note?: string | null;
         };
         readonly AlertRule: {
             readonly name: string;
             /**
-             * @description Those of the file can't be changed here.
+             * @description Entries from the configuration file can't be changed through the API.
              * @enum {string}
              */
             readonly source: "file" | "api";
@@ -3046,7 +3046,7 @@ export interface components {
             /** @enum {string} */
             readonly type: "slack" | "pagerduty" | "email" | "webhook" | "alertmanager";
             /**
-             * @description Those of the file can't be changed here.
+             * @description Entries from the configuration file can't be changed through the API.
              * @enum {string}
              */
             readonly source: "file" | "api";
@@ -3067,9 +3067,9 @@ export interface components {
         readonly AlertChannelRequest: {
             /** @enum {string} */
             readonly type: "slack" | "pagerduty" | "email" | "webhook" | "alertmanager";
-            /** @description Left out: as before. Several Alertmanagers have spaces between them. */
+            /** @description Omit to keep the current address. Separate several Alertmanager URLs with spaces. */
             readonly url?: string;
-            /** @description The routing key, password, signing secret or token. Left out: as before; null: none. */
+            /** @description The routing key, password, signing secret or token. Omit to keep the current one; null removes it. */
             readonly secret?: string | null;
             readonly from?: string;
             readonly to?: readonly string[];
@@ -3077,7 +3077,7 @@ export interface components {
         };
         readonly AlertPage: {
             readonly alerts: readonly components["schemas"]["Alert"][];
-            /** @description Null: this was the last page. */
+            /** @description Null on the last page. */
             readonly cursor: string | null;
         };
         readonly Alert: {
@@ -3092,13 +3092,13 @@ export interface components {
             readonly labels: {
                 readonly [key: string]: string;
             };
-            /** @description How often it was opened. */
+            /** @description How many times the incident was opened. */
             readonly episode: number;
             /** @description Events since it was opened. */
             readonly count: number;
-            /** @description How much is still wrong. */
+            /** @description The number of problems that are still unresolved. */
             readonly open: number;
-            /** @description The latest of that. */
+            /** @description The latest unresolved problems. */
             readonly subjects: readonly string[];
             readonly first: {
                 readonly subject: string;
@@ -3125,14 +3125,14 @@ export interface components {
                     readonly told: ("firing" | "resolved") | null;
                     /** Format: date-time */
                     readonly at: string;
-                    /** @description The job that is telling it. */
+                    /** @description The job that delivers the notification. */
                     readonly jobId: components["schemas"]["JobId"] | null;
                     /**
                      * @description The state of the latest notification.
                      * @enum {string}
                      */
                     readonly state: "sending" | "retrying" | "failed" | "delivered" | "silenced";
-                    /** @description Why it has not arrived. */
+                    /** @description The delivery error, if any. */
                     readonly error: string | null;
                 };
             };
@@ -3164,11 +3164,11 @@ export interface components {
             } | null;
         };
         readonly AlertTest: {
-            /** @description Its name in the configuration. */
+            /** @description The rule's name. */
             readonly channel: string;
         };
         readonly AlertClose: {
-            /** @description Why, for people. */
+            /** @description A note that explains why. */
             readonly note?: string | null;
         };
         readonly Webhooks: {
@@ -3184,17 +3184,17 @@ export interface components {
             readonly tags: readonly string[];
             readonly progress: boolean;
             readonly batch: number;
-            /** @description Where it is: `stored`, `env:NAME` or `file:NAME`. */
+            /** @description Where the secret is kept: `stored`, `env:NAME` or `file:NAME`. */
             readonly secret: string;
             /** @enum {string} */
             readonly status: "active" | "failing" | "paused";
             /** @description Why it is paused. */
             readonly why: string | null;
-            /** @description The number of the latest event that came for it. */
+            /** @description The sequence number of the webhook's latest event. */
             readonly sequence: number;
-            /** @description Events that the receiver has not taken. */
+            /** @description Events that have not been delivered yet. */
             readonly waiting: number;
-            /** @description Events that were given up: too many waited, or too long. */
+            /** @description Events that were dropped because the backlog was too large or too old. */
             readonly lost: number;
             /** Format: date-time */
             readonly createdAt: string;
@@ -3218,17 +3218,17 @@ export interface components {
             readonly tags: readonly string[];
             readonly progress: boolean;
             readonly batch: number;
-            /** @description Where it is: `stored`, `env:NAME` or `file:NAME`. */
+            /** @description Where the secret is kept: `stored`, `env:NAME` or `file:NAME`. */
             readonly secret: string;
             /** @enum {string} */
             readonly status: "active" | "failing" | "paused";
             /** @description Why it is paused. */
             readonly why: string | null;
-            /** @description The number of the latest event that came for it. */
+            /** @description The sequence number of the webhook's latest event. */
             readonly sequence: number;
-            /** @description Events that the receiver has not taken. */
+            /** @description Events that have not been delivered yet. */
             readonly waiting: number;
-            /** @description Events that were given up: too many waited, or too long. */
+            /** @description Events that were dropped because the backlog was too large or too old. */
             readonly lost: number;
             /** Format: date-time */
             readonly createdAt: string;
@@ -3240,86 +3240,86 @@ export interface components {
                 /** Format: date-time */
                 readonly at: string;
             } | null;
-            /** @description The secret that was made for it: shown now and never again. */
+            /** @description The generated signing secret. It is only returned once. */
             readonly signingSecret: string | null;
         };
         readonly WebhookRequest: {
             readonly id: components["schemas"]["WebhookName"];
-            /** @description An address that begins with https, or http on this machine. */
+            /** @description An https URL, or an http URL on this machine. */
             readonly url: string;
             /** @default null */
             readonly description?: string | null;
             /**
-             * @description States whose beginning is told. Empty: all.
+             * @description Send an event when a job enters one of these states. Empty means all.
              * @default []
              */
             readonly states?: readonly components["schemas"]["JobStateName"][];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly queues?: readonly string[];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly names?: readonly string[];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly tags?: readonly string[];
             /**
-             * @description Whether progress within an attempt is told too.
+             * @description Whether to also send progress events.
              * @default false
              */
             readonly progress?: boolean;
             /**
-             * @description Events of one request at most; above 1 they are a JSON array.
+             * @description The maximum number of events per request. Above 1, the body is a JSON array.
              * @default 1
              */
             readonly batch?: number;
-            /** @description It is never shown again. */
+            /** @description The signing secret. It is never returned. */
             readonly secret?: string;
             readonly secretEnv?: string;
             readonly secretFile?: string;
         };
         readonly WebhookSettings: {
-            /** @description An address that begins with https, or http on this machine. */
+            /** @description An https URL, or an http URL on this machine. */
             readonly url: string;
             /** @default null */
             readonly description?: string | null;
             /**
-             * @description States whose beginning is told. Empty: all.
+             * @description Send an event when a job enters one of these states. Empty means all.
              * @default []
              */
             readonly states?: readonly components["schemas"]["JobStateName"][];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly queues?: readonly string[];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly names?: readonly string[];
             /**
-             * @description Any of them; `*` stands for any text: `billing*` is `billings`, too. Empty: all.
+             * @description Matches any of these. `*` is a wildcard: `billing*` also matches `billings`. Empty matches all.
              * @default []
              */
             readonly tags?: readonly string[];
             /**
-             * @description Whether progress within an attempt is told too.
+             * @description Whether to also send progress events.
              * @default false
              */
             readonly progress?: boolean;
             /**
-             * @description Events of one request at most; above 1 they are a JSON array.
+             * @description The maximum number of events per request. Above 1, the body is a JSON array.
              * @default 1
              */
             readonly batch?: number;
-            /** @description It is never shown again. */
+            /** @description The signing secret. It is never returned. */
             readonly secret?: string;
             readonly secretEnv?: string;
             readonly secretFile?: string;
@@ -3338,27 +3338,27 @@ export interface components {
             readonly from: string;
             /** Format: date-time */
             readonly to: string;
-            /** @description From one point to the next, ms. */
+            /** @description The interval between points, in ms. */
             readonly step: number;
             readonly total: components["schemas"]["JobStats"];
-            /** @description Oldest first. The last step is under way. */
+            /** @description Oldest first. The last interval is still in progress. */
             readonly points: readonly components["schemas"]["HistoryPoint"][];
             /** @description With `by`: busiest first, 500 names at most. */
             readonly groups: readonly components["schemas"]["HistoryGroup"][];
         };
         readonly JobStats: {
             readonly completed: number;
-            /** @description Jobs that failed for good. */
+            /** @description Jobs that failed with no retries left. */
             readonly failed: number;
             readonly cancelled: number;
-            /** @description Attempts that failed or were lost, and are repeated. */
+            /** @description Attempts that failed or were lost, and are retried. */
             readonly retried: number;
-            /** @description From due to started; null: nothing started. */
+            /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
-            /** @description Of attempts that returned, threw or timed out. */
+            /** @description Run time of attempts that returned, threw or timed out. */
             readonly runTime: components["schemas"]["Durations"] | null;
         };
-        /** @description Of `count` attempts, in ms. Percentiles are estimates. */
+        /** @description Durations of `count` attempts, in ms. Percentiles are estimates. */
         readonly Durations: {
             readonly count: number;
             readonly mean: number;
@@ -3370,27 +3370,27 @@ export interface components {
         readonly HistoryPoint: {
             /**
              * Format: date-time
-             * @description When the step begins.
+             * @description The start of the interval.
              */
             readonly at: string;
             readonly completed: number;
-            /** @description Jobs that failed for good. */
+            /** @description Jobs that failed with no retries left. */
             readonly failed: number;
             readonly cancelled: number;
-            /** @description Attempts that failed or were lost, and are repeated. */
+            /** @description Attempts that failed or were lost, and are retried. */
             readonly retried: number;
-            /** @description From due to started; null: nothing started. */
+            /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
-            /** @description Of attempts that returned, threw or timed out. */
+            /** @description Run time of attempts that returned, threw or timed out. */
             readonly runTime: components["schemas"]["Durations"] | null;
         };
         readonly HistoryGroup: {
-            /** @description The handler or queue; null: all that there was no room for. */
+            /** @description The handler or queue; null for all others combined. */
             readonly key: string | null;
             readonly total: components["schemas"]["JobStats"];
-            /** @description For each of the points. */
+            /** @description One value per point. */
             readonly completed: readonly number[];
-            /** @description For each of the points. */
+            /** @description One value per point. */
             readonly failed: readonly number[];
         };
         readonly JobFileRead: {
@@ -3398,16 +3398,16 @@ export interface components {
                 readonly column: string;
                 readonly field: string;
                 readonly type: string;
-                /** @description What its first filled cell became. */
+                /** @description The value read from the column's first non-empty cell. */
                 readonly first?: unknown;
             }[];
-            /** @description The valid ones, as `POST /jobs` takes them. */
+            /** @description The valid jobs, in the format of `POST /jobs`. */
             readonly jobs: readonly {
                 readonly line: number;
                 readonly job: {
                     readonly [key: string]: unknown;
                 };
-                /** @description Unique in the file, and the same for the same job on another line: for its id. */
+                /** @description A key for building the job's id. It is unique in the file and does not depend on the line number. */
                 readonly digest: string;
             }[];
             readonly errors: readonly {
@@ -3415,23 +3415,23 @@ export interface components {
                 readonly why: string;
             }[];
             readonly warnings: readonly string[];
-            /** @description Of a workbook: its sheets that hold anything. */
+            /** @description The workbook's non-empty sheets. */
             readonly sheets?: readonly string[];
         };
         readonly JobFile: {
             /** @description The file's bytes, at most 4 MiB, in base64. */
             readonly content: string;
-            /** @description The handler of all rows. */
+            /** @description The handler for all rows. */
             readonly name?: string;
-            /** @description Of a workbook that has several tables. */
+            /** @description The sheet to read, if the workbook has several. */
             readonly sheet?: string;
-            /** @description Of times that have no zone. */
+            /** @description The time zone for times that have none. */
             readonly timezone?: string;
             /** @enum {string} */
             readonly decimal?: "." | ",";
-            /** @description Columns that are text whatever they hold. */
+            /** @description Columns to always treat as text. */
             readonly texts?: readonly string[];
-            /** @description The field that a column becomes, by its title; `-` leaves it out. */
+            /** @description Maps column titles to job fields; `-` skips a column. */
             readonly fields?: {
                 readonly [key: string]: string;
             };
@@ -3469,7 +3469,7 @@ export interface components {
                 readonly location?: readonly string[];
                 readonly description?: readonly string[];
             };
-            /** @description True: if the chosen events give no dates, return `problem` and the events instead of 400. */
+            /** @description If true and the selected events give no dates, return `problem` and the events instead of 400. */
             readonly preview?: boolean;
         };
         readonly Health: {
@@ -3490,18 +3490,18 @@ export interface components {
                 readonly isolation: "inline" | "worker";
                 readonly timeout: number | null;
                 readonly file: string | null;
-                /** @description What its file may mean otherwise than it was taken */
+                /** @description Warnings about settings in the handler's file that may be mistakes */
                 readonly warnings?: readonly string[];
             }[];
             readonly problems: readonly {
                 readonly file: string;
                 readonly problem: string;
-                /** @description The handler that the file gave before, and that goes on with the code that worked */
+                /** @description The handler from this file that keeps running its last working version */
                 readonly handler: string | null;
-                /** @description The handlers in the file, as far as they were found */
+                /** @description The handlers that were found in the file */
                 readonly names: readonly string[];
             }[];
-            /** @description Files that are still being read */
+            /** @description Files that are still loading */
             readonly loading: readonly string[];
         };
         readonly Cluster: {
@@ -3533,14 +3533,14 @@ export interface components {
             readonly keys: readonly components["schemas"]["Key"][];
             /**
              * Format: date-time
-             * @description Uses are known since then: a gateway started.
+             * @description Key usage has been tracked since this time, when a gateway started.
              */
             readonly usesSince: string;
         };
         readonly Key: {
             readonly name: components["schemas"]["KeyName"];
             /**
-             * @description `file`: the nodes' configuration holds it, and it is changed there.
+             * @description `file`: the key is defined in the configuration file and can only be changed there.
              * @enum {string}
              */
             readonly source: "api" | "file";
@@ -3556,14 +3556,14 @@ export interface components {
             readonly handlers: readonly string[] | null;
             readonly queue: string | null;
             readonly waitingMax: number | null;
-            /** @description As far as it is known: since `usesSince` of the list. */
+            /** @description When the key was last used. Only uses since the list's `usesSince` are known. */
             readonly lastUsedAt: string | null;
         };
         readonly KeyName: string;
         readonly KeyCreated: {
             readonly name: components["schemas"]["KeyName"];
             /**
-             * @description `file`: the nodes' configuration holds it, and it is changed there.
+             * @description `file`: the key is defined in the configuration file and can only be changed there.
              * @enum {string}
              */
             readonly source: "api" | "file";
@@ -3579,58 +3579,58 @@ export interface components {
             readonly handlers: readonly string[] | null;
             readonly queue: string | null;
             readonly waitingMax: number | null;
-            /** @description As far as it is known: since `usesSince` of the list. */
+            /** @description When the key was last used. Only uses since the list's `usesSince` are known. */
             readonly lastUsedAt: string | null;
-            /** @description The key itself: shown now and never again. */
+            /** @description The secret key. It is only returned once. */
             readonly key: string;
         };
         readonly KeyRequest: {
             readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
-            /** @description The queues of these names, and below them at a dot. null: all. */
+            /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
-            /** @description A span from now on, or a time. null: never. */
+            /** @description When the key expires: a duration from now, or a time. Null: never. */
             readonly expires?: string | null;
-            /** @description How often it may ask, over all nodes. null: no limit. */
+            /** @description Request rate limit across all nodes. Null: no limit. */
             readonly rate?: {
                 readonly requests: number;
                 /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 86400000 ms. */
                 readonly per?: number | string;
                 readonly burst?: number;
             } | null;
-            /** @description Write into the audit log what it reads, too. */
+            /** @description Also record the key's reads in the audit log. */
             readonly auditReads?: boolean;
-            /** @description Names of the only jobs that it may have run. null: any. */
+            /** @description Restricts the key to submitting these job names. Null: any name. */
             readonly handlers?: readonly string[] | null;
-            /** @description The queue of its jobs that name none. */
+            /** @description The default queue for jobs submitted with this key. */
             readonly queue?: string | null;
-            /** @description Most jobs that may wait in its queues when it submits one. */
+            /** @description Submissions are rejected once this many jobs are waiting in the key's queues. */
             readonly waitingMax?: number | null;
             readonly name: components["schemas"]["KeyName"];
         };
         readonly KeyChange: {
             readonly scopes?: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
-            /** @description The queues of these names, and below them at a dot. null: all. */
+            /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
-            /** @description A span from now on, or a time. null: never. */
+            /** @description When the key expires: a duration from now, or a time. Null: never. */
             readonly expires?: string | null;
-            /** @description How often it may ask, over all nodes. null: no limit. */
+            /** @description Request rate limit across all nodes. Null: no limit. */
             readonly rate?: {
                 readonly requests: number;
                 /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 86400000 ms. */
                 readonly per?: number | string;
                 readonly burst?: number;
             } | null;
-            /** @description Write into the audit log what it reads, too. */
+            /** @description Also record the key's reads in the audit log. */
             readonly auditReads?: boolean;
-            /** @description Names of the only jobs that it may have run. null: any. */
+            /** @description Restricts the key to submitting these job names. Null: any name. */
             readonly handlers?: readonly string[] | null;
-            /** @description The queue of its jobs that name none. */
+            /** @description The default queue for jobs submitted with this key. */
             readonly queue?: string | null;
-            /** @description Most jobs that may wait in its queues when it submits one. */
+            /** @description Submissions are rejected once this many jobs are waiting in the key's queues. */
             readonly waitingMax?: number | null;
         };
         readonly SignedOut: {
-            /** @description Where the browser ends its session at the identity provider, too. */
+            /** @description The URL that also ends the session at the identity provider. */
             readonly next: string | null;
         };
         /** @description The caller and its permissions. */
@@ -3638,7 +3638,7 @@ export interface components {
             readonly name: string;
             readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
             readonly namespaces: readonly string[] | null;
-            /** @description Who signed in; absent: it is a key or a token. */
+            /** @description The signed-in user. Absent for an API key or a token. */
             readonly person?: {
                 readonly name: string;
                 /** @description The user's id at the identity provider. */
@@ -3795,11 +3795,11 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
-                /** @description 1 to 255 visible characters; excludes an own id */
+                /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
-                /** @description return=minimal: the answer carries the job's id alone, for those who submit much */
+                /** @description return=minimal: respond with only the job's id, which is faster for high volumes */
                 readonly Prefer?: string;
-                /** @description W3C trace context; its trace id is kept with every job that is made */
+                /** @description W3C trace context; its trace id is stored with every job that the request creates */
                 readonly traceparent?: string;
             };
             readonly path?: never;
@@ -3829,7 +3829,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description Accepted, and durable; with `Deduplicated`, as an earlier job of its key */
+            /** @description Accepted and durable. With `Deduplicated`, it was merged into an earlier job with the same key */
             readonly 202: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -3838,7 +3838,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"] | components["schemas"]["AcceptedJob"];
                 };
             };
-            /** @description The id exists, or another job has the unique key: its `id` */
+            /** @description The id is in use, or another job has the unique key; `id` identifies that job */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -3917,7 +3917,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of each job */
+            /** @description The result for each job */
             readonly 202: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4025,7 +4025,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of them */
+            /** @description How many jobs matched and were changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4058,7 +4058,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of them */
+            /** @description How many jobs matched and were changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4091,7 +4091,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of them */
+            /** @description How many jobs matched and were changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4124,7 +4124,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of them */
+            /** @description How many jobs matched and were changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4157,7 +4157,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What became of them */
+            /** @description How many jobs matched and were changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4237,7 +4237,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description The job's state does not allow it */
+            /** @description Not allowed in the job's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4281,7 +4281,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description It runs, is over, or would have expired by then */
+            /** @description The job is running or finished, or would expire before its new start time */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4325,7 +4325,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description The job's state does not allow it */
+            /** @description Not allowed in the job's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4365,7 +4365,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description The job's state does not allow it */
+            /** @description Not allowed in the job's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4432,7 +4432,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The steps, in their order */
+            /** @description The steps, in order */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4472,7 +4472,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["PurgedJob"];
                 };
             };
-            /** @description It is not over: cancel it first */
+            /** @description The job has not finished: cancel it first */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4500,7 +4500,7 @@ export interface operations {
                 readonly state?: components["schemas"]["JobStateName"];
             };
             readonly header?: {
-                /** @description the id of the last event that was seen */
+                /** @description the id of the last event that the client received */
                 readonly "Last-Event-ID"?: string;
             };
             readonly path?: never;
@@ -4532,7 +4532,7 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
-                /** @description the id of the last event that was seen */
+                /** @description the id of the last event that the client received */
                 readonly "Last-Event-ID"?: string;
             };
             readonly path: {
@@ -4571,7 +4571,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All of them, by name */
+            /** @description All calendars, sorted by name */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4637,7 +4637,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The settings as they are now */
+            /** @description The updated settings */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4646,7 +4646,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Queue"];
                 };
             };
-            /** @description A node of an older version can't store limits of single keys */
+            /** @description A node with an older version can't store limits for individual keys */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4688,7 +4688,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["QueuePauses"];
                 };
             };
-            /** @description A node of an older version would ignore the pause */
+            /** @description A node with an older version would ignore the pause */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4730,7 +4730,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["QueuePauses"];
                 };
             };
-            /** @description A node of an older version would ignore the pause */
+            /** @description A node with an older version would ignore the pause */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4807,7 +4807,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description There is a schedule of this id */
+            /** @description A schedule with this id already exists */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4873,7 +4873,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It goes by the new spec */
+            /** @description The schedule was replaced */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4922,7 +4922,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description The schedule's state does not allow it */
+            /** @description Not allowed in the schedule's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4966,7 +4966,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description The schedule's state does not allow it */
+            /** @description Not allowed in the schedule's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5006,7 +5006,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description The schedule's state does not allow it */
+            /** @description Not allowed in the schedule's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5206,7 +5206,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All of them, by name */
+            /** @description All calendars, sorted by name */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5272,7 +5272,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The calendar as it is now */
+            /** @description The updated calendar */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5281,7 +5281,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Calendar"];
                 };
             };
-            /** @description A file of the node holds it, or there are too many */
+            /** @description The calendar is defined in a file on the node, or there are too many calendars */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5312,7 +5312,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The calendar as it was */
+            /** @description The deleted calendar */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5321,7 +5321,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Calendar"];
                 };
             };
-            /** @description A file of the node holds it */
+            /** @description The calendar is defined in a file on the node */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5345,9 +5345,9 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
-                /** @description 1 to 255 visible characters; excludes an own id */
+                /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
-                /** @description W3C trace context; its trace id is kept with every job that is made */
+                /** @description W3C trace context; its trace id is stored with every job that the request creates */
                 readonly traceparent?: string;
             };
             readonly path?: never;
@@ -5377,7 +5377,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Flow"];
                 };
             };
-            /** @description There is a flow of this id */
+            /** @description A flow with this id already exists */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5386,7 +5386,7 @@ export interface operations {
                     readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description A ring, an unknown or double key, or too many jobs */
+            /** @description A dependency cycle, an unknown or duplicate key, or too many jobs */
             readonly 422: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5490,7 +5490,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Flow"];
                 };
             };
-            /** @description Open jobs are being stopped */
+            /** @description Unfinished jobs are being cancelled */
             readonly 202: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5499,7 +5499,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Flow"];
                 };
             };
-            /** @description The flow's state does not allow it */
+            /** @description Not allowed in the flow's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5539,7 +5539,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Flow"];
                 };
             };
-            /** @description The flow's state does not allow it */
+            /** @description Not allowed in the flow's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5735,7 +5735,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is deleted */
+            /** @description Deleted */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5834,7 +5834,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is deleted */
+            /** @description Deleted */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5931,7 +5931,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What came of it */
+            /** @description The delivery result */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -5997,7 +5997,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The incident as it is now */
+            /** @description The updated incident */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6032,7 +6032,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The incident as it is now */
+            /** @description The updated incident */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6061,7 +6061,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All of them, by name */
+            /** @description All calendars, sorted by name */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6103,7 +6103,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["WebhookCreated"];
                 };
             };
-            /** @description There is one of this name, or there are too many */
+            /** @description A key with this name exists, or there are too many keys */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6134,7 +6134,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The webhook as it is now */
+            /** @description The updated webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6169,7 +6169,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The webhook as it is now */
+            /** @description The updated webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6200,7 +6200,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description As it was */
+            /** @description The revoked key */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6231,7 +6231,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The webhook as it is now */
+            /** @description The updated webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6262,7 +6262,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The webhook as it is now */
+            /** @description The updated webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6297,7 +6297,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The webhook as it is now */
+            /** @description The updated webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6328,7 +6328,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description What came */
+            /** @description The delivery result */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6362,7 +6362,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Of all nodes together */
+            /** @description Totals for the whole cluster */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6395,7 +6395,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What it holds */
+            /** @description The jobs and errors found in the file */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6428,7 +6428,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Its dates */
+            /** @description The dates found in the file */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6457,7 +6457,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is */
+            /** @description The process is alive */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6486,7 +6486,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It can */
+            /** @description The node is ready */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6495,7 +6495,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Readiness"];
                 };
             };
-            /** @description It cannot; `reasons` says why */
+            /** @description The node is not ready; `reasons` says why */
             readonly 503: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6524,7 +6524,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Prometheus' text format */
+            /** @description Metrics in Prometheus text format */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6553,7 +6553,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Those of the node that answers */
+            /** @description The handlers of the node that received the request */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6582,7 +6582,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description What is in use now; `loading` comes later */
+            /** @description The handlers now in use; files in `loading` are not ready yet */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6611,7 +6611,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description As this node sees it */
+            /** @description The cluster as this node sees it */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6680,7 +6680,7 @@ export interface operations {
                     readonly "application/vnd.sqlite3": string;
                 };
             };
-            /** @description The store is Redis, or another backup is under way */
+            /** @description The store is Redis, or another backup is in progress */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6718,7 +6718,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description The record can be read, and was left alone */
+            /** @description The record is readable, so it was not deleted */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6747,7 +6747,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All that hold, by name */
+            /** @description All valid keys, sorted by name */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6780,7 +6780,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What it may do, and the key, this once */
+            /** @description The key's permissions and its secret, which is only returned once */
             readonly 201: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6789,7 +6789,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["KeyCreated"];
                 };
             };
-            /** @description There is one of this name, or there are too many */
+            /** @description A key with this name exists, or there are too many keys */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6824,7 +6824,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description As it is now */
+            /** @description The updated key */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6833,7 +6833,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Key"];
                 };
             };
-            /** @description The nodes' configuration holds it */
+            /** @description The key is defined in the configuration file */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6864,7 +6864,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description As it was */
+            /** @description The revoked key */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6873,7 +6873,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Key"];
                 };
             };
-            /** @description The nodes' configuration holds it */
+            /** @description The key is defined in the configuration file */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6905,14 +6905,14 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description To the identity provider */
+            /** @description Redirect to the identity provider */
             readonly 302: {
                 headers: {
                     readonly [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description Not let in: why, and what to do */
+            /** @description Access denied, with the reason and what to do */
             readonly 403: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6921,7 +6921,7 @@ export interface operations {
                     readonly "text/html": string;
                 };
             };
-            /** @description The identity provider cannot be asked now */
+            /** @description The identity provider is unavailable */
             readonly 503: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6950,14 +6950,14 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description To the dashboard, with a session */
+            /** @description Redirect to the dashboard, with a session cookie */
             readonly 302: {
                 headers: {
                     readonly [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description This browser began no such sign-in */
+            /** @description The sign-in was not started in this browser */
             readonly 400: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6966,7 +6966,7 @@ export interface operations {
                     readonly "text/html": string;
                 };
             };
-            /** @description Not let in: why, and what to do */
+            /** @description Access denied, with the reason and what to do */
             readonly 403: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6975,7 +6975,7 @@ export interface operations {
                     readonly "text/html": string;
                 };
             };
-            /** @description The identity provider cannot be asked now */
+            /** @description The identity provider is unavailable */
             readonly 503: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7004,7 +7004,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is over */
+            /** @description Signed out */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7033,7 +7033,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The key, or who signed in */
+            /** @description The API key or the signed-in user */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7066,7 +7066,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The data, and what went wrong beside it */
+            /** @description The data and any errors */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7075,7 +7075,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["GraphqlResult"];
                 };
             };
-            /** @description No document, or one that asks for too much */
+            /** @description The document is missing or too complex */
             readonly 400: {
                 headers: {
                     readonly [name: string]: unknown;
