@@ -69,7 +69,9 @@ function filesOf(path: string, world: World): readonly string[] {
   const json = possible.filter(({ path, isLink }) => !isLink && path.endsWith(".json"));
   const taken = json.length === 0 ? possible : json;
   for (const other of possible.filter((file) => !taken.includes(file))) {
-    world.complain(`${other.path} is left out: ${path} stands for its .json files; name it too`);
+    world.complain(
+      `${other.path} was skipped: ${path} selects only its .json files; pass this file explicitly`,
+    );
   }
   return taken.map((file) => file.path);
 }
@@ -85,7 +87,7 @@ async function readSchedules(path: string, world: World): Promise<readonly FileS
 function refuseTwins(specs: readonly FileSchedule[]): void {
   const ids = specs.map(({ id }) => id);
   const twin = ids.find((id, at) => ids.indexOf(id) !== at);
-  if (twin !== undefined) throw new Error(`${twin} is in the files twice`);
+  if (twin !== undefined) throw new Error(`${twin} is defined twice in the files`);
 }
 
 async function put(

@@ -38,7 +38,7 @@ Deno.test("apply makes the schedules of files and folders so, as often as one li
 Deno.test("apply --dry-run makes nothing", async () => {
   const under = setup();
   const { code, outcomes } = await applied(under, { "a.json": NIGHTLY }, "a.json", "--dry-run");
-  assert.deepEqual([code, outcomes], [0, ["nightly would be applied"]]);
+  assert.deepEqual([code, outcomes], [0, ["nightly would be put"]]);
   assert.deepEqual((await under.ask("GET /schedule/nightly")).status, 404);
 });
 
@@ -48,12 +48,12 @@ Deno.test("apply --dry-run says of what is there already that nothing changes, a
   under.clock.advance(1_234_567);
   const files = { "a.json": [NIGHTLY, HOURLY, { ...NIGHTLY, id: "new" }] };
   const { outcomes, times } = await applied(under, files, "a.json", "--dry-run");
-  assert.deepEqual(outcomes, ["nightly unchanged", "hourly unchanged", "new would be applied"]);
+  assert.deepEqual(outcomes, ["nightly unchanged", "hourly unchanged", "new would be put"]);
   const { nextAt } = (await under.ask("GET /schedule/hourly")).json;
   assert.equal(times[1], nextAt);
   const changed = { "a.json": { ...NIGHTLY, job: { name: "mail", payload: 1 } } };
   const second = await applied(under, changed, "a.json", "--dry-run");
-  assert.deepEqual(second.outcomes, ["nightly would be applied"]);
+  assert.deepEqual(second.outcomes, ["nightly would be put"]);
 });
 
 Deno.test("apply goes on behind a schedule that is refused", async () => {

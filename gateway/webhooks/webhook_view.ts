@@ -71,7 +71,7 @@ export function webhookView(state: WebhookState): z.input<typeof webhookResponse
     lost,
     secret: placeOf(secret),
     status: paused !== null ? "paused" : failingSinceMs !== null ? "failing" : "active",
-    why: paused === null ? null : paused === "asked" ? "paused on request" : "the receiver failed",
+    why: paused === null ? null : paused === "asked" ? "it was asked for" : "the receiver failed",
     sequence: next - 1,
     waiting: next - cursor - ahead.length,
     createdAt: iso(state.createdAtMs),
