@@ -59,7 +59,7 @@ Deno.test("orrery dev runs the code saved last, and prints what happens", async 
 
     await save("handlers/shout.ts", handler('"!" "?"'));
     await tells(
-      /shout.ts {2}syntax error:\n  .*\n {2}shout keeps running its last working version/,
+      /shout.ts {2}syntax error: .*\n {2}shout keeps running its last working version/,
     );
     await save("handlers/shout.ts", handler('"?"'));
     // Also modules that a handler imports from elsewhere in the project.

@@ -27,7 +27,10 @@ Deno.test("missingHandlers() names the file that is to be mended, or the name th
     said("sendInvoice") ?? "",
     /"sendInvoice" is loaded on node a; did you mean "send-invoice"\?/,
   );
-  assert.match(said("report") ?? "", /no handler named "report" is loaded on node a; the job runs once/);
+  assert.match(
+    said("report") ?? "",
+    /no handler named "report" is loaded on node a; the job runs once/,
+  );
   assert.match(said("echo") ?? "", /node a has it, but does not run jobs/);
   const loading = missingHandlerExplainer("a", () => ({ ...STATUS, loading: ["slow.ts"] }));
   assert.match(loading("report") ?? "", /still being loaded: slow\.ts/);

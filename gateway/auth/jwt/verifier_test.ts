@@ -70,7 +70,11 @@ Deno.test("JwtVerifier believes nothing else", async () => {
       await stranger.sign(CLAIMS, "ES256", { jwk: publicKey }),
       /signature/,
     ],
-    ["an unknown key", await issuer.sign(CLAIMS, "ES256", { kid: "other" }), /signing key is unknown/],
+    [
+      "an unknown key",
+      await issuer.sign(CLAIMS, "ES256", { kid: "other" }),
+      /signing key is unknown/,
+    ],
     [
       "a key of another algorithm",
       await issuer.sign(CLAIMS, "ES256", { kid: "k-RS256" }),

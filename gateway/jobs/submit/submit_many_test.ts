@@ -104,7 +104,10 @@ Deno.test("POST /jobs ends a stream that falls silent, and keeps what it accepte
   await reader.until('"id":"job-1"');
   await flushPromises();
   clock.advance(1_000);
-  assert.match(await reader.toEnd(), /"accepted":1,"rejected":0,"incomplete":"timed out waiting for the request body/);
+  assert.match(
+    await reader.toEnd(),
+    /"accepted":1,"rejected":0,"incomplete":"timed out waiting for the request body/,
+  );
   assert.equal(jobs.records.size, 1);
 });
 
