@@ -68,8 +68,11 @@ Deno.test("apply sends nothing when a file is wrong", async () => {
     [{ "a.json": "{" }, /^a\.json: is not JSON/],
     [{ "a.json": "" }, /^a\.json: is not JSON/],
     [{ "a.json": [NIGHTLY, nameless] }, /^a\.json: schedule 2 has no id/],
-    [{ "a.json": [NIGHTLY, NIGHTLY] }, /^nightly is in the files twice/],
-    [{ "a.json": "# m h dom\n17 *\t* * *\tcd / && run" }, /^a\.json: is a crontab: orrery import/],
+    [{ "a.json": [NIGHTLY, NIGHTLY] }, /^nightly is defined twice in the files/],
+    [
+      { "a.json": "# m h dom\n17 *\t* * *\tcd / && run" },
+      /^a\.json: is a crontab: use orrery import/,
+    ],
     [{ "a.json": "MAILTO=ops\n@daily renew" }, /is a crontab/],
     [{}, /no such file/],
   ];
@@ -111,8 +114,8 @@ Deno.test("a folder with JSON files stands for these alone, and it is told what 
   const { code, outcomes, complaints } = await applied(setup(), files, "s/");
   assert.deepEqual([code, outcomes], [0, ["nightly created"]]);
   assert.deepEqual(complaints.map((line) => line.split(":")[0]), [
-    "s/a.yaml is left out",
-    "s/compose.yml is left out",
+    "s/a.yaml was skipped",
+    "s/compose.yml was skipped",
   ]);
 });
 

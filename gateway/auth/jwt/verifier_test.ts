@@ -70,16 +70,20 @@ Deno.test("JwtVerifier believes nothing else", async () => {
       await stranger.sign(CLAIMS, "ES256", { jwk: publicKey }),
       /signature/,
     ],
-    ["an unknown key", await issuer.sign(CLAIMS, "ES256", { kid: "other" }), /not known/],
+    [
+      "an unknown key",
+      await issuer.sign(CLAIMS, "ES256", { kid: "other" }),
+      /signing key is unknown/,
+    ],
     [
       "a key of another algorithm",
       await issuer.sign(CLAIMS, "ES256", { kid: "k-RS256" }),
-      /not known/,
+      /signing key is unknown/,
     ],
     [
       "the algorithm of another key",
       await issuer.sign(CLAIMS, "ES256", { alg: "RS256" }),
-      /not known/,
+      /signing key is unknown/,
     ],
     ["an expired one", await issuer.sign({ ...CLAIMS, exp: NOW_MS / 1_000 - 60 }), /expired/],
   ];
@@ -112,7 +116,7 @@ Deno.test("JwtVerifier takes a token without a key id only where there is no dou
     const sets = await Promise.all([issuer, stranger].map((one) => one.keySet(["ES256"])));
     return JSON.stringify({ keys: sets.flatMap((set) => JSON.parse(set).keys) });
   };
-  assert.match(name(await setup(both).verifier.verify(token)), /which key/);
+  assert.match(name(await setup(both).verifier.verify(token)), /has no key/);
 });
 
 Deno.test("JwtVerifier remembers what was proved, until it expires (auth.J2)", async () => {
@@ -148,7 +152,7 @@ Deno.test("JwtVerifier says later, not no, while there are no keys to prove with
   const found = await verifier.verify(token);
   assert.ok(found instanceof Problem);
   assert.deepEqual([found.status, found.title], [503, "Tokens cannot be checked now"]);
-  assert.match(found.detail, /key set .*connection refused/);
+  assert.match(found.detail, /key set: .*connection refused/);
   assert.deepEqual(told.failures, ["connection refused"]);
   await verifier.verify(token);
   assert.equal(told.reads, 1, "not at every request (auth.Z1)");
@@ -182,7 +186,7 @@ Deno.test("KeySource keeps its keys while the issuer is away, for a day (auth.Z2
   assert.equal(name(await verifier.verify(other)), "jwt:alice");
   clock.advance(1);
   const late = await issuer.sign({ ...CLAIMS, exp: CLAIMS.exp + 200_002 });
-  assert.match(name(await verifier.verify(late)), /key set .*gone/);
+  assert.match(name(await verifier.verify(late)), /key set: .*gone/);
 });
 
 Deno.test("KeySource does without keys that the platform refuses", async () => {
@@ -204,10 +208,10 @@ Deno.test("KeySource does without keys that are for something else, and says whe
     const { verifier, told } = setup(() =>
       Promise.resolve(JSON.stringify({ keys: [{ ...key, ...other }] }))
     );
-    assert.equal(name(await verifier.verify(token)), "the token's key is not known");
+    assert.equal(name(await verifier.verify(token)), "the token's signing key is unknown");
     assert.deepEqual(
       told.failures,
-      ["it holds no key of RS256, ES256 or EdDSA"],
+      ["it contains no RS256, ES256 or EdDSA key"],
       JSON.stringify(other),
     );
   }
