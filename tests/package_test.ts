@@ -108,6 +108,10 @@ Deno.test({
         assert.match(await read.text(), /"payload":\{"to":"all"\}/);
         const swaggerUi = await fetch(`${url}/docs/swagger-ui-bundle.js`);
         assert.match(await swaggerUi.text(), /SwaggerUIBundle/);
+        const page = await (await fetch(url)).text();
+        const parser = await fetch(`${url}/${/dashboard\/\w+\/deps\.js/.exec(page)?.[0]}`);
+        assert.match(await parser.text(), /function createParser/);
+        assert.doesNotMatch(page, /assets\.js|api_types\.js/);
         await run(dir, orrery, "--url", url, "backup", "backup.db");
       });
       await test.step("its backup is shrunk, with the permissions that the program has", async () => {
