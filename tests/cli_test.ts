@@ -105,6 +105,20 @@ nodeSuite("the command line", {
     assert.match(await done(context, "schedule", "occurrences", "s1"), /backfilled/);
     await done(context, "schedule", "delete", "s1");
     await done(context, "calendar", "delete", "de");
+    const event = [
+      "BEGIN:VEVENT",
+      "DTSTART;VALUE=DATE:20271225",
+      "SUMMARY:Christmas",
+      "END:VEVENT",
+    ];
+    const file = context.workspace.path("holidays.ics");
+    await Deno.writeTextFile(file, ["BEGIN:VCALENDAR", ...event, "END:VCALENDAR"].join("\r\n"));
+    assert.match(await done(context, "calendar", "events", file), /Christmas/);
+  },
+
+  "refuses to delete a readable record as unreadable": async (context) => {
+    assert.equal((await cli(context, "delete-unreadable", "j1")).code, 1);
+    assert.match(await done(context, "get", "j1"), /completed/);
   },
 
   "applies schedules that are kept as files": async (context) => {

@@ -41,7 +41,7 @@ export const PLUMBING: ReadonlySet<string> = new Set([
 /** Characters of a stack that are read. */
 const STACK_READ_MAX = 4 * ERROR_CHARS_MAX;
 /** From the first frame that called a handler on, a stack is of no use. */
-const CALLERS = /\n {4}at [^\n]*\/actors\/executor\/(worker\/|inline\.ts|executor\.ts)[^]*$/;
+const CALLERS = /\n {4}at [^\n]*\/executor\/(worker\/|inline\.[jt]s|executor\.[jt]s)[^]*$/;
 
 type Details = Record<string, string | number | boolean>;
 

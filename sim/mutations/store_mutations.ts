@@ -142,10 +142,17 @@ export const WIRE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "commit-order-swapped",
-    breaks: "the writes of a group commit are applied last first",
+    breaks: "the writes of a group commit, and the lines of each, are applied last first",
     wire: (inner) =>
       replaced(inner, {
-        apply: async (batch) => (await inner.apply(batch.toReversed())).toReversed(),
+        apply: async (batch) => {
+          const writes = batch.map((write) =>
+            write.kind === "append" && write.stream === "log"
+              ? { ...write, lines: write.lines.toReversed() }
+              : write
+          );
+          return (await inner.apply(writes.toReversed())).toReversed();
+        },
       }),
   },
   {

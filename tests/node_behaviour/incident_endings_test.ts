@@ -6,7 +6,7 @@ import { draftOfIncident, INCIDENT_KIND } from "../../actors/alert/incident/code
 import { RECHECKS } from "../../actors/alert/incident/recheck_driver.ts";
 import { eventOf, ruleOf } from "../../actors/alert/testing/samples.ts";
 import { draftOfWebhook, newWebhook } from "../../actors/webhook/codec.ts";
-import type { WebhookSpec } from "../../actors/webhook/state.ts";
+import { webhookSpec } from "../../actors/webhook/testing/samples.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 type Node = ReturnType<typeof virtualNode>;
@@ -183,7 +183,7 @@ function failingNode() {
 
 Deno.test("a lasting incident stays open while its cause remains", async () => {
   const pausedWebhook: Act = async (node) => {
-    const spec = { name: "hook" } as WebhookSpec;
+    const spec = webhookSpec({ name: "hook" });
     const draft = draftOfWebhook({ ...newWebhook(spec, 0), paused: "failing" });
     await Promise.all([node.world.system.create(draft), node.pass("1s")]);
     await noticed({ kind: "webhook.paused", subject: "hook", lasts: true })(node);
