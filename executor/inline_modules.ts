@@ -5,7 +5,7 @@
  * that imports it; running attempts end with the old code. An unchanged module exists once, for all handlers that
  * import it: they may share a cache or a client in it. Changed CommonJS files are taken out of the cache of `require`.
  *
- * Not here: running them (inline.ts).
+ * Not here: running them (inline.ts), the same for compiled code (worker/compiled_modules.ts).
  * @module
  */
 import { builtinModule } from "../runtime/builtin_module_driver.ts";
@@ -101,16 +101,16 @@ function markStale({ open }: { readonly open: boolean }): void {
 }
 
 /** Imports the file at `url` and its imports, except those for which an instance with the same texts exists. */
-async function importAsRead(url: string, { texts, imports }: HandlerCode): Promise<unknown> {
+async function importAsRead(url: string, code: HandlerCode): Promise<unknown> {
+  const { texts, imports } = code;
   // Only packages that this module graph names are installed for it.
   const packages = imports.map((one) => `()=>import(${JSON.stringify(one)})`);
   await import(`data:text/javascript,${encodeURIComponent(`[${packages}]`)}`);
   // By its name it is only found where a user has installed it.
   await import(ORRERY_URL);
-  for (const [file, text] of Object.entries(texts)) {
-    latest.set(file, text);
-    importsLater ||= IMPORTS_LATER.test(text);
-  }
+  importsLater ||= Object.values(texts).some((text) => IMPORTS_LATER.test(text));
+  if (code.compiled) return await importCompiledInline(url, code);
+  for (const [file, text] of Object.entries(texts)) latest.set(file, text);
   const known = marked.size;
   hooks ??= hookInstances();
   try {
@@ -124,6 +124,19 @@ async function importAsRead(url: string, { texts, imports }: HandlerCode): Promi
       hooks.deregister();
       hooks = undefined;
     }
+  }
+}
+
+async function importCompiledInline(url: string, code: HandlerCode): Promise<unknown> {
+  const modules = await import("./worker/compiled_modules.ts");
+  try {
+    await modules.useCompiled(code);
+    return await modules.importFile([url]);
+  } catch (error) {
+    modules.forgetCompiled(code);
+    throw error;
+  } finally {
+    if (!importsLater) modules.unhookImports();
   }
 }
 

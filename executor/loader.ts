@@ -19,7 +19,7 @@ import {
   isSameCatalog,
   type ModuleHandler,
 } from "./catalog/catalog.ts";
-import { bringsPackages } from "./catalog/handler_code.ts";
+import { canRunInline } from "./catalog/handler_code.ts";
 import { describeInProjects } from "./project/project_files.ts";
 import { listHandlerFiles, packagesStamp, stampOf } from "./catalog/discovery.ts";
 import { type FolderState, HandlerFolder } from "./catalog/handler_folder.ts";
@@ -178,7 +178,7 @@ export class Loader {
     const refuse = ({ info: { file }, url }: ModuleHandler, error: unknown) =>
       refused.set(file, loadProblem(reportOf(error), { file, url }));
     const isInline = ({ info, code }: ModuleHandler) =>
-      info.isolation === "inline" && !bringsPackages(code);
+      info.isolation === "inline" && canRunInline(code);
     const inline = await importInline(
       handlers.filter(isInline),
       this.#inline,

@@ -26,6 +26,7 @@ const PART = "export const part: string = '';";
 const FILES: Readonly<Record<string, string>> = {
   // `npm init` declares every file as CommonJS by default.
   "npm/package.json": '{"type": "commonjs", "dependencies": {"greet": "1.0.0"}}',
+  "npm/tsconfig.json": '{"compilerOptions": {"paths": {"@/*": ["./src/*"]}}}',
   ...greet("npm/node_modules", "npm"),
   "npm/handlers/npm.ts": handler("npm"),
   "npm/handlers/_part.ts": PART,
@@ -60,6 +61,11 @@ const BROKEN: readonly (readonly [file: string, text: string, problem: string])[
     "lacking.ts",
     'import { x } from "./_nothere.ts"; export default { name: "lacking", run: () => x };',
     "it imports npm/handlers/_nothere.ts, which does not exist (npm/handlers/lacking.ts, line 1, column 19)",
+  ],
+  [
+    "misspelled.ts",
+    'import { part } from "./_part";\nimport { x } from "@/nothere"; export default { name: "x", run: () => x + part };',
+    "it imports @/nothere, which does not exist (npm/handlers/misspelled.ts, line 2, column 19)",
   ],
 ];
 const RESULTS: Readonly<Record<string, string>> = {

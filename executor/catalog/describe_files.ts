@@ -15,6 +15,7 @@ import { HostProcess } from "../pool/host_process.ts";
 import type { Project } from "../project/project.ts";
 import type { DescribeResult, HostEvent } from "../pool/protocol.ts";
 import type { HandlerFile } from "./discovery.ts";
+import type { HandlerCode } from "./handler_code.ts";
 import type { PermissionSet } from "./permissions.ts";
 
 /** The result of reading one file; `lost`: it ended its process. */
@@ -37,6 +38,8 @@ export interface DescribingOptions {
   readonly cap: PermissionSet | null;
   /** The project whose packages they import. */
   readonly project: Project;
+  /** Their modules, as far as they were compiled beforehand. */
+  readonly code: HandlerCode;
 }
 
 /** Files read in a process of their own at the same time, ~70 MB each. */
@@ -99,7 +102,7 @@ class DescribeRun {
     readonly suspects: readonly HandlerFile[];
     readonly why: string;
   }> {
-    const { clock, heapMiB, cap, project, signal } = this.#options;
+    const { clock, heapMiB, cap, project, code, signal } = this.#options;
     if (signal.aborted) {
       return Promise.resolve({ unread: files, suspects: files, why: "the node stops" });
     }
@@ -131,7 +134,7 @@ class DescribeRun {
         clock,
         project,
         listener: {
-          up: () => process.send({ kind: "describe", urls: [...unread.keys()], alone, cap }),
+          up: () => process.send({ kind: "describe", urls: [...unread.keys()], alone, cap, code }),
           reported: (batch) => batch.forEach(hear),
           down: ({ description: why }) => {
             timer.cancel();

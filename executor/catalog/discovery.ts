@@ -7,13 +7,13 @@
 
 /** Most handler files of one folder; beyond it the configured folder is probably the wrong one. */
 const FILES_MAX = 2_000;
-const HANDLER_FILE = /\.(ts|js|mjs)$/;
+const HANDLER_FILE = /\.([cm]?[jt]s|[jt]sx)$/;
 /** Files that change with the installed packages: those of npm, pnpm, yarn and Deno. */
 const PACKAGE_FILES = [
-  ...["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock"],
+  ...["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock", "tsconfig.json"],
   ...["deno.json", "deno.jsonc", "deno.lock", "node_modules", "node_modules/.package-lock.json"],
 ];
-const IGNORED_NAME = /^[_.]|_test\.(ts|js|mjs)$|\.d\.ts$|^node_modules$/;
+const IGNORED_NAME = /^[_.]|(_test|\.spec|\.e2e-spec|\.test)\.([cm]?[jt]s|[jt]sx)$|\.d\.[cm]?ts$|^node_modules$/;
 
 /** A handler file. */
 export interface HandlerFile {
@@ -27,7 +27,7 @@ export function rootOf({ file, url }: HandlerFile): string {
   return new URL("../".repeat(file.split("/").length - 1) || ".", url).href;
 }
 
-/** Tells whether a folder or file of this name is searched: not `_…`, `.…`, `*_test.*`, `*.d.ts`, `node_modules`. */
+/** Tells whether a folder or file of this name is searched: not `_…`, `.…`, tests, `*.d.ts`, `node_modules`. */
 export function isCandidate(name: string, isFile: boolean): boolean {
   return !IGNORED_NAME.test(name) && (!isFile || HANDLER_FILE.test(name));
 }

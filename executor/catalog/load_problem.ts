@@ -38,7 +38,8 @@ const NPM_INSTALL = "npm install ";
 const PLACE = /(?:\bat |\()(file:\/\/.+?):(\d+):(\d+)/;
 const PLACES = new RegExp(PLACE, "g");
 const EXECUTOR = decodedUrl(new URL("..", import.meta.url).href);
-const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, "g");
+/** Colours, and what is added to the URL of a compiled module. */
+const MARKS = new RegExp(`${String.fromCharCode(27)}\\[\\d+m|\\.mjs\\?\\d+(&\\w+)?`, "g");
 /** The line of code that Deno shows with an error, and its hints. */
 const ADDITIONS = /\n\s*(\||\d+ \||hint:|at |\d+: )[\s\S]*$/;
 /** A handler's name in a definition. */
@@ -81,7 +82,7 @@ export function loadProblem(
   file: HandlerFile,
   install: string = NPM_INSTALL,
 ): string {
-  const message = error.message.replaceAll(COLOURS, "");
+  const message = error.message.replaceAll(MARKS, "");
   const noise = [ADDITIONS, /^(?:Syntax|Type)Error: /, PLACE];
   const text = noise.reduce((left, part) => left.replace(part, ""), message).trim();
   const place = placeOf(error);
@@ -163,7 +164,7 @@ function missingPermission(kind: string, what: string | undefined): string {
 function placeOf({ message, stack = "" }: LoadError): Place | undefined {
   for (const text of [message, stack]) {
     for (
-      const [, file = "", line = "", column = ""] of text.replaceAll(COLOURS, "").matchAll(PLACES)
+      const [, file = "", line = "", column = ""] of text.replaceAll(MARKS, "").matchAll(PLACES)
     ) {
       if (!decodedUrl(file).startsWith(EXECUTOR)) return { file, line, column };
     }

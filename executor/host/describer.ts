@@ -12,13 +12,13 @@
  * may differ each time.
  * @module
  */
-import { NO_CODE } from "../catalog/handler_code.ts";
+import { type HandlerCode, NO_CODE } from "../catalog/handler_code.ts";
 import { declaredPermissions } from "../catalog/declared_permissions.ts";
 import { describe } from "../catalog/description.ts";
-import { grantsOf, intersect, type PermissionSet, profileKey } from "../catalog/permissions.ts";
+import { ALL_PERMISSIONS, grantsOf, intersect, type PermissionSet, profileKey } from "../catalog/permissions.ts";
 import type { HandlerPermissions } from "../../actors/executor/define.ts";
 import type { DescribeResult, HostCommand, HostEvent } from "../pool/protocol.ts";
-import type { DescribeMessage } from "../worker/describe.ts";
+import type { DescribeMessage, DescribeSettings } from "../worker/describe.ts";
 import { describeEntry } from "./entry.ts";
 import { MODULES } from "./host_environment.ts";
 import { afterOwn } from "../catalog/own_timer.ts";
@@ -52,10 +52,12 @@ const AMONG_OTHERS: DescribeTimeouts = { fetchMs: 2_000, topLevelMs: 2_000 };
 const ALONE: DescribeTimeouts = { fetchMs: 300_000, topLevelMs: 10_000 };
 /** Imports a module that is not one of the handlers' own files. */
 const PACKAGE_IMPORT = /\b(?:from|import)\s*\(?\s*["'](?![./]|node:|file:|orrery["'])/;
+/** Declares a handler that has all permissions. */
+const INLINE = /^(?:(?!\/\/|^\s*\/?\*).)*\bisolation["']?\s*:\s*["']inline["']/m;
 
 /** Describes the files at `urls`; `tell` gets the beginning and the result of each, and then `describe-ended`, once. */
 export async function describeAll(
-  { urls, alone, cap }: HostCommand & { readonly kind: "describe" },
+  { urls, alone, cap, code }: HostCommand & { readonly kind: "describe" },
   tell: (event: HostEvent) => void,
 ): Promise<void> {
   const grant = (declared: HandlerPermissions) => intersect(grantsOf(declared, Deno.cwd()), cap);
@@ -74,7 +76,7 @@ export async function describeAll(
           groups.push({ urls: [url], permissions: needed, packages });
         } else tell({ kind: "described", url, result });
       };
-      const end = await describeGroup(group, alone ? ALONE : AMONG_OTHERS, { tell, settle });
+      const end = await describeGroup(group, alone ? ALONE : AMONG_OTHERS, { code, tell, settle });
       if (end.kind === "done") continue;
       const { url: culprit, result } = end;
       const all = left.size === 1 || packages && result.kind === "late";
@@ -97,7 +99,8 @@ async function groupsOf(
   const files = await Promise.all(urls.map(async (url) => {
     const text = await Deno.readTextFile(new URL(url)).catch(() => "");
     const packages = PACKAGE_IMPORT.test(text);
-    return { url, permissions: grant(declaredPermissions(text)), packages };
+    const declared = INLINE.test(text) ? ALL_PERMISSIONS : declaredPermissions(text);
+    return { url, permissions: grant(declared), packages };
   }));
   const groups = Map.groupBy(
     files,
@@ -112,26 +115,30 @@ async function groupsOf(
 
 function declaredOf(result: DescribeResult): HandlerPermissions | undefined {
   const described = result.kind === "described" ? describe(result.raw) : undefined;
-  return described?.kind === "handler" ? described.description.permissions : undefined;
+  if (described?.kind !== "handler") return undefined;
+  const { isolation, permissions } = described.description;
+  return isolation === "inline" ? ALL_PERMISSIONS : permissions;
 }
 
 /** Runs the top levels of a group's files in one worker. */
 function describeGroup(
   { urls, permissions }: Group,
   patience: DescribeTimeouts,
-  { tell, settle }: {
+  { code, tell, settle }: {
+    readonly code: HandlerCode;
     readonly tell: (event: HostEvent) => void;
     readonly settle: (url: string, result: DescribeResult) => void;
   },
 ): Promise<GroupEnd> {
   return new Promise((resolve) => {
     const atMs = Date.now();
-    const settings = { ...MODULES, variables: variablesOf(permissions) };
-    const worker = new Worker(describeEntry(urls, settings), {
+    const worker = new Worker(describeEntry(urls, code), {
       type: "module",
       name: "describe",
       deno: { permissions: workerPermissions(permissions) },
     });
+    const settings: DescribeSettings = { ...MODULES, variables: variablesOf(permissions), code };
+    worker.postMessage(settings);
     let current: string | null = null;
     const end = (result?: DescribeResult) => {
       stop();

@@ -6,42 +6,44 @@
  * worker needs in separate `import()`s, so that a failure affects no other.
  * @module
  */
-import type { DescribeSettings } from "../worker/describe.ts";
+import type { HandlerCode } from "../catalog/handler_code.ts";
 import { ORRERY_URL } from "../worker/orrery_url.ts";
 import type { Profile } from "../pool/protocol.ts";
 
 /** The entry of a worker that runs the handlers of `profile`; their code comes with its first message. */
 export function handlerEntry({ modules, code }: Profile): string {
-  const files = modules.map(({ name, url }) => importOf(name, url));
-  return entry({
-    module: "../worker/boot.ts",
-    start: "boot",
-    given: `[${files}]`,
-    imports: [
-      ...Object.keys(code.texts),
-      ...code.imports,
-    ],
-  });
+  const uncompiled = Object.keys(code.texts).filter((url) => !code.compiled?.[url]);
+  const urls = modules.map(({ url }) => url);
+  return entry({ module: "../worker/boot.ts", start: "boot", urls, code, more: uncompiled });
 }
 
-/** The entry of a worker that describes the files at `urls`. */
-export function describeEntry(urls: readonly string[], settings: DescribeSettings): string {
-  const given = `[${urls.map((url) => importOf(url, url))}],${JSON.stringify(settings)}`;
-  return entry({ module: "../worker/describe.ts", start: "describeFiles", given, imports: [] });
+/** The entry of a worker that describes the files at `urls`; `code`, as far as they are compiled, comes with its first message. */
+export function describeEntry(urls: readonly string[], code: HandlerCode): string {
+  const reached = new Set(urls);
+  const needs = new Set<string>();
+  for (const url of reached) {
+    for (const target of Object.values(code.compiled?.[url]?.links ?? {})) reached.add(target);
+    for (const needed of code.compiled?.[url]?.needs ?? []) needs.add(needed);
+  }
+  const own = { ...code, imports: [...needs] };
+  return entry({ module: "../worker/describe.ts", start: "describeFiles", urls, code: own, more: [] });
 }
 
-function importOf(key: string, url: string): string {
-  return `[${JSON.stringify(key)},()=>import(${JSON.stringify(url)})]`;
-}
-
-function entry({ module, start, given, imports }: {
+/** `start` gets the URL of each file, and its import unless it is compiled. */
+function entry({ module, start, urls, code, more }: {
   readonly module: string;
   readonly start: string;
-  readonly given: string;
-  readonly imports: readonly string[];
+  readonly urls: readonly string[];
+  readonly code: HandlerCode;
+  readonly more: readonly string[];
 }): string {
-  const url = new URL(module, import.meta.url).href;
-  const needed = [ORRERY_URL, ...imports].map((one) => `()=>import(${JSON.stringify(one)})`);
-  const text = `import{${start}}from ${JSON.stringify(url)};${start}(${given});[${needed}];`;
+  const importOf = (url: string) => `()=>import(${JSON.stringify(url)})`;
+  const files = Array.from(
+    new Set(urls),
+    (url) => `[${JSON.stringify(url)},${code.compiled?.[url] ? "" : importOf(url)}]`,
+  );
+  const needed = [ORRERY_URL, ...more, ...code.imports].map(importOf);
+  const url = JSON.stringify(new URL(module, import.meta.url).href);
+  const text = `import{${start}}from ${url};${start}([${files}]);[${needed}];`;
   return `data:text/javascript,${encodeURIComponent(text)}`;
 }

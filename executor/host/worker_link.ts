@@ -75,7 +75,8 @@ export class WorkerLink {
       port: port2,
       memory: worker.table.buffer,
       lastLines: worker.lastLines.buffer,
-      texts: profile.code.texts,
+      handlers: profile.modules,
+      code: profile.code,
       modules: MODULES,
       variables: variablesOf(profile.permissions),
     };

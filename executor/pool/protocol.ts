@@ -113,6 +113,8 @@ export type HostCommand =
     readonly urls: readonly string[];
     readonly alone: boolean;
     readonly cap: PermissionSet | null;
+    /** Their modules, as far as they were compiled beforehand. */
+    readonly code: HandlerCode;
   }
   | { readonly kind: "ping" }
   /** Exit now. Deno exports the remaining spans when it exits, but not when it is killed. */

@@ -49,6 +49,11 @@ export async function projectOf(folder: string): Promise<Project> {
   return NO_PROJECT;
 }
 
+/** Tells whether `project` is configured for Deno. */
+export async function isDenoProject({ dir }: Project): Promise<boolean> {
+  return dir !== "" && (await exists(join(dir, "deno.json")) || await exists(join(dir, "deno.jsonc")));
+}
+
 async function exists(path: string): Promise<boolean> {
   try {
     await Deno.stat(path);

@@ -11,6 +11,8 @@ import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
+import type { Profile } from "../pool/protocol.ts";
+import { type FileImport, importFile, useCompiled } from "./compiled_modules.ts";
 import { softenEnvironment } from "./environment.ts";
 import { hostPort } from "./host_port.ts";
 import type { ModuleOptions } from "./module_hooks.ts";
@@ -28,19 +30,16 @@ export interface BootMessage {
   readonly port: MessagePort;
   readonly memory: SharedArrayBuffer;
   readonly lastLines: SharedArrayBuffer;
-  /** The text of the handlers' modules by URL. */
-  readonly texts: HandlerCode["texts"];
+  readonly handlers: Profile["modules"];
+  readonly code: HandlerCode;
   /** See {@link ModuleOptions}. */
   readonly modules: ModuleOptions;
   /** Names of the environment variables that handlers may read. */
   readonly variables: readonly string[];
 }
 
-/** A handler's name and the import of its file. */
-export type HandlerFile = readonly [name: string, load: () => Promise<unknown>];
-
 /** Serves the handlers of `files`. Posts one message, `up`, when it is ready. */
-export function boot(files: readonly HandlerFile[]): void {
+export function boot(files: readonly FileImport[]): void {
   const scope = globalThis as unknown as DedicatedScope;
   const post = scope.postMessage.bind(scope);
   scope.addEventListener("message", (event: MessageEvent<BootMessage>) => {
@@ -58,8 +57,8 @@ interface DedicatedScope {
   ): void;
 }
 
-async function start(message: BootMessage, files: readonly HandlerFile[]) {
-  const { port, memory, lastLines, texts, modules, variables } = message;
+async function start(message: BootMessage, files: readonly FileImport[]) {
+  const { port, memory, lastLines, code, modules, variables } = message;
   const { setImmediate } = globalThis;
   const handlers = new Map<string, LoadedHandler>();
   const table = new ClaimTable(memory);
@@ -82,10 +81,13 @@ async function start(message: BootMessage, files: readonly HandlerFile[]) {
     event.preventDefault();
     runner.uncaught(event.error ?? event.message, "uncaught error");
   });
-  serveModules(texts, modules);
+  serveModules(code.texts, modules);
+  await useCompiled(code);
   // Together, because each waits only for its own top level.
-  const loading = files.map(async ([name, load]) => handlers.set(name, await loaded(load)));
-  await Promise.all(loading);
+  await Promise.all(files.map(async (file) => {
+    const handler = await loaded(() => importFile(file));
+    for (const { name, url } of message.handlers) if (url === file[0]) handlers.set(name, handler);
+  }));
   serve();
 }
 
@@ -115,7 +117,7 @@ function heartbeat(table: ClaimTable, isBusy: () => boolean): () => void {
   };
 }
 
-async function loaded(load: HandlerFile[1]): Promise<LoadedHandler> {
+async function loaded(load: () => Promise<unknown>): Promise<LoadedHandler> {
   try {
     const { default: definition } = await load() as { default: Omit<Loaded, "kind"> };
     if (typeof definition.run !== "function") throw new TypeError("it has no function `run`");

@@ -11,15 +11,14 @@
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
 import type { RawDescription } from "../catalog/description.ts";
+import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { DescribeResult } from "../pool/protocol.ts";
+import { type FileImport, importFile, useCompiled } from "./compiled_modules.ts";
 import { softenEnvironment } from "./environment.ts";
 import type { ModuleOptions } from "./module_hooks.ts";
 import { noteModules } from "./modules.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./sandbox.ts";
-
-/** A file's URL and its import. */
-export type FileImport = readonly [url: string, load: () => Promise<unknown>];
 
 /** The worker's messages: a file's own code begins, its result, and the end of all. */
 export type DescribeMessage =
@@ -30,17 +29,21 @@ export type DescribeMessage =
 /** Longest JSON text of one field of a definition. */
 const FIELD_CHARS_MAX = 16 * 1024;
 
-/** The host's information for the worker. */
+/** The host's only message. */
 export interface DescribeSettings extends ModuleOptions {
   /** Names of the environment variables that the files may read. */
   readonly variables: readonly string[];
+  /** The modules that were compiled beforehand. */
+  readonly code: HandlerCode;
 }
 
 /** Describes `files`. */
-export async function describeFiles(
-  files: readonly FileImport[],
-  settings: DescribeSettings,
-): Promise<void> {
+export function describeFiles(files: readonly FileImport[]): void {
+  const start = (event: Event) => describeAll(files, (event as MessageEvent<DescribeSettings>).data);
+  addEventListener("message", start, { once: true });
+}
+
+async function describeAll(files: readonly FileImport[], settings: DescribeSettings): Promise<void> {
   const scope = globalThis as unknown as { postMessage(message: DescribeMessage): void };
   const post = scope.postMessage.bind(scope);
   redirectOutput({ line: () => {}, text: () => {} });
@@ -50,20 +53,23 @@ export async function describeFiles(
   for (const type of ["unhandledrejection", "error"]) {
     addEventListener(type, (event) => event.preventDefault());
   }
-  const codeOf = noteModules(settings);
-  for (const [url, load] of files) {
+  const codeOf = noteModules(settings.code, settings);
+  await useCompiled(settings.code);
+  for (const file of files) {
+    const [url] = file;
     post({ kind: "describing", url });
-    post({ kind: "described", url, result: await describe([url, load], codeOf) });
+    post({ kind: "described", url, result: await describe(file, codeOf) });
   }
   post({ kind: "describe-ended" });
 }
 
 async function describe(
-  [url, load]: FileImport,
+  file: FileImport,
   codeOf: ReturnType<typeof noteModules>,
 ): Promise<DescribeResult> {
+  const [url] = file;
   try {
-    const raw = rawDescription(await load());
+    const raw = rawDescription(await importFile(file));
     return { kind: "described", raw, code: codeOf(url) };
   } catch (error) {
     return { kind: "failed", error: reportOf(error), code: codeOf(url) };

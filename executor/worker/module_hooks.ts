@@ -9,7 +9,7 @@
  */
 import Module, { registerHooks } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { isPackage, type Loaded, NATIVE } from "./module_kinds.ts";
+import { type CommonJsLoader, isPackage, type Loaded, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";
 
 /** A host's settings for the modules that its workers import. */
@@ -87,16 +87,6 @@ export function hookModules({ load, uses }: ModuleHooks, options: ModuleOptions)
       return { ...loaded, source };
     },
   });
-}
-
-/** The used part of Node's CommonJS loader. */
-interface CommonJsLoader {
-  _load(specifier: string, parent?: Requirer, ...rest: unknown[]): unknown;
-  _resolveFilename(specifier: string, parent?: Requirer): string;
-}
-
-interface Requirer {
-  readonly filename?: string;
 }
 
 /** Reports every `require` of a file. The hooks miss those of a file that was already required from the same folder. */

@@ -4,23 +4,24 @@
  * Intuition: Deno asks this worker's hooks for every module. The first worker of a file returns what Deno read, and
  * records it; the others return the recorded texts. URLs stay the same, and so do `import.meta` and stack traces.
  *
+ * Modules that were compiled beforehand (compile/) count as recorded; what they load besides is added.
+ *
  * Not here: packages. They have many files that are not edited, and are read where they are installed.
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { hookModules, isOwnFile, type ModuleHooks, type ModuleOptions } from "./module_hooks.ts";
-import { COMMON_JS, isPackage } from "./module_kinds.ts";
+import { COMMON_JS, isPackage, REQUIRED_FILE } from "./module_kinds.ts";
 
 /** An `import()` with a literal target: a module that handlers load only when they run. */
 const LATE_IMPORT = /\bimport\(\s*["'`]([^"'`$]+)["'`]\s*[,)]/g;
 /** An import or export statement with its target. */
 const STATIC_IMPORT = /\b(?:from|import)\s*["']([^"'\n]+)["']/g;
-/** A `require` of a file with a literal target. */
-const REQUIRED_FILE = /\brequire\(\s*["'`](\.{0,2}\/[^"'`$]+)["'`]\s*\)/g;
 /** A `require` that is made for another path than its module's own. */
-const REQUIRE_ELSEWHERE = /\bcreateRequire\((?!\s*import\.meta\.(?:url|filename)\s*\))/;
+const REQUIRE_ELSEWHERE =
+  /\bcreateRequire\)?\((?!\s*(?:import\.meta|__importMeta)\.(?:url|filename)\s*\))/;
 /** An `import()` or `require` whose target is computed. */
-const COMPUTED_TARGET = /(?<![.\w$])(?:import|require)\((?!\s*(?:["'`][^"'`$]*["'`]\s*[,)]|\)))/;
+const COMPUTED_TARGET = /(?<![.\w$])(?:import|require\d*)\((?!\s*(?:["'`][^"'`$]*["'`]\s*[,)]|\)))/;
 
 /** One of the handlers' own modules. */
 interface Noted {
@@ -39,7 +40,10 @@ interface Noted {
 }
 
 /** Records every module that is imported from now on; returns a function that gives the code of one file. */
-export function noteModules(options: ModuleOptions): (url: string) => HandlerCode {
+export function noteModules(
+  { texts, compiled = {} }: HandlerCode,
+  options: ModuleOptions,
+): (url: string) => HandlerCode {
   const modules = new Map<string, Noted>();
   const moduleAt = (url: string): Noted => {
     const noted = modules.get(url) ?? {
@@ -53,6 +57,15 @@ export function noteModules(options: ModuleOptions): (url: string) => HandlerCod
     modules.set(url, noted);
     return noted;
   };
+  for (const [url, { links, needs }] of Object.entries(compiled)) {
+    const noted = moduleAt(url);
+    noted.text = noted.source = texts[url] ?? null;
+    for (const needed of needs) noted.packages.add(needed);
+    for (const [specifier, target] of Object.entries(links)) {
+      noted.specifiers.add(specifier);
+      if (target in compiled) noted.own.add(target);
+    }
+  }
   /** Files that were required through a `createRequire` for a path that is no module. */
   const unowned = new Set<string>();
   const use = (by: string, specifier: string, url: string) => {
@@ -93,7 +106,11 @@ export function noteModules(options: ModuleOptions): (url: string) => HandlerCod
     }
   };
   hookModules({ load, uses: use }, options);
-  return (url) => codeOf(url, { modules, unowned });
+  return (url) => {
+    const code = codeOf(url, { modules, unowned });
+    const used = Object.entries(compiled).filter(([one]) => one in code.texts);
+    return used.length === 0 ? code : { ...code, compiled: Object.fromEntries(used) };
+  };
 }
 
 /** The text of a CommonJS file, which Deno does not give to hooks; null for other files, and without the permission. */
