@@ -37,7 +37,10 @@ Deno.test("an ordinary project loads unchanged", async (test) => {
           if (!isKept) await Deno.remove(`${dir}/apps/${name}/handlers/${file}`);
         }
       }
-      await Deno.writeTextFile(`${dir}/tsconfig.base.json`, '{"compilerOptions": {"target": "ES2022"}}');
+      await Deno.writeTextFile(
+        `${dir}/tsconfig.base.json`,
+        '{"compilerOptions": {"target": "ES2022"}}',
+      );
       await Deno.writeTextFile(`${dir}/packages/money/dist/cents.js`, "exports.cents = () => 0;");
       assert.deepEqual((await allLoaded(executor)).problems, []);
       assert.equal(await resultOf("commonjs.bare-field"), null);

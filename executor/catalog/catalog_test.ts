@@ -131,9 +131,22 @@ Deno.test("buildCatalog() treats a file without a handler as part of the one tha
 });
 
 Deno.test("isCandidate() leaves out files that are no handlers", () => {
-  for (const name of ["a.ts", "a.js", "a.mjs", "a-b.ts", "a.tsx", "a.cjs", "a.mts", "spec.ts"]) assert.ok(isCandidate(name, true), name);
+  for (const name of ["a.ts", "a.js", "a.mjs", "a-b.ts", "a.tsx", "a.cjs", "a.mts", "spec.ts"]) {
+    assert.ok(isCandidate(name, true), name);
+  }
   for (
-    const name of ["_a.ts", ".a.ts", "a_test.ts", "a_test.mjs", "a.d.ts", "a.d.mts", "a.json", "a.spec.ts", "a.test.js", "ts"]
+    const name of [
+      "_a.ts",
+      ".a.ts",
+      "a_test.ts",
+      "a_test.mjs",
+      "a.d.ts",
+      "a.d.mts",
+      "a.json",
+      "a.spec.ts",
+      "a.test.js",
+      "ts",
+    ]
   ) assert.ok(!isCandidate(name, true), name);
   assert.ok(isCandidate("sub", false));
   for (const name of ["_sub", ".git", "node_modules"]) assert.ok(!isCandidate(name, false), name);

@@ -13,7 +13,8 @@ const PACKAGE_FILES = [
   ...["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock", "tsconfig.json"],
   ...["deno.json", "deno.jsonc", "deno.lock", "node_modules", "node_modules/.package-lock.json"],
 ];
-const IGNORED_NAME = /^[_.]|(_test|\.spec|\.e2e-spec|\.test)\.([cm]?[jt]s|[jt]sx)$|\.d\.[cm]?ts$|^node_modules$/;
+const IGNORED_NAME =
+  /^[_.]|(_test|\.spec|\.e2e-spec|\.test)\.([cm]?[jt]s|[jt]sx)$|\.d\.[cm]?ts$|^node_modules$/;
 
 /** A handler file. */
 export interface HandlerFile {

@@ -11,7 +11,8 @@ import { loadTypeScript, type TypeScript } from "./deps.ts";
 type Ts = Awaited<ReturnType<typeof loadTypeScript>>;
 
 const SAFE_TYPE = "__typeOrObject";
-const SAFE_TYPE_CODE = `function ${SAFE_TYPE}(get) { try { return get(); } catch { return Object; } }`;
+const SAFE_TYPE_CODE =
+  `function ${SAFE_TYPE}(get) { try { return get(); } catch { return Object; } }`;
 
 export interface MetadataOptions {
   readonly url: string;
@@ -39,7 +40,9 @@ export async function withMetadata(source: string, options: MetadataOptions): Pr
       useDefineForClassFields: options.useDefineForClassFields,
       sourceMap: true,
     },
-    transformers: { after: [(context) => (file) => safeReferences(file, { ts, context, existing })] },
+    transformers: {
+      after: [(context) => (file) => safeReferences(file, { ts, context, existing })],
+    },
   });
   if (diagnostics.length > 0) throw new SyntaxError(`${options.url} has a syntax error`);
   const map = JSON.stringify({ ...JSON.parse(sourceMapText), sources: [options.url] });

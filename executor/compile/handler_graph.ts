@@ -123,5 +123,7 @@ function needsLink(specifier: string, target: string): boolean {
   const name = /^(?:@[^/]+\/)?[^/]+/.exec(specifier)?.[0];
   if (!target.includes(`/node_modules/${name}/`)) return true;
   return name !== specifier &&
-    [".js", ".json", "/index.js"].some((end) => target.endsWith(`/node_modules/${specifier}${end}`));
+    [".js", ".json", "/index.js"].some((end) =>
+      target.endsWith(`/node_modules/${specifier}${end}`)
+    );
 }

@@ -23,7 +23,9 @@ export const isProvided = (specifier: string): boolean =>
   specifier === "orrery" || isBuiltin(specifier);
 
 /** Outside a project, packages come from Deno's cache and not from a `node_modules` that happens to be near. */
-export async function startResolver({ inProject }: { readonly inProject: boolean }): Promise<Resolve> {
+export async function startResolver(
+  { inProject }: { readonly inProject: boolean },
+): Promise<Resolve> {
   const started = Promise.withResolvers<esbuild.PluginBuild>();
   await esbuild.context({
     platform: "node",

@@ -79,7 +79,10 @@ export class SourceReader {
     const settings = this.#settings.get(folder) ?? settingsOf(folder);
     this.#settings.set(folder, settings);
     try {
-      const source = Deno.readTextFileSync(new URL(url)).replace(/^\uFEFF/, "").replace(/^#!/, "//");
+      const source = Deno.readTextFileSync(new URL(url)).replace(/^\uFEFF/, "").replace(
+        /^#!/,
+        "//",
+      );
       return url.endsWith(".json") ? jsonFile(source) : await this.#code(url, source, settings);
     } catch {
       return null;
@@ -106,7 +109,9 @@ export class SourceReader {
     })));
     const isOwn = (specifier: string) => specifier.startsWith(".") || settings.isAlias(specifier);
     const missing = imports
-      .filter(({ specifier, kind, imported }) => kind !== "late" && imported === null && isOwn(specifier))
+      .filter(({ specifier, kind, imported }) =>
+        kind !== "late" && imported === null && isOwn(specifier)
+      )
       .filter(({ specifier }) => !/[?#]/.test(specifier))
       .map(({ specifier }) => [specifier, placeOf(specifier, source)]);
     return {

@@ -15,7 +15,13 @@
 import { type HandlerCode, NO_CODE } from "../catalog/handler_code.ts";
 import { declaredPermissions } from "../catalog/declared_permissions.ts";
 import { describe } from "../catalog/description.ts";
-import { ALL_PERMISSIONS, grantsOf, intersect, type PermissionSet, profileKey } from "../catalog/permissions.ts";
+import {
+  ALL_PERMISSIONS,
+  grantsOf,
+  intersect,
+  type PermissionSet,
+  profileKey,
+} from "../catalog/permissions.ts";
 import type { HandlerPermissions } from "../../actors/executor/define.ts";
 import type { DescribeResult, HostCommand, HostEvent } from "../pool/protocol.ts";
 import type { DescribeMessage, DescribeSettings } from "../worker/describe.ts";

@@ -26,7 +26,13 @@ export function describeEntry(urls: readonly string[], code: HandlerCode): strin
     for (const needed of code.compiled?.[url]?.needs ?? []) needs.add(needed);
   }
   const own = { ...code, imports: [...needs] };
-  return entry({ module: "../worker/describe.ts", start: "describeFiles", urls, code: own, more: [] });
+  return entry({
+    module: "../worker/describe.ts",
+    start: "describeFiles",
+    urls,
+    code: own,
+    more: [],
+  });
 }
 
 /** `start` gets the URL of each file, and its import unless it is compiled. */

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { NO_PERMISSIONS } from "../catalog/permissions.ts";
 import { describeEntry, handlerEntry } from "./entry.ts";
 
-const SETTINGS = { commonJs: false, cache: "file:///cache/", variables: ["HOME"] };
 const textOf = (url: string) => decodeURIComponent(url.replace("data:text/javascript,", ""));
 
 Deno.test("handlerEntry() names each file, and each module that Deno has to load, in separate imports", () => {
@@ -15,16 +14,20 @@ Deno.test("handlerEntry() names each file, and each module that Deno has to load
   };
   const text = textOf(handlerEntry(profile));
   assert.match(text, /^import\{boot\}from "file:.*\/worker\/boot\.ts";boot\(\[/);
-  assert.ok(text.includes(`["quo\\"te",()=>import("${url}")],["b",()=>import("file:///h/b.ts")]`));
+  const b = '"file:///h/b.ts"';
+  assert.ok(text.includes(`["${url}",()=>import("${url}")],[${b},()=>import(${b})]`));
   for (const needed of ['npm:\\"x\\"', "file:///h/c.cjs"]) {
     assert.ok(text.includes(`,()=>import("${needed}")`), needed);
   }
 });
 
-Deno.test("describeEntry() has an entry of its own", () => {
-  const text = textOf(describeEntry(["file:///h/a.ts"], SETTINGS));
-  assert.match(
-    text,
-    /describeFiles\(\[\["file:.*",\(\)=>import\("file:\/\/\/h\/a\.ts"\)\]\],\{.*"HOME".*\}\);/,
-  );
+Deno.test("describeEntry() names the packages of compiled files, but not the files", () => {
+  const module = (
+    needs: string[],
+  ) => ({ format: "module", links: {}, needs, missing: {} } as const);
+  const compiled = { "file:///h/b.ts": module(["npm:b"]), "file:///h/c.ts": module(["npm:c"]) };
+  const code = { texts: {}, compiled, imports: ["npm:b", "npm:c"] };
+  const text = textOf(describeEntry(["file:///h/a.ts", "file:///h/b.ts"], code));
+  assert.ok(text.includes('[["file:///h/a.ts",()=>import("file:///h/a.ts")],["file:///h/b.ts",]]'));
+  assert.deepEqual(text.match(/npm:\w/g), ["npm:b"]);
 });

@@ -51,7 +51,8 @@ export async function projectOf(folder: string): Promise<Project> {
 
 /** Tells whether `project` is configured for Deno. */
 export async function isDenoProject({ dir }: Project): Promise<boolean> {
-  return dir !== "" && (await exists(join(dir, "deno.json")) || await exists(join(dir, "deno.jsonc")));
+  return dir !== "" &&
+    (await exists(join(dir, "deno.json")) || await exists(join(dir, "deno.jsonc")));
 }
 
 async function exists(path: string): Promise<boolean> {

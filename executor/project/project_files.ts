@@ -76,7 +76,11 @@ async function describeProject(
       listener.read(file, first);
     };
     const describe = way.compiled ? describeCompiled : describeFiles;
-    await describe(left, { ...listener, read }, { ...options, project: way.project, code: NO_CODE });
+    await describe(left, { ...listener, read }, {
+      ...options,
+      project: way.project,
+      code: NO_CODE,
+    });
   }
 }
 

@@ -65,7 +65,9 @@ export async function useCompiled({ texts, compiled = {} }: HandlerCode): Promis
   }
   for (const url of changed.keys()) {
     for (const one of latest.has(url) ? latest.values() : []) {
-      if (!changed.has(one.url) && Object.values(one.links).includes(url)) changed.set(one.url, one);
+      if (!changed.has(one.url) && Object.values(one.links).includes(url)) {
+        changed.set(one.url, one);
+      }
     }
   }
   const added = Array.from(changed, ([url, module]) => {
@@ -156,7 +158,8 @@ function hookImports(): { deregister(): void } {
     load(url, context, next) {
       const one = instanceAt(url);
       if (one === undefined) {
-        const isPackageFile = context.conditions.includes("require") && url.includes("/node_modules/");
+        const isPackageFile = context.conditions.includes("require") &&
+          url.includes("/node_modules/");
         return isPackageFile ? NATIVE : next(url, context);
       }
       const isText = one.format === "module" || url !== one.name;
@@ -166,7 +169,9 @@ function hookImports(): { deregister(): void } {
 }
 
 /** An ES module with the exports of CommonJS or JSON. */
-function facadeOf({ name, format, text, exports = [], reexports = [], wasModule }: Instance): string {
+function facadeOf(
+  { name, format, text, exports = [], reexports = [], wasModule }: Instance,
+): string {
   const value = format === "json" ? JSON.parse(text) : null;
   const names = value?.constructor === Object ? Object.keys(value) : exports;
   const quote = JSON.stringify;
@@ -212,7 +217,9 @@ function run(one: Instance): unknown {
     else if (one.wrapper === undefined) module._compile(one.text, filename, "commonjs");
     else {
       const { exports } = module;
-      one.wrapper(exports, createRequire(filename), module, filename, dirname(filename)).call(exports);
+      one.wrapper(exports, createRequire(filename), module, filename, dirname(filename)).call(
+        exports,
+      );
     }
   } catch (error) {
     one.module = undefined;

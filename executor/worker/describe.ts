@@ -39,11 +39,15 @@ export interface DescribeSettings extends ModuleOptions {
 
 /** Describes `files`. */
 export function describeFiles(files: readonly FileImport[]): void {
-  const start = (event: Event) => describeAll(files, (event as MessageEvent<DescribeSettings>).data);
+  const start = (event: Event) =>
+    describeAll(files, (event as MessageEvent<DescribeSettings>).data);
   addEventListener("message", start, { once: true });
 }
 
-async function describeAll(files: readonly FileImport[], settings: DescribeSettings): Promise<void> {
+async function describeAll(
+  files: readonly FileImport[],
+  settings: DescribeSettings,
+): Promise<void> {
   const scope = globalThis as unknown as { postMessage(message: DescribeMessage): void };
   const post = scope.postMessage.bind(scope);
   redirectOutput({ line: () => {}, text: () => {} });

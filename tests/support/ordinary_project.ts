@@ -52,7 +52,8 @@ const APP: Readonly<Record<string, string>> = {
   "_src/state.ts": "export let count = 0; export const raise = () => ++count;",
   "_src/view.tsx":
     "const h = (tag: string, _: unknown, text: string) => tag + text; export const view = <b>!</b>;",
-  "_src/throws.ts": 'interface Unused {}\n\nexport function fail(): never {\n  throw new Error("no");\n}',
+  "_src/throws.ts":
+    'interface Unused {}\n\nexport function fail(): never {\n  throw new Error("no");\n}',
   "_src/meta.ts": `export const types: Record<string, unknown> = {};
     export const note = (..._: unknown[]) => {};
     Object.assign(Reflect, { metadata: (key: string, value: any) => (_: unknown, member: string) => {
@@ -65,7 +66,8 @@ const APP: Readonly<Record<string, string>> = {
   "_src/languages/de.ts": 'export { a as word } from "../a";',
 };
 
-const DECORATED = `import { note, types } from "../_src/meta"; import { Mailer, Order } from "../_src/types";
+const DECORATED =
+  `import { note, types } from "../_src/meta"; import { Mailer, Order } from "../_src/types";
   import { Invoice } from "../_src/only_types";
   class Service { @note send(order: Order, mailer: Mailer, invoice: Invoice, to: string) { return 1; } }`;
 
@@ -76,7 +78,10 @@ const BOTH: Readonly<Record<string, Row>> = {
   "js-for-ts": ['import { a } from "../_src/a.js";', "a", "a"],
   "paths": ['import { a } from "@/a";', "a", "a"],
   "base-url": ['import { a } from "_src/a";', "a", "a"],
-  "json": ['import plans, { basic } from "../_src/plans.json";', "[plans, basic]", [{ basic: 5 }, 5]],
+  "json": ['import plans, { basic } from "../_src/plans.json";', "[plans, basic]", [
+    { basic: 5 },
+    5,
+  ]],
   "json-attribute": ['import plans from "@/plans.json" with { type: "json" };', "plans.basic", 5],
   "own-commonjs": ['import { old } from "../_src/legacy.cjs";', "old", 3],
   "built-workspace": ['import { cents } from "@shop/money";', "cents(2)", 200],
