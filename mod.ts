@@ -6,10 +6,12 @@
  */
 export { defineJob } from "./actors/executor/define.ts";
 export type {
+  DefinedJob,
   DurationLike,
   HandlerContext,
   HandlerPermissions,
   HandlerRetry,
+  HandlerSchedule,
   JobDefinition,
   ParentView,
   SubmitOptions,

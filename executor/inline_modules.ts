@@ -9,6 +9,7 @@
  * @module
  */
 import { builtinModule } from "../runtime/builtin_module_driver.ts";
+import { checkedRun } from "./attempt/payload_schema.ts";
 import type { ModuleHandler } from "./catalog/catalog.ts";
 import type { HandlerCode } from "./catalog/handler_code.ts";
 import type { InlineRun } from "./inline.ts";
@@ -50,7 +51,7 @@ export async function importInline(
         modules.set(name, {
           code,
           bigint,
-          run: (ctx, payload, text) => definition.run(ctx, payload, text),
+          run: checkedRun(definition),
         });
       } catch (error) {
         failed(handler, error);

@@ -2,12 +2,13 @@
  * Define: the types of a handler file, and `defineJob`, which checks a definition and changes nothing.
  *
  * Intuition: a handler is a plain object. In plain JavaScript that is `export default {…}`; {@link defineJob} around it
- * gives editors the type of `ctx`. This file has no imports, so that a handler that uses it stays as small as one that
+ * gives editors the type of `ctx`. This file imports only types, so that a handler that uses it stays as small as one that
  * does not.
  *
  * Not here: how definitions are checked when they are loaded (catalog/description.ts).
  * @module
  */
+import type { StandardSchema } from "./standard_schema.ts";
 
 /** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
 export type DurationLike = number | string;
@@ -39,9 +40,47 @@ export interface HandlerRetry {
   readonly notOn?: readonly string[];
 }
 
+/** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
+export interface HandlerSchedule<Payload = unknown> {
+  /** Default: the handler's name. */
+  readonly id?: string;
+  readonly payload?: Payload;
+  /** Exactly one of `cron`, `every` and `rrule` is given. */
+  readonly cron?: string;
+  readonly every?: DurationLike;
+  readonly rrule?: string;
+  readonly dialect?: "crontab" | "quartz" | "eventbridge";
+  /** An IANA name. Default: UTC. */
+  readonly timezone?: string;
+  readonly startAt?: Date | string;
+  readonly endAt?: Date | string;
+  readonly count?: number;
+  readonly jitter?: DurationLike;
+  readonly daily?: { readonly from: string; readonly to: string };
+  readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+  readonly misfire?: {
+    readonly policy?: "fire-once" | "skip" | "catch-up";
+    readonly window?: DurationLike;
+    readonly max?: number;
+  };
+  readonly dst?: {
+    readonly gap?: "auto" | "run-after" | "skip";
+    readonly overlap?: "auto" | "first" | "last" | "both";
+  };
+  readonly exclude?: {
+    readonly dates?: readonly string[];
+    readonly calendars?: readonly string[];
+    readonly weekends?: boolean;
+    readonly move?: "next-workday" | "previous-workday";
+  };
+  readonly succeedBy?: string;
+  readonly pauseAfterFailures?: number;
+  readonly alertAfterFailures?: number;
+}
+
 /**
  * How a submitted job is to run: the options of `POST /job`, with its rules and defaults, except that its default queue
- * is that of the submitting job. At most one of `key`, `id` and `unique` is given.
+ * is the one that its handler declares, or else that of the submitting job. At most one of `key`, `id` and `unique` is given.
  */
 export interface SubmitOptions {
   readonly queue?: string;
@@ -133,9 +172,15 @@ export interface HandlerContext {
 }
 
 /** A handler file's default export. */
-export interface JobDefinition<Payload = unknown, Result = unknown> {
+export interface JobDefinition<Payload = unknown, Result = unknown, Name extends string = string> {
   /** The name that jobs use: unique among the node's handlers. */
-  readonly name: string;
+  readonly name: Name;
+  /** The queue of its jobs, unless they name one. */
+  readonly queue?: string;
+  /** Validates the payload, and `run` gets its output. A job with an invalid payload fails without retries. */
+  readonly schema?: StandardSchema;
+  /** Runs it regularly. The schedule is created, and later changed, when the handler is loaded. */
+  readonly schedule?: HandlerSchedule;
   /** Longest run of one attempt, unless the job says otherwise. */
   readonly timeout?: DurationLike;
   /** How long an attempt may go on after its signal, to clean up. Default: 5 s; 2.5 s at most when the node stops. */
@@ -153,9 +198,25 @@ export interface JobDefinition<Payload = unknown, Result = unknown> {
   run(ctx: HandlerContext, payload: Payload): Result | Promise<Result>;
 }
 
+/** A definition whose schema, `run` and schedule agree: jobs are submitted with `Input`, and `run` gets `Payload`. */
+export interface DefinedJob<Payload, Result, Name extends string, Input>
+  extends JobDefinition<Payload, Result, Name> {
+  readonly schema?: StandardSchema<Input, Payload>;
+  readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
+}
+
+type RequiredPayload<Input> = undefined extends Input ? unknown
+  : null extends Input ? unknown
+  : { readonly payload: unknown };
+
 /** Returns `definition` unchanged; it exists for its types. */
-export function defineJob<Payload = unknown, Result = unknown>(
-  definition: JobDefinition<Payload, Result>,
-): JobDefinition<Payload, Result> {
+export function defineJob<
+  Payload = unknown,
+  Result = unknown,
+  Name extends string = string,
+  Input = Payload,
+>(
+  definition: DefinedJob<Payload, Result, Name, Input>,
+): DefinedJob<Payload, Result, Name, Input> {
   return definition;
 }

@@ -14,7 +14,7 @@
  */
 import type { Submission, SubmissionScope } from "../continuation/submission.ts";
 import type { JobRequestCall } from "../continuation/submit_call.ts";
-import type { HandlerRetry } from "./define.ts";
+import type { HandlerRetry, HandlerSchedule } from "./define.ts";
 
 /** An attempt of a job: the job refuses reports with a stale `token`. */
 export interface AttemptKey {
@@ -172,6 +172,10 @@ export interface HandlerInfo {
   readonly file: string | null;
   /** Retry rules for its jobs without their own, as declared in the file. */
   readonly retry?: HandlerRetry;
+  /** The queue that it declares for its jobs. */
+  readonly queue?: string;
+  /** The schedule that it declares, as JSON; its fields are not checked yet. */
+  readonly schedule?: HandlerSchedule;
   /** Values in its file that may be meant differently; absent: none. */
   readonly warnings?: readonly string[];
 }

@@ -7,6 +7,7 @@
  * @module
  */
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
+import { checkedRun } from "../attempt/payload_schema.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
@@ -122,7 +123,7 @@ async function loaded(load: () => Promise<unknown>): Promise<LoadedHandler> {
     const { default: definition } = await load() as { default: Omit<Loaded, "kind"> };
     if (typeof definition.run !== "function") throw new TypeError("it has no function `run`");
     const { bigint } = definition;
-    return { kind: "loaded", bigint, run: (ctx, payload) => definition.run(ctx, payload) };
+    return { kind: "loaded", bigint, run: checkedRun(definition) };
   } catch (error) {
     return { kind: "failed", error };
   }

@@ -10,6 +10,7 @@
  */
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
+import { isSchema, SCHEMA_MARK } from "../attempt/payload_schema.ts";
 import type { RawDescription } from "../catalog/description.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { DescribeResult } from "../pool/protocol.ts";
@@ -90,7 +91,8 @@ function rawDescription(module: unknown): RawDescription {
   }
   const fields: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(definition)) {
-    if (field !== "run" && value !== undefined) fields[field] = plain(value);
+    if (field === "schema" && isSchema(value)) fields[field] = SCHEMA_MARK;
+    else if (field !== "run" && value !== undefined) fields[field] = plain(value);
   }
   return {
     exportType: "object",

@@ -5,6 +5,7 @@
  * @module
  */
 import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
+import { checkedRun } from "../../executor/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../executor/catalog/description.ts";
 import type { JobDefinition } from "../../actors/executor/define.ts";
@@ -142,7 +143,7 @@ export class TestExecutor implements Executor {
       graceMs,
       retry,
       bigint,
-      run: (ctx, payload) => definition.run(ctx, payload as never),
+      run: checkedRun(definition),
     });
   }
 
