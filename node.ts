@@ -370,7 +370,7 @@ async function stop(
 ): Promise<void> {
   const { clock, system, slots, permits, dispatcher, executor, served, store, gateway, others } =
     parts;
-  log("info", "node drains", { event: "node.draining", running: slots.running });
+  log("info", "node is draining", { event: "node.draining", running: slots.running });
   parts.watch.close();
   gateway.refuseWork();
   system.drain();

@@ -48,7 +48,7 @@ const DATE = /^\d{4}-\d{2}-\d{2}$/;
 /** Refuses a time of day without a zone, which would differ between machines. */
 function momentOf(now: Date | string): number {
   const atMs = new Date(now).getTime();
-  if (Number.isNaN(atMs)) throw new TypeError(`now is no moment: ${now}`);
+  if (Number.isNaN(atMs)) throw new TypeError(`now is not a valid time: ${now}`);
   if (typeof now === "string" && !DATE.test(now) && parseInstant(now) === undefined) {
     throw new TypeError(`now has no time zone: ${now}; write it as ${START}`);
   }

@@ -15,8 +15,11 @@ const eventTexts = z.strictObject({
 /** The filter, as the API and the configuration take it. */
 export const eventFilterShape = {
   include: eventTexts.optional().meta({
-    description: "Only events that have one of the texts in each field that is named. " +
-      'Whole words match, in any case; * stands for the rest of a word, and "" for an empty field.',
+    description:
+      "Only events that contain one of the given texts in each listed field. Matching is by " +
+      'whole words and ignores case; * matches the rest of a word, and "" an empty field.',
   }),
-  exclude: eventTexts.optional().meta({ description: "No events that have any of these texts." }),
+  exclude: eventTexts.optional().meta({
+    description: "Skip events that contain any of these texts.",
+  }),
 };

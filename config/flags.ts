@@ -22,27 +22,30 @@ export interface Flag {
 /** The table. */
 export const FLAGS: readonly Flag[] = [
   flag("config", "FILE", {
-    about: "the configuration file (default: cluster.json, if there is one)",
+    about: "the configuration file (default: cluster.json, if it exists)",
   }),
   flag("id", "NAME", { field: ["node", "id"], about: "the node's name" }),
   flag("http", "HOST:PORT", {
     field: ["node", "http"],
-    about: "where the API listens; port 0: a free one",
+    about: "address for the API; port 0 picks a free port",
   }),
   flag("hosts", "NAME,…", {
     form: "list",
     field: ["node", "hosts"],
-    about: "names under which a proxy serves the API, or its URL",
+    about: "public host names or URL of the API behind a proxy",
   }),
-  flag("peer", "HOST:PORT", { field: ["node", "peer"], about: "where other nodes reach this one" }),
+  flag("peer", "HOST:PORT", {
+    field: ["node", "peer"],
+    about: "address to listen on for other nodes",
+  }),
   flag("advertise", "HOST:PORT", {
     field: ["node", "advertise"],
-    about: "what other nodes are told in place of --peer",
+    about: "address to advertise to other nodes instead of --peer",
   }),
   flag("seeds", "HOST:PORT,…", {
     form: "list",
     field: ["node", "seeds"],
-    about: "nodes to join through",
+    about: "addresses of existing nodes to join",
   }),
   flag("roles", "ROLE,…", {
     form: "list",
@@ -54,11 +57,15 @@ export const FLAGS: readonly Flag[] = [
     field: ["node", "weight"],
     about: "the node's share of the work, relative to the others",
   }),
-  flag("slots", "N", { form: "integer", field: ["node", "slots"], about: "jobs that run at once" }),
+  flag("slots", "N", {
+    form: "integer",
+    field: ["node", "slots"],
+    about: "maximum number of jobs running at once",
+  }),
   flag("processes", "N", {
     form: "integer",
     field: ["node", "processes"],
-    about: "nodes that share the HTTP port, on Redis; auto: one for each core",
+    about: "number of node processes on one HTTP port (needs Redis); auto: one per core",
   }),
   flag("store", "URL", {
     field: ["store", "url"],
@@ -71,15 +78,15 @@ export const FLAGS: readonly Flag[] = [
   flag("workers", "N", {
     form: "integer",
     field: ["executors", "workers"],
-    about: "sandboxed workers",
+    about: "number of sandboxed workers",
   }),
   flag("log-level", "LEVEL", { field: ["log", "level"], about: "debug, info, warn or error" }),
   flag("insecure", null, {
     form: "switch",
     field: ["security", "insecure"],
-    about: "listen beyond this machine without keys",
+    about: "allow access from other machines without API keys",
   }),
-  flag("help", null, { form: "switch", about: "this text" }),
+  flag("help", null, { form: "switch", about: "show this help" }),
 ];
 
 /** The variable of a flag. */
@@ -107,7 +114,7 @@ export function parseArguments(args: readonly string[]): {
     const source = equals === -1 ? arg : arg.slice(0, equals);
     const found = FLAGS.find((one) => `--${one.name}` === source);
     if (found === undefined) {
-      problems.push({ path: source, message: `unknown; --help lists what there is` });
+      problems.push({ path: source, message: "unknown flag; see --help" });
       // The value of an unknown flag is not reported separately.
       if (source.startsWith("--") && equals === -1 && isValue(rest[0])) rest.shift();
       continue;
@@ -151,8 +158,8 @@ export function helpText(): string {
     ...lines,
     "",
   ].join("\n") +
-    "\nA flag comes before its environment variable, and that before cluster.json.\n" +
-    "All fields: docs/configuration.md\n";
+    "\nFlags override environment variables, which override cluster.json.\nAll fields: " +
+    "docs/configuration.md\n";
 }
 
 function flag(

@@ -47,8 +47,8 @@ Deno.test("parseArguments() reports every flag that is unknown, repeated or lack
   assert.deepEqual(
     parsed("--htpp", "1:2", "stray", "--id", "a", "--id=b", "--store", "--slots").problems,
     [
-      "--htpp: unknown; --help lists what there is",
-      "stray: unknown; --help lists what there is",
+      "--htpp: unknown flag; see --help",
+      "stray: unknown flag; see --help",
       "--id: is given twice",
       "--store: needs a value: URL",
       "--slots: needs a value: N",

@@ -16,7 +16,7 @@ export interface Hosts {
   readonly publicUrl: string | null;
 }
 
-const RULE = "must be a host name, or the URL under which people find this Orrery";
+const RULE = "must be a host name, or Orrery's public URL";
 const HOSTS_MAX = 20;
 
 /** A list of names, one of which may be a URL. */

@@ -22,7 +22,11 @@ Deno.test("hosts() refuses names that no request can have, and reports them", ()
   ];
   for (const text of odd) {
     const { error } = hosts().safeParse([text]);
-    assert.match(error?.issues[0]?.message ?? "", /must be a host name, or the URL/, text);
+    assert.match(
+      error?.issues[0]?.message ?? "",
+      /must be a host name, or Orrery's public URL/,
+      text,
+    );
   }
   const { error } = hosts().safeParse(["https://a", "https://b"]);
   assert.match(error?.issues[0]?.message ?? "", /only one/);

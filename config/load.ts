@@ -103,7 +103,7 @@ function readConfigFile(sources: ConfigSources, settings: readonly Setting[]): {
         : wrong("there is no such file");
     }
     const content: unknown = JSON.parse(text);
-    if (!isSection(content)) return wrong("must hold one JSON object");
+    if (!isSection(content)) return wrong("must contain one JSON object");
     return { content, problems: prototypeKeys(content, ""), warnings };
   } catch (error) {
     if (error instanceof TextError) return wrong(error.message);
@@ -122,7 +122,7 @@ function textAt(path: string, { readFile }: ConfigSources): {
     return { text: readFile(path), warnings: [] };
   } catch (error) {
     if (!(error instanceof TextError) || error.replaced === undefined) throw error;
-    const until = "until then \uFFFD stands for what cannot be read, in names of folders too";
+    const until = "until then, unreadable characters become �, also in folder names";
     return { text: error.replaced, warnings: [`${path} ${error.message}; ${until}`] };
   }
 }

@@ -108,7 +108,7 @@ Deno.test("loadConfig() refuses a section that is no object, also below a flag",
 
 Deno.test("loadConfig() reports problems of the file itself", () => {
   assert.match(problemsOf({ file: "{" })[0] ?? "", /^cluster\.json: is not JSON: /);
-  assert.deepEqual(problemsOf({ file: "[]" }), ["cluster.json: must hold one JSON object"]);
+  assert.deepEqual(problemsOf({ file: "[]" }), ["cluster.json: must contain one JSON object"]);
   assert.deepEqual(problemsOf({ args: ["--config", "gone.json"] }), [
     "gone.json: there is no such file",
   ]);
@@ -147,7 +147,7 @@ Deno.test("loadConfig() warns of values that may be meant differently, and accep
   const channels = { ops: { type: "webhook", url: "http://127.0.0.1:1" } };
   assert.match(
     warned(JSON.stringify({ alerts: { channels, rules } })).warnings.join(),
-    /^alerts\.rules\[0\]\.silence\[1\]\.timezone: BST is short for .* taken for Asia\/Dhaka/,
+    /^alerts\.rules\[0\]\.silence\[1\]\.timezone: BST is an abbreviation for .* taken for Asia\/Dhaka/,
   );
   const latin1 = '{"store": {"url": "sqlite:J\u00fcrgen/db"}}';
   const folder = warned(Uint8Array.from(latin1, (char) => char.charCodeAt(0)));
@@ -160,7 +160,7 @@ Deno.test("loadConfig() accepts keys whose expiry lies beyond the years of jobs"
   const file = (expires: string) => JSON.stringify({ security: { keys: [{ ...key, expires }] } });
   const [never] = configOf({ file: file("9999-12-31T23:59:59Z") }).security.keys;
   assert.equal(never?.expires, Date.UTC(9999, 11, 31, 23, 59, 59));
-  assert.match(problemsOf({ file: file("2027-02-30T00:00:00Z") })[0] ?? "", /not a moment/);
+  assert.match(problemsOf({ file: file("2027-02-30T00:00:00Z") })[0] ?? "", /not a timestamp/);
 });
 
 Deno.test("loadConfig() reads the file that is named", () => {

@@ -45,8 +45,9 @@ function* signInProblems({ node, security }: KnownSections): Generator<Problem> 
   if (publicUrl !== null && isSafeAddress(publicUrl)) return;
   yield {
     path: "node.hosts",
-    message: "security.oidc needs the URL among them under which browsers find the dashboard: " +
-      "https://…, or http://… on this machine",
+    message:
+      "security.oidc needs the dashboard's public URL in this list: https://…, or http://… on " +
+      "this machine",
   };
 }
 
@@ -55,33 +56,34 @@ function* exposureProblems({ node, security }: KnownSections): Generator<Problem
   if (isLoopback(node.http.host) || security.insecure || requiresAuthentication(security)) return;
   yield {
     path: "node.http",
-    message: `other machines can reach ${formatEndpoint(node.http)} and no key is asked for: ` +
-      "listen on 127.0.0.1, make keys (orrery key create) for security.keys, or say " +
-      "--insecure when the network itself keeps strangers out",
+    message:
+      `other machines can reach ${formatEndpoint(node.http)} without an API key: listen on ` +
+      "127.0.0.1, add keys to security.keys (orrery key create), or pass --insecure if the " +
+      "network is trusted",
   };
 }
 
 function* contradictions({ node, store, security }: KnownSections): Generator<Problem> {
   if (node === undefined) return;
   if (new Set(node.roles).size < node.roles.length) {
-    yield { path: "node.roles", message: "names a role twice" };
+    yield { path: "node.roles", message: "lists a role twice" };
   }
   if (node.peer === null && node.advertise !== null) {
     yield {
       path: "node.advertise",
-      message: "nothing listens for other nodes: set --peer HOST:PORT",
+      message: "this node does not listen for other nodes: set --peer HOST:PORT",
     };
   }
   if (node.peer === null && node.seeds.length > 0) {
     yield {
       path: "node.seeds",
-      message: "nodes are joined through node.peer: set --peer HOST:PORT",
+      message: "joining a cluster needs node.peer: set --peer HOST:PORT",
     };
   }
   if (node.peer === null && new Set(node.roles).size < ROLES) {
     yield {
       path: "node.roles",
-      message: "a node that is alone does everything: set --peer, or leave the roles out",
+      message: "a single node needs both roles: set --peer, or remove the roles",
     };
   }
   if (node.peer === null) return;
@@ -94,8 +96,9 @@ function* contradictions({ node, store, security }: KnownSections): Generator<Pr
   if (security !== undefined && security.curve === null && !isLoopback(node.peer.host)) {
     yield {
       path: "node.peer",
-      message: `other machines can reach ${formatEndpoint(node.peer)} and no key is asked for: ` +
-        "set security.curve (orrery keygen makes keys)",
+      message:
+        `other machines can reach ${formatEndpoint(node.peer)} without authentication: set ` +
+        "security.curve (create keys with orrery keygen)",
     };
   }
 }
@@ -110,8 +113,8 @@ function* processProblems({ node, store, security }: KnownSections): Generator<P
   if (security !== undefined && security.curve === null && requiresAuthentication(security)) {
     yield {
       path,
-      message: "the API asks for keys, but any program on this machine could join the processes: " +
-        "set security.curve (orrery keygen makes keys)",
+      message: "the API requires keys, but any program on this machine could join the cluster of " +
+        "processes: set security.curve (create keys with orrery keygen)",
     };
   }
 }
@@ -128,7 +131,7 @@ function* credentialProblems({ store }: KnownSections): Generator<Problem> {
     [
       "sentinelPasswordFile",
       url.includes("sentinelPassword="),
-      "store.url has one, too: remove one",
+      "store.url also has one: remove one of them",
     ],
   ] as const;
   for (const [name, isWrong, message] of rules) {
@@ -146,7 +149,10 @@ function* alertProblems({ alerts }: KnownSections): Generator<Problem> {
       yield { path: `alerts.rules[${at}].channels`, message: `there is no channel ${channel}` };
     }
     if (names.has(name)) {
-      yield { path: `alerts.rules[${at}].name`, message: `${name} names an earlier rule` };
+      yield {
+        path: `alerts.rules[${at}].name`,
+        message: `${name} is already the name of another rule`,
+      };
     }
     names.add(name);
   }
@@ -157,10 +163,16 @@ export function* duplicateKeys({ keys }: Pick<Config["security"], "keys">): Gene
   const seen = new Set<string>();
   for (const [at, { name, sha256 }] of keys.entries()) {
     if (seen.has(name)) {
-      yield { path: `security.keys[${at}].name`, message: `${name} names an earlier key` };
+      yield {
+        path: `security.keys[${at}].name`,
+        message: `${name} is already the name of another key`,
+      };
     }
     if (seen.has(sha256)) {
-      yield { path: `security.keys[${at}].sha256`, message: "is that of an earlier key" };
+      yield {
+        path: `security.keys[${at}].sha256`,
+        message: "is the same as that of an earlier key",
+      };
     }
     seen.add(name).add(sha256);
   }
@@ -176,7 +188,7 @@ function* keyProblems({ security, log }: KnownSections): Generator<Problem> {
     yield {
       path: "security.audit",
       message:
-        `its lines would not be printed at log.level ${log.level}: name a file:PATH, or none`,
+        `the audit log would not be printed at log.level ${log.level}: use file:PATH, or none`,
     };
   }
 }

@@ -35,10 +35,10 @@ Deno.test("checkRelations() requires different keys", () => {
   const other = { ...KEY, name: "cd", sha256: "b".repeat(64) };
   assert.deepEqual(problemsOf({ security: { keys: [KEY, other] } }), []);
   assert.deepEqual(problemsOf({ security: { keys: [KEY, { ...other, name: "ci" }] } }), [
-    "security.keys[1].name: ci names an earlier key",
+    "security.keys[1].name: ci is already the name of another key",
   ]);
   assert.deepEqual(problemsOf({ security: { keys: [KEY, { ...other, sha256: KEY.sha256 }] } }), [
-    "security.keys[1].sha256: is that of an earlier key",
+    "security.keys[1].sha256: is the same as that of an earlier key",
   ]);
 });
 
@@ -73,7 +73,7 @@ Deno.test("checkRelations() requires both roles of a node that is alone", () => 
   const store = { url: "redis://localhost" };
   for (const role of ["gateway", "worker"]) {
     const [problem, ...rest] = problemsOf({ node: { roles: [role] } });
-    assert.match(problem ?? "", /^node\.roles: a node that is alone does everything/);
+    assert.match(problem ?? "", /^node\.roles: a single node needs both roles/);
     assert.deepEqual(rest, []);
     assert.deepEqual(problemsOf({ node: { ...cluster, roles: [role] }, store }), []);
   }
@@ -81,6 +81,6 @@ Deno.test("checkRelations() requires both roles of a node that is alone", () => 
 
 Deno.test("checkRelations() refuses contradictions", () => {
   assert.deepEqual(problemsOf({ node: { roles: ["worker", "gateway", "worker"] } }), [
-    "node.roles: names a role twice",
+    "node.roles: lists a role twice",
   ]);
 });

@@ -35,24 +35,25 @@ const node = z.strictObject({
   tls: nodeTls,
   hosts: field(hosts().prefault([]), {
     description:
-      "Further host names of the API, as behind a proxy. One can be a URL, such as `https://example.com/orrery`: the public address.",
+      "Additional host names of the API, for use behind a proxy. One can be the public URL, " +
+      "such as `https://example.com/orrery`.",
     relation: "The same on all nodes behind one proxy.",
   }),
   peer: field(endpoint().nullable().prefault(null), {
-    description: "The node's address for other nodes; null: it is alone.",
-    relation: "Needs Redis, and `security.curve` beyond this machine.",
+    description: "The address to listen on for other nodes; null: a single node.",
+    relation: "Needs Redis, and `security.curve` if other machines can reach it.",
   }),
   advertise: field(endpoint().nullable().prefault(null), {
     description: "The address to give to other nodes instead of `node.peer`, for NAT or `0.0.0.0`.",
     relation: "Needs `node.peer`.",
   }),
   seeds: field(z.array(endpoint()).max(64).prefault([]), {
-    description: "Nodes to join through.",
+    description: "Addresses of existing nodes to join.",
     relation: "Needs `node.peer`.",
   }),
   roles: field(z.array(z.enum(["gateway", "worker"])).min(1).default(["gateway", "worker"]), {
     description: "`gateway` answers the API; `worker` owns shards and runs jobs.",
-    relation: "A node that is alone has both roles.",
+    relation: "A single node has both roles.",
   }),
   weight: field(z.number().min(0.1).max(100).default(1), {
     description: "The node's share of the shards relative to other workers.",
@@ -60,7 +61,7 @@ const node = z.strictObject({
   slots: field(z.int().min(1).max(8_000).default(100), {
     description: "How many jobs the node runs at once.",
     unit: "jobs",
-    relation: "`queues.*.concurrency` limits single queues.",
+    relation: "`queues.*.concurrency` limits individual queues.",
   }),
   processes: field(
     z.union([z.literal("auto"), z.int().min(1).max(PROCESSES_MAX)], {
@@ -116,7 +117,8 @@ const handlers = z.strictObject({
     }).nullable().default(null),
     {
       description:
-        "The most permissions that a handler can get, for each kind: true, false or a list. null: what it declares.",
+        "The maximum permissions that a handler can get, for each kind: true, false or a " +
+        "list. null: handlers get the permissions that they declare.",
       relation: "Inline handlers are then refused unless `handlers.inline` names them.",
     },
   ),
@@ -128,16 +130,18 @@ const handlers = z.strictObject({
 
 const executors = z.strictObject({
   workers: field(z.int().min(1).max(64).default(2), {
-    description: "Sandboxed workers for handlers with the same permissions.",
+    description: "The number of sandboxed workers shared by handlers with the same permissions.",
     unit: "workers",
   }),
   dedicatedWorkers: field(z.int().min(1).max(4_096).default(32), {
-    description: "At-most-once jobs that run at once, each in a worker of its own; and as many " +
-      "jobs of handlers that block their worker. Further ones wait, but each handler may run one.",
+    description:
+      "The maximum number of dedicated workers for at-most-once jobs, and separately for " +
+      "handlers that block their worker. Further jobs wait, but each handler can always run " +
+      "one.",
     unit: "workers",
   }),
   heapMiB: field(z.int().min(64).max(65_536).default(512), {
-    description: "Memory of a worker. An attempt that needs more fails.",
+    description: "Memory limit per worker. An attempt that needs more fails.",
     unit: "MiB",
   }),
   command: z.strictObject({
@@ -157,29 +161,31 @@ const concurrency = z.int().min(1).max(100_000).nullable().default(null);
 const queue = z.strictObject({
   concurrency: field(concurrency, {
     description:
-      "How many of its jobs run at once on all nodes; null: no limit. The API can override it.",
+      "The maximum number of the queue's jobs running at once across all nodes; null: no " +
+      "limit. The API can override it.",
     unit: "jobs",
     relation: "Use the same `queues` on all nodes.",
   }),
   rate: field(rate(), {
     description:
-      "How many of its jobs start on all nodes: `limit` in any period `per`; null: no limit.",
+      "Rate limit across all nodes: at most `limit` job starts in any period `per`; null: no " +
+      "limit.",
   }),
   perKey: z.strictObject({
     concurrency: field(concurrency, {
-      description: "The same for each `concurrencyKey`.",
+      description: "The same limit, applied to each `concurrencyKey`.",
       unit: "jobs",
     }),
-    rate: field(rate(), { description: "The same for each `concurrencyKey`." }),
+    rate: field(rate(), { description: "The same limit, applied to each `concurrencyKey`." }),
   }).prefault({}),
   keys: z.record(
     z.string().regex(/^[A-Za-z0-9._:@/~+=-]+$/),
     z.strictObject({
       concurrency: field(concurrency, {
-        description: "The same for this one key; null: as in `perKey`.",
+        description: "The same limit for this key only; null: use `perKey`.",
         unit: "jobs",
       }),
-      rate: field(rate(), { description: "The same for this one key; null: as in `perKey`." }),
+      rate: field(rate(), { description: "The same limit for this key only; null: use `perKey`." }),
     }),
   ).prefault({}),
 });
@@ -260,8 +266,8 @@ const timings = z.strictObject({
   drainTimeout: field(
     duration({ minMs: 0, maxMs: DAY_MS }).prefault("25s"),
     {
-      description:
-        "How long a stopping node waits for running attempts. The rest are interrupted and repeated.",
+      description: "How long a stopping node waits for running attempts. Any that remain are " +
+        "interrupted and run again.",
       unit: "duration",
       relation: "Should be 5 s shorter than your supervisor's timeout.",
     },

@@ -15,31 +15,32 @@ const key = z.strictObject({
     description: "Who uses the key, as shown in the audit log.",
     relation: "Unique among the keys.",
   }),
-  sha256: field(z.string().regex(/^[0-9a-f]{64}$/, "must be 64 hex digits in lower case"), {
+  sha256: field(z.string().regex(/^[0-9a-f]{64}$/, "must be 64 lowercase hex digits"), {
     description: "SHA-256 of the key in hex.",
   }),
   scopes: field(z.array(scope).min(1), {
     description: "What the key allows; see docs/security.md.",
   }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {
-    description:
-      "Namespaces that it can use: `billing` is the queues `billing` and `billing.…`; null: all.",
+    description: "Namespaces that the key can use: `billing` covers the queues `billing` and " +
+      "`billing.…`; null: all.",
   }),
   expires: field(instant().nullable().prefault(null), {
-    description: "When it expires, such as `2027-01-01T00:00:00Z`; null: never.",
+    description: "When the key expires, such as `2027-01-01T00:00:00Z`; null: never.",
   }),
   rate: rateLimit("the key"),
   auditReads: field(z.boolean().default(false), {
     description: "Also log reads in the audit log.",
   }),
   handlers: field(z.array(z.string().min(1).max(100)).min(1).max(100).nullable().default(null), {
-    description: "Handlers that it may use; null: all.",
+    description: "Handlers that the key may use; null: all.",
   }),
   queue: field(namespace.nullable().default(null), {
-    description: "The default queue for its jobs; null: `default`.",
+    description: "The default queue for the key's jobs; null: `default`.",
   }),
   waitingMax: field(z.int().min(1).nullable().default(null), {
-    description: "Refuse submissions while this many jobs wait in its queues; null: no limit.",
+    description:
+      "Reject submissions while this many jobs are waiting in the key's queues; null: no limit.",
     unit: "jobs",
   }),
 });
@@ -87,11 +88,11 @@ const encryption = z.strictObject({
       "Instead of the file: an environment variable `ORRERY_…`, with spaces between keys.",
   }),
   decrypt: field(z.boolean().default(false), {
-    description: "Decrypt what is stored, and encrypt nothing more: to go back to version 0.2.0.",
+    description: "Decrypt stored secrets and stop encrypting, before a rollback to version 0.2.0.",
   }),
 }).refine(({ keyFile, keyEnv }) => (keyFile === undefined) !== (keyEnv === undefined), {
   path: ["keyFile"],
-  message: "give one of keyFile and keyEnv",
+  message: "set exactly one of keyFile and keyEnv",
 }).transform(({ keyFile, keyEnv = "", decrypt }) => ({
   source: keyFile === undefined
     ? { kind: "env" as const, name: keyEnv }
@@ -106,7 +107,7 @@ export const security = z.strictObject({
     relation: "The same on all nodes.",
   }),
   jwt: field(jwt.nullable().prefault(null), {
-    description: "Accept tokens of an identity provider; null: don't.",
+    description: "Accept JWTs from an identity provider; null: off.",
   }),
   oidc: field(oidc.nullable().prefault(null), {
     description: "Let people sign in to the dashboard with OpenID Connect; null: only keys.",
@@ -123,16 +124,17 @@ export const security = z.strictObject({
   curve: field(
     z.strictObject({ secretKeyFile: z.string().min(1), allowed: z.array(z.string()) })
       .nullable().default(null),
-    { description: "Keys for links between nodes; null: none." },
+    { description: "Keys that encrypt and authenticate links between nodes; null: none." },
   ),
   encryption: field(encryption.nullable().prefault(null), {
     description:
-      "Encrypt the addresses and secrets of webhooks and alert channels in the store; null: don't.",
+      "Encrypt the addresses and secrets of webhooks and alert channels in the store; null: " +
+      "off.",
     relation: "The same keys on all nodes.",
   }),
   insecure: field(z.boolean().default(false), {
     description: "Let anyone who can reach `node.http` do anything.",
-    relation: "Needed to listen beyond this machine without keys.",
+    relation: "Needed to accept requests from other machines without keys.",
   }),
 }).prefault({});
 

@@ -62,7 +62,7 @@ const ANY_YEAR = z.iso.datetime();
 export function instant() {
   return z.string().meta({ format: "date-time" }).transform((text, context) => {
     const ms = ANY_YEAR.safeParse(text).success ? Date.parse(text) : parseInstant(text);
-    return ms ?? refuse(context, "not a moment with its zone: write 2027-01-01T00:00:00Z");
+    return ms ?? refuse(context, "not a timestamp with a time zone: write 2027-01-01T00:00:00Z");
   });
 }
 
@@ -87,7 +87,10 @@ export function traceUrl() {
 
 /** A name that becomes part of ids and labels. */
 export function name() {
-  return z.string().regex(/^[A-Za-z0-9._-]{1,100}$/, "must be 1 to 100 of A-Z a-z 0-9 . _ -");
+  return z.string().regex(
+    /^[A-Za-z0-9._-]{1,100}$/,
+    "must be 1 to 100 characters from A-Z a-z 0-9 . _ -",
+  );
 }
 
 /** The name of an environment variable that holds a secret. */

@@ -118,7 +118,7 @@ class NodeExecutor implements Executor {
 
   run(order: AttemptOrder): void {
     const held = this.#waiting.size + this.#inline.load + this.#pool.load;
-    if (this.#closed) return this.#endSoon(order, neverBegan("the node stops"));
+    if (this.#closed) return this.#endSoon(order, neverBegan("the node is stopping"));
     if (this.#options.workers === 0 && !this.#programHandlers.has(order.name)) {
       return this.#endSoon(order, neverBegan("the node runs no jobs"));
     }
@@ -166,7 +166,7 @@ class NodeExecutor implements Executor {
     this.#closed = true;
     for (const { order, timer } of this.#waiting.values()) {
       timer?.cancel();
-      this.#reports.ended(order.key, neverBegan("the node stops"));
+      this.#reports.ended(order.key, neverBegan("the node is stopping"));
     }
     this.#waiting.clear();
     this.#inline.close();

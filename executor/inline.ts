@@ -121,8 +121,8 @@ export class InlineRunner {
   close(): void {
     for (const attempt of this.#attempts.values()) {
       const { controller } = attempt;
-      this.#end(attempt, interrupted("the node stops"));
-      controller?.abort(new DOMException("the node stops", "AbortError"));
+      this.#end(attempt, interrupted("the node is stopping"));
+      controller?.abort(new DOMException("the node is stopping", "AbortError"));
     }
   }
 
@@ -198,7 +198,7 @@ export class InlineRunner {
       () => this.#end(attempt, stopped(reason, attempt.timeoutMs)),
     );
     attempt.controller ??= new AbortController();
-    attempt.controller.abort(new DOMException(`the attempt is to stop: ${reason}`, "AbortError"));
+    attempt.controller.abort(new DOMException(`the attempt was aborted: ${reason}`, "AbortError"));
   }
 
   /** Reports the one outcome (executor.E1). */

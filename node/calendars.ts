@@ -27,10 +27,14 @@ export class NodeCalendars {
   /** Reads the files. Throws a `mismatch` fault when one of them can't be read. */
   constructor(private readonly options: NodeCalendarsOptions) {
     this.cache = new CalendarCache((name) =>
-      options.log("warn", "schedules go by a calendar that is not there: it excludes nothing", {
-        event: "calendar.missing",
-        calendar: name,
-      })
+      options.log(
+        "warn",
+        "schedules refer to a calendar that does not exist, so it excludes nothing",
+        {
+          event: "calendar.missing",
+          calendar: name,
+        },
+      )
     );
     const { calendars, problems: [problem] } = this.#read();
     if (problem !== undefined) {
@@ -45,7 +49,11 @@ export class NodeCalendars {
     const { calendars, problems } = this.#read();
     for (const { path, message } of problems) {
       const fields = { event: "calendar.unreadable", calendar: path, error: message };
-      this.options.log("error", "a calendar's file can't be read; all files' dates stay", fields);
+      this.options.log(
+        "error",
+        "a calendar file can't be read; keeping the previous dates of all calendar files",
+        fields,
+      );
     }
     if (problems.length === 0) this.cache.setFiles(calendars);
   }

@@ -327,6 +327,6 @@ async function addressesOf(host: string): Promise<readonly string[]> {
     Deno.resolveDns(host, "AAAA").then((all) => all.map((one) => `[${one}]`)),
   ]);
   const addresses = found.flatMap((one) => one.status === "fulfilled" ? one.value : []);
-  if (addresses.length === 0) throw new Error(`${host} stands for no address`);
+  if (addresses.length === 0) throw new Error(`${host} does not resolve to an address`);
   return addresses;
 }

@@ -101,14 +101,18 @@ function readKeys(cache: KeyCache, { log, loadKeys }: NodeSecurityOptions): void
   if (read === undefined) return;
   if ("problems" in read) {
     const error = describeProblems(read.problems);
-    return log("error", "the configuration's keys can't be read again: all stay as they were", {
-      event: "keys.unreadable",
-      error,
-    });
+    return log(
+      "error",
+      "could not reload the keys from the configuration; keeping the previous keys",
+      {
+        event: "keys.unreadable",
+        error,
+      },
+    );
   }
   const { added, changed, removed } = cache.setFileKeys(entriesOf(read.keys));
   const count = read.keys.length;
-  log("info", `read ${count} ${count === 1 ? "key" : "keys"} of the configuration again`, {
+  log("info", `reloaded ${count} ${count === 1 ? "key" : "keys"} from the configuration`, {
     event: "keys.read",
     added,
     changed,
@@ -125,7 +129,7 @@ function openAudit(
   const close = () => Promise.resolve();
   if (where === "none") return { audit: undefined, reopen: () => {}, close };
   if (where === "log") {
-    const sink: AuditSink = (line) => log("info", "a request that is written down", ecsOf(line));
+    const sink: AuditSink = (line) => log("info", "audited request", ecsOf(line));
     const wanted = () => security.audit !== null || keys.asked;
     return { audit: new Audit({ clock, sink, wanted }), reopen: () => {}, close };
   }
@@ -161,7 +165,7 @@ function verifierOf(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): JwtVerifier {
   const failed = (why: string, cause?: unknown) =>
-    log("warn", `the key set of the tokens' issuer cannot be read: ${why}`, {
+    log("warn", `cannot load the token issuer's key set: ${why}`, {
       event: "jwks.failed",
       jwks,
       why,

@@ -27,7 +27,7 @@ export async function untilReachable<Result>(
 ): Promise<Result> {
   const isRetriable = (error: unknown) => {
     if (!(error instanceof Fault) || !error.retryable) return false;
-    log("error", "store out of reach; trying again", { event: "store.unreachable", error });
+    log("error", "the store is unreachable; retrying", { event: "store.unreachable", error });
     return true;
   };
   try {
@@ -40,7 +40,7 @@ export async function untilReachable<Result>(
     });
   } catch (error) {
     if (giveUp?.aborted !== true || error !== giveUp.reason) throw error;
-    throw new StartGivenUp("the start was given up while the store was out of reach");
+    throw new StartGivenUp("startup was aborted while the store was unreachable");
   }
 }
 

@@ -143,7 +143,7 @@ function secretsIn(dir: string | null): SecretStore {
     env: (name) => Deno.env.get(name),
     readFile: (name) =>
       dir === null
-        ? Promise.reject(new Error("there is no folder of secrets"))
+        ? Promise.reject(new Error("no secrets folder is configured"))
         : readTextFile(`${dir}/${name}`),
   };
 }

@@ -168,7 +168,10 @@ Deno.test("an incident in PagerDuty is closed by the key that opened it, or the 
   assert.deepEqual(await end("key-2\nkey-1"), { means: "told", by: ["key-1"] });
   const { means, error, by } = await end("key-2");
   assert.deepEqual([means, by], ["again", []]);
-  assert.match(error ?? "", /stays open in PagerDuty: .* no longer has; put that key below/);
+  assert.match(
+    error ?? "",
+    /stays open in PagerDuty: .* no longer has; add that key on a line below/,
+  );
   receiver.answer(400);
   assert.equal((await end("key-1")).means, "never");
 });

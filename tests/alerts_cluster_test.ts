@@ -43,10 +43,10 @@ Deno.test("a killed node is reported once, whichever node noticed, and so is its
   // A node that answers has run its event loop since, and with it checked the others.
   for (const node of rig.nodes) await rig.view(node);
   await victim.process.end("SIGKILL");
-  assert.deepEqual(await hears(1), ["firing: node c is lost"]);
+  assert.deepEqual(await hears(1), ["firing: node c is down"]);
   await pause(2 * CHECK_EVERY_MS); // The other node's report comes within this time, and is the same.
   await rig.restart(victim);
-  assert.deepEqual(await hears(2), ["firing: node c is lost", "resolved: node c is there"]);
+  assert.deepEqual(await hears(2), ["firing: node c is down", "resolved: node c is up"]);
 });
 
 Deno.test("an outage of the store is logged at once, and reported when it has ended", {
@@ -62,6 +62,6 @@ Deno.test("an outage of the store is logged at once, and reported when it has en
   await pause(STORE_DOWN_MIN_MS + 1_000);
   await rig.redis.restart();
   const [first, second] = told(await receiver.took(2));
-  assert.match(first ?? "", /^firing: the store was out of reach of node a for \d+ s$/);
-  assert.equal(second, "resolved: the store is back");
+  assert.match(first ?? "", /^firing: node a could not reach the store for \d+ s$/);
+  assert.equal(second, "resolved: the store is reachable again");
 });

@@ -171,7 +171,7 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
   assert.doesNotMatch(await complaints(file, { rollback: true }), /rollback/);
   assert.match(await complaints(file, { rollback: "0.0.9" }), /must be 0.2.0 or 0.1.0/);
   const text = await complaints(file, { rollback: "0.1.0" });
-  assert.match(text, /0.1.0 does not know the expiry of jobs/);
+  assert.match(text, /0.1.0 does not support the expiry of jobs/);
   assert.deepEqual(
     text.match(/\(\d+\): .*/g),
     ["(1): expiring", "(1): odd-mondays@schedule"],

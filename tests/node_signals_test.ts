@@ -183,8 +183,8 @@ nodeSuite("signals", { handlers: ["ledger"] }, {
     assert.match(
       said.map(({ message }) => message).join("\n"),
       new RegExp(
-        "^SIG(TERM|INT): draining, at most 25 s; again to end now\n" +
-          "SIGTERM: ending now; attempts that run will be repeated$",
+        "^SIG(TERM|INT): draining for at most 25 s; send the signal again to stop now\n" +
+          "SIGTERM: stopping now; running attempts will be repeated$",
       ),
     );
     await eventually(async () => {

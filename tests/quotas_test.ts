@@ -52,7 +52,10 @@ clusterSuite("namespaces have quotas", {
     for (let at = 0; at < 5; at++) ids.push((await client.submit(job)).id);
     const refused = await client.post(job);
     assert.deepEqual([refused.status, refused.headers.get("retry-after")], [429, "60"]);
-    assert.match(refused.body.detail, /^jobs of the namespace archive may take 1 MiB, and take/);
+    assert.match(
+      refused.body.detail,
+      /^the namespace archive has a storage quota of 1 MiB and uses/,
+    );
     const full = async () => (await other.client.post(job)).status === 429 || undefined;
     await eventually(full, { what: "the other node has counted" });
     assert.equal((await client.post({ ...job, queue: "archives" })).status, 202);
@@ -91,7 +94,10 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
     assert.deepEqual(decisions.slice(0, 3), ["fired", "fired", "over-quota"]);
     const triggered = await ask("few", "POST /schedule/often/trigger");
     assert.equal(triggered.status, 429);
-    assert.match(String(triggered.body["detail"]), /may have 2 jobs wait in its queues, and 2 do/);
+    assert.match(
+      String(triggered.body["detail"]),
+      /is limited to 2 waiting jobs in its queues, and 2 are waiting/,
+    );
   },
 
   "hold for what its jobs submit": async ({ client }) => {
@@ -117,10 +123,10 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
     const { id } = await eventually(async () => {
       const { body } = await ask("few", "GET /jobs?queue=billing&state=pending");
       return (body["jobs"] as { id: string }[])[0];
-    }, { what: "a job that waits" });
+    }, { what: "a waiting job" });
     assert.ok((await ask("few", `DELETE /job/${id}`)).status < 300);
     const [twice, full] = await failed("few");
-    assert.match(full, /the key may have 2 jobs wait in its queues/);
+    assert.match(full, /the key is limited to 2 waiting jobs in its queues/);
     assert.equal(twice, 2, "there may be room later");
   },
 });

@@ -97,7 +97,7 @@ Deno.test("a store opened by another process is refused, and free once that one 
   const child = startWriter(path, 9);
   const reader = child.stdout.getReader();
   await reader.read();
-  await assert.rejects(open(path), /another process holds this store/);
+  await assert.rejects(open(path), /another process has this store open/);
   child.kill("SIGKILL");
   while (!(await reader.read()).done);
   await child.status;

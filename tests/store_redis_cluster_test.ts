@@ -114,7 +114,7 @@ Deno.test("redis cluster: openStore() with another number of groups is refused",
 }, () =>
   onCluster(async (_store, cluster) => {
     for (const groups of [1, 2, 6]) {
-      const message = /born with 3 groups, and is opened with \d: set store.groups to 3/;
+      const message = /created with 3 groups, but is being opened with \d: set store.groups to 3/;
       await assert.rejects(open(cluster.url, groups), isFault("mismatch", message));
     }
   }));

@@ -182,7 +182,7 @@ const REFUSALS: Readonly<
       await cutOthers(client);
     },
     end: (client) => client.acl("SETUSER", "default", "nopass"),
-    refused: ["unavailable", /out of reach: .*NOAUTH/],
+    refused: ["unavailable", /unreachable: .*NOAUTH/],
   },
   "it has too many clients": {
     begin: async (client) => {

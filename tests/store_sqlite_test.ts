@@ -163,7 +163,7 @@ Deno.test("openStore() refuses a second opening while the first lasts", () =>
     const path = `${folder}/store.db`;
     const first = await open(path);
     await first.apply([insert("a")]);
-    await assert.rejects(open(path), isFault("unavailable", /another process holds this store/));
+    await assert.rejects(open(path), isFault("unavailable", /another process has this store open/));
     await first.apply([insert("b")]);
     await first.close();
     const second = await open(path);

@@ -218,7 +218,7 @@ Deno.test("private addresses are refused unless the configuration allows them, a
   const url = receiver.url.replace("127.0.0.1", "localhost");
   await subscribe(client, receiver, { url, secretEnv: "ORRERY_WEBHOOK_IN" });
   const tried = await post<{ error: string }>(client, "/webhook/in/test");
-  assert.match(tried.body.error, /address is private: webhooks\.allowPrivate/);
+  assert.match(tried.body.error, /address is private: set webhooks\.allowPrivate/);
   await post(client, "/webhook", {
     id: "lost",
     url: receiver.url,

@@ -93,7 +93,7 @@ export class AlertDriver {
     const { kind, subject } = event;
     if (this.#noticedCount >= PENDING_LOCAL_EVENTS_MAX) {
       const fields = { event: "alerts.dropped", kind, subject };
-      return this.options.log("warn", "an alert was dropped: too many wait", fields);
+      return this.options.log("warn", "an alert was dropped: too many alerts are waiting", fields);
     }
     this.#noticedCount++;
     this.#count(event);

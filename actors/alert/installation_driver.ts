@@ -34,6 +34,6 @@ export async function installationOf(
   const other = await system.read(ID);
   if (other !== undefined) return other.body;
   throw new Fault("installation.read", "unavailable", {
-    message: "it is there, and can't be read",
+    message: "it exists but can't be read",
   });
 }

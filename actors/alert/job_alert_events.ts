@@ -51,7 +51,7 @@ export function alertEventsOf(
       ...(trace !== undefined && { trace }),
     });
   };
-  const why = after.purged ? "was deleted" : "was started anew";
+  const why = after.purged ? "was deleted" : "was restarted";
   if (after.purged && before.state === "failed") add("job.failed", "closed", `${spec.name} ${why}`);
   for (const level of before.breached) {
     const kind = kindOf(level, before);

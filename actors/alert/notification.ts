@@ -149,7 +149,7 @@ export function detailsOf(notification: AlertNotification): readonly string[] {
       ? [`First: ${sampleText(first)}`, `Last: ${sampleText(last)}`]
       : [`Event: ${sampleText(last)}`]),
     ...(status === "firing" && subjects.length > 0
-      ? [`Concerns: ${subjects.join(", ")}${more}`]
+      ? [`Affects: ${subjects.join(", ")}${more}`]
       : []),
   ];
 }

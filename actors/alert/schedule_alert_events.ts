@@ -36,9 +36,9 @@ export class ScheduleEvents {
 
   /** `missed` fires were missed, the latest at `latestMs`; `madeUp` of them run nevertheless. */
   missed(missed: number, madeUp: number, latestMs: number): AlertEvent {
-    const fires = missed === 1 ? "1 fire was" : `${missed} fires were`;
+    const fires = missed === 1 ? "1 run was" : `${missed} runs were`;
     const latest = new Date(latestMs).toISOString();
-    const message = `${fires} missed, the latest at ${latest}; ${madeUp} made up for`;
+    const message = `${fires} missed, the latest at ${latest}; ${madeUp} caught up`;
     return this.#event("schedule.missed", "firing", message);
   }
 

@@ -26,7 +26,7 @@ export function readCalendar(path: string, text: string, filter: EventFilter = {
   try {
     const dates = inOrder(datesOf(path, withoutMark(text), filter));
     if (dates.length > CALENDAR_DATES_MAX) {
-      return wrong(`has ${dates.length} dates; at most ${CALENDAR_DATES_MAX} are taken`);
+      return wrong(`has ${dates.length} dates; the limit is ${CALENDAR_DATES_MAX}`);
     }
     if (dates.length > 0) return { ok: true, dates };
     return wrong(isFiltering(filter) ? "has no date among the chosen events" : "has no date");
@@ -101,7 +101,9 @@ function* fromTable(text: string): Generator<string> {
     if (odd !== undefined) {
       throw new CalendarTextError(`not a date: ${shown(odd)}; write it like 2027-12-25`, at + 1);
     }
-    if (others.length > 0) throw new CalendarTextError("has several dates: keep one a row", at + 1);
+    if (others.length > 0) {
+      throw new CalendarTextError("has several dates: use one per row", at + 1);
+    }
     if (date !== undefined) yield date;
     else if (begun && cells.some((cell) => cell !== "")) {
       throw new CalendarTextError(`has no date: ${shown(line)}`, at + 1);
@@ -128,7 +130,7 @@ function fromJson(text: string): readonly string[] {
   }
   // The API's answer about a calendar has them in a field.
   const dates = (value as { readonly dates?: unknown } | null)?.dates ?? value;
-  if (!Array.isArray(dates)) throw new CalendarTextError("must hold a JSON array of dates");
+  if (!Array.isArray(dates)) throw new CalendarTextError("must contain a JSON array of dates");
   return dates.map((date, at) => {
     if (typeof date === "string" && isDate(date)) return date;
     throw new CalendarTextError(`[${at}] is not a date: ${shown(JSON.stringify(date))}`);

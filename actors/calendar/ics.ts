@@ -63,7 +63,7 @@ export function parseIcs(text: string): IcsFile {
     else if (name === "X-WR-TIMEZONE") timezone = value.trim();
   }
   if (!begun) throw new CalendarTextError("must begin with BEGIN:VCALENDAR");
-  if (open.length > 0) throw new CalendarTextError(`breaks off within ${open.at(-1)}`);
+  if (open.length > 0) throw new CalendarTextError(`ends unexpectedly inside ${open.at(-1)}`);
   return { events, ...(timezone !== undefined && { timezone }) };
 }
 

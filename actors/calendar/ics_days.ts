@@ -138,7 +138,7 @@ function lengthOf(event: Event, fromMs: number, file: IcsFile): number {
   let lengthMs = DAY_MS;
   if (end !== undefined) {
     const [endMs = fromMs] = daysIn(end, file);
-    if (endMs < fromMs) throw new CalendarTextError("DTEND lies before DTSTART", end.line);
+    if (endMs < fromMs) throw new CalendarTextError("DTEND is before DTSTART", end.line);
     lengthMs = Math.max(endMs - fromMs, DAY_MS);
   } else if (duration !== undefined) {
     lengthMs = parseDuration(duration.value.replace(/^\s*\+/, "")) ?? 0;
@@ -167,7 +167,7 @@ function dayOf(text: string, { name, line }: Property, { timezone }: IcsFile): n
   const isEnd = name === "DTEND" && (localMs + NEARLY_MS) % DAY_MS < NEARLY_MS;
   const midnightMs = isEnd ? Math.ceil(localMs / DAY_MS) * DAY_MS : localMs;
   if (midnightMs % DAY_MS === 0) return midnightMs;
-  throw new CalendarTextError(`${name} has a time of day: only whole days are taken`, line);
+  throw new CalendarTextError(`${name} has a time of day: only all-day events are supported`, line);
 }
 
 function localOf(atMs: number, timezone: string): number {

@@ -20,7 +20,7 @@ export function resumesAtMs(askedMs: number, nowMs: number): number {
 
 /** The error of an attempt that put its job off to `atMs`. */
 export function postponedReport(atMs: number): ErrorReport {
-  const message = `its handler has postponed the job to ${new Date(atMs).toISOString()}`;
+  const message = `the handler postponed the job to ${new Date(atMs).toISOString()}`;
   return { name: POSTPONED_NAME, message };
 }
 

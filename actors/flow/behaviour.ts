@@ -89,7 +89,7 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
 }
 
 function cancelled(flow: FlowState, turn: FlowTransition, by: string | undefined): FlowStep {
-  if (hasEnded(flow.state)) return refused(flow, `it has already ended: it is ${flow.state}`);
+  if (hasEnded(flow.state)) return refused(flow, `the flow has already ended: it is ${flow.state}`);
   if (flow.state === "running") turn.cancel(by);
   turn.stopOpen();
   const stopping = turn.open.length > 0;
@@ -99,12 +99,12 @@ function cancelled(flow: FlowState, turn: FlowTransition, by: string | undefined
 
 function retried(flow: FlowState, turn: FlowTransition, by: string | undefined): FlowStep {
   if (flow.state !== "failed" && flow.state !== "cancelled") {
-    const why = `only a failed or cancelled flow can be retried, it is ${flow.state}`;
+    const why = `only a failed or cancelled flow can be retried; this one is ${flow.state}`;
     return refused(flow, why);
   }
   const forgotten = forgottenOf(flow);
   if (forgotten !== undefined) {
-    return refused(flow, `its job ${forgotten} was deleted for good: submit a new flow`);
+    return refused(flow, `the flow's job ${forgotten} was permanently deleted: submit a new flow`);
   }
   turn.rerun(by);
   turn.advance();

@@ -24,7 +24,7 @@ export function forget(
 ): FlowStep {
   const { spec, state } = flow;
   if (!hasEnded(state)) {
-    const why = `its jobs are needed until it has ended, it is ${state}: cancel it first`;
+    const why = `the flow needs its jobs until it has ended, and it is ${state}: cancel it first`;
     return { state: flow, reply: { kind: "refused", state, why }, effects: [] };
   }
   const flowId = flowIdOf(id);

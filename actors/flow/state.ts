@@ -51,7 +51,7 @@ export interface FlowState {
 
 /** The error of a node whose job could not be created. */
 export function idTaken(jobId: string): ErrorReport {
-  return { name: "IdTaken", message: `the id ${jobId} is taken by a job that is not the flow's` };
+  return { name: "IdTaken", message: `the id ${jobId} is in use by a job outside the flow` };
 }
 
 /** A node's state for users. */

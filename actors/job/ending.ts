@@ -102,7 +102,7 @@ function givenUp(job: JobState, running: RunningAttempt, context: ReducerContext
   const ending = { id, job, running, nowMs, chance };
   const error = {
     name: LOST_ERROR_NAME,
-    message: `node ${running.node} went away while it ran the attempt`,
+    message: `node ${running.node} went down while running the attempt`,
   };
   // Clocks of two nodes may differ by more than the arming span, so for at-most-once jobs this is no proof (job.J8).
   if (context.nowMs < running.startedAtMs && job.spec.delivery === "at-least-once") {
@@ -222,13 +222,14 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
   if (job.spec.delivery === "at-most-once") {
     return failed(ending, past, {
       name: LOST_ERROR_NAME,
-      message: `${outcome.error.message}; delivered at most once, it is not run again`,
+      message: `${outcome.error.message}; the job is at-most-once, so it is not run again`,
     });
   }
   if (losses > LOST_ATTEMPTS_MAX) {
     return failed(ending, past, {
       name: LOST_ERROR_NAME,
-      message: `its worker or node died under it ${losses} times; last: ${outcome.error.message}`,
+      message: `its worker or node died ${losses} times while running it; last error: ` +
+        `${outcome.error.message}`,
     });
   }
   return transitionTo(job, { ...AGAIN, ...past, error: outcome.error }, ending);
@@ -242,7 +243,9 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   if (job.spec.delivery === "at-most-once") {
     return failed(ending, past, {
       name: INTERRUPTED_ERROR_NAME,
-      message: `${outcome.error.message}; it may have begun and is delivered at most once`,
+      message:
+        `${outcome.error.message}; the job is at-most-once and may have started, so it is not ` +
+        "run again",
     });
   }
   return transitionTo(job, { ...AGAIN, ...past }, ending);

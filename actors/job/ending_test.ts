@@ -104,7 +104,7 @@ Deno.test("ended() lost beyond the bound fails the job as poison, with that reas
   assert.equal(end(LOST, bound).state, "pending");
   const job = end(LOST, jobIn("running", { lost: LOST_ATTEMPTS_MAX }));
   assert.equal(job.state, "failed");
-  assert.match(job.error?.message ?? "", /died under it 4 times; last: host died/);
+  assert.match(job.error?.message ?? "", /died 4 times while running it; last error: host died/);
 });
 
 Deno.test("ended() interrupted is due again in its old place and costs nothing", () => {
@@ -143,8 +143,8 @@ Deno.test("ended() of an at-most-once job that did not succeed fails it (job.J8)
   for (const outcome of [ERROR, TIMEOUT, LOST, INTERRUPTED]) {
     assert.equal(end(outcome, job).state, "failed", outcome.kind);
   }
-  assert.match(end(LOST, job).error?.message ?? "", /at most once, it is not run again/);
-  assert.match(end(INTERRUPTED, job).error?.message ?? "", /may have begun/);
+  assert.match(end(LOST, job).error?.message ?? "", /at-most-once, so it is not run again/);
+  assert.match(end(INTERRUPTED, job).error?.message ?? "", /may have started/);
 });
 
 Deno.test("ended() of an at-most-once job whose handler was never called lets it run again", () => {
@@ -224,7 +224,7 @@ Deno.test("adopted() repeats the abort of an attempt of this instance", () => {
 Deno.test("adopted() takes an attempt of an ended instance for lost", () => {
   const job = adopted(jobIn("running"), { ...context, boot: "boot-2" as InstanceId }).state;
   assert.deepEqual([job.state, job.lost, job.attempts[0]?.outcome], ["pending", 1, "lost"]);
-  assert.match(job.error?.message ?? "", /node a went away/);
+  assert.match(job.error?.message ?? "", /node a went down/);
 });
 
 Deno.test("adopted() tells the node of a lost attempt to stop it, in case that node is alive (dispatch.X7)", () => {

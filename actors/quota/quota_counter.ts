@@ -138,9 +138,10 @@ export class QuotaCounter {
       if (coming <= 0) continue;
       const there = this.#sumOf([namespace]).bytes;
       if (there + coming <= mib * MIB) continue;
-      const detail = `jobs of the namespace ${namespace} may take ${mib} MiB, and take about ` +
-        `${Math.ceil(there / MIB)}: delete finished ones (POST /jobs/purge), or keep them for a ` +
-        "shorter time (retention)";
+      const detail =
+        `the namespace ${namespace} has a storage quota of ${mib} MiB and uses about ` +
+        `${Math.ceil(there / MIB)}: delete finished jobs (POST /jobs/purge), or shorten their ` +
+        "retention";
       return { quota: "storage", detail };
     }
     return null;
@@ -152,9 +153,9 @@ export class QuotaCounter {
     if (max === null) return null;
     const { waiting } = this.#sumOf(first?.namespaces);
     if (waiting + 1 + more.length <= max) return null;
-    const coming = more.length === 0 ? "" : `, and ${1 + more.length} would come`;
-    const detail = `the key may have ${max} jobs wait in its queues, and ${waiting} do${coming}: ` +
-      "try again when some have run";
+    const coming = more.length === 0 ? "" : `, and this request would add ${1 + more.length}`;
+    const detail = `the key is limited to ${max} waiting jobs in its queues, and ${waiting} are ` +
+      `waiting${coming}: try again when some have run`;
     return { quota: "waiting", detail };
   }
 

@@ -42,7 +42,7 @@ Deno.test("a namespace's use is the size counted by the store, plus the jobs acc
   assert.equal(full?.quota, "storage");
   assert.match(
     full?.detail ?? "",
-    /^jobs of the namespace billing may take 1 MiB, and take about 1/,
+    /^the namespace billing has a storage quota of 1 MiB and uses about 1/,
   );
   assert.match(full?.detail ?? "", /POST \/jobs\/purge.*retention/);
   assert.equal(quotas.take([job("mail", { payload: large.payload })]), null);
@@ -62,7 +62,7 @@ Deno.test("a key has no more waiting jobs than allowed, whoever submitted them; 
   const refused = quotas.take([own, own, own]);
   assert.match(
     refused?.detail ?? "",
-    /may have 4 jobs wait in its queues, and 2 do, and 3 would come/,
+    /is limited to 4 waiting jobs in its queues, and 2 are waiting, and this request would add 3/,
   );
   assert.equal(quotas.take([own, own]), null);
   assert.equal(quotas.take([own])?.quota, "waiting");

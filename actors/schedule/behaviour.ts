@@ -161,11 +161,13 @@ function commanded(
   if (isDeleted) return refused(turn, "it was deleted");
   switch (command.kind) {
     case "pause":
-      if (turn.state.state === "ended") return refused(turn, "it has ended: nothing would fire");
+      if (turn.state.state === "ended") {
+        return refused(turn, "the schedule has ended and has no runs left");
+      }
       turn.decide(); // (schedule.H5)
       turn.passOver();
       if (turn.state.state === "active") countAnew(turn);
-      turn.closeIncidents("was paused by hand");
+      turn.closeIncidents("was paused manually");
       turn.set({ state: "paused", pauseNote: command.note ?? turn.state.pauseNote });
       return turn.step();
     case "resume":

@@ -69,8 +69,8 @@ export class AttemptSecrets {
     });
     if (secret.length < CHARS_MIN) {
       throw new SecretRefusedError(
-        `the secret ${name} has fewer than ${CHARS_MIN} characters, and could not be told from other text: ` +
-          "use a longer one",
+        `the secret ${name} has fewer than ${CHARS_MIN} characters, which is too short to ` +
+          "redact from output: use a longer one",
       );
     }
     if (user === null) return prefix + secret;
@@ -100,14 +100,15 @@ export class AttemptSecrets {
     const queue = this.#queue;
     if (queue === undefined) {
       throw new SecretRefusedError(
-        "the node that owns this job is of a version that knows no secrets: update every node",
+        "the node that owns this job runs a version without support for secrets: upgrade " +
+          "every node",
         true,
       );
     }
     if (!covers(secret.namespaces, queue)) {
       throw new SecretRefusedError(
-        `the secret ${name} is not for jobs of the queue ${queue}: ` +
-          `secrets.${name}.namespaces in the nodes' configuration says whose it is`,
+        `the secret ${name} is not available to jobs in the queue ${queue}: check ` +
+          `secrets.${name}.namespaces in the nodes' configuration`,
       );
     }
     const isHost = target.kind === "host";
@@ -115,8 +116,8 @@ export class AttemptSecrets {
     const places = isHost ? "hosts" : "commands";
     if (secret[places].includes(place)) return secret;
     throw new SecretRefusedError(
-      `the secret ${name} may not go to ${place}: secrets.${name}.${places} in the nodes' configuration ` +
-        "says where it may",
+      `the secret ${name} may not be sent to ${place}: check secrets.${name}.${places} in ` +
+        "the nodes' configuration",
     );
   }
 }

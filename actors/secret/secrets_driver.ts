@@ -92,7 +92,7 @@ export class Secrets {
 
   #address(text: string, source: AddressSource): URL {
     if (!URL.canParse(text)) {
-      throw new SecretMissingError(`${placeOf(source)} holds no address`);
+      throw new SecretMissingError(`${placeOf(source)} does not contain an address`);
     }
     const url = new URL(text);
     const parts = [text, url.href, decodeURIComponent(url.password), url.password, pathOf(url)];
@@ -119,7 +119,7 @@ export class Secrets {
         throw new SecretMissingError(`the file ${path} ${error.message}`, false);
       }
       const isThere = !(error instanceof Deno.errors.NotFound);
-      const why = isThere ? "" : ": it is not there";
+      const why = isThere ? "" : ": it does not exist";
       throw new SecretMissingError(`the file ${path} cannot be read${why}`, !isThere);
     }
   }

@@ -32,7 +32,7 @@ Deno.test("a missing secret is reported by its place only", async () => {
   await assert.rejects(secrets.read({ kind: "env", name: "ORRERY_X" }), missing(/ORRERY_X is not/));
   await assert.rejects(
     secrets.address({ kind: "file", path: "odd" }),
-    missing(/^the file odd holds no address$/),
+    missing(/^the file odd does not contain an address$/),
   );
 });
 

@@ -121,7 +121,10 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
     case "queue-one":
       if (isUntouched(job)) return { kind: "merge", dueAtMs: runAtMs };
       if (job.finishedAtMs !== null) {
-        return { kind: "refuse", why: "the job that has this key has completed, and keeps it" };
+        return {
+          kind: "refuse",
+          why: "the job that has this key has completed, and the key is still reserved",
+        };
       }
       return {
         kind: "admit",

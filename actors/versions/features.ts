@@ -104,7 +104,7 @@ const TABLE = {
   },
   "reading": {
     since: "0.2.0",
-    title: 'a rule that has other fire times than with "reading": 1',
+    title: 'a rule whose run times differ from those with "reading": 1',
     schedule: firesDifferentlyIn010,
     // A node of 0.1.0 that replaced the schedule has stored `auto` as it came.
     stored: { [SCHEDULE_KIND]: ({ body }) => Object.values(JSON.parse(body).dst).includes("auto") },
@@ -121,7 +121,7 @@ const TABLE = {
   },
   "api-keys": {
     since: "0.2.0",
-    title: "an API key that is made through the API",
+    title: "an API key that is created through the API",
     stored: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
   },
   "pause-all": {
@@ -150,7 +150,7 @@ const TABLE = {
   },
   "skipped-bound": {
     since: "0.3.0",
-    title: "a startAt or endAt in an hour that the clock skips",
+    title: "a startAt or endAt in an hour that daylight saving skips",
     schedule: ({ startLocalMs, endLocalMs }) => (startLocalMs ?? endLocalMs) !== undefined,
   },
   "early-years": {
@@ -160,7 +160,7 @@ const TABLE = {
   },
   "encryption": {
     since: "0.3.0",
-    title: "encrypted secrets, which security.encryption.decrypt turns back",
+    title: "encrypted secrets, which security.encryption.decrypt converts back",
     stored: {
       [SETTINGS_KIND]: (snapshot) =>
         decodeSettings(snapshot).channels.some(({ url }) => keyIdOf(url) !== null),

@@ -192,7 +192,9 @@ function alertOf(
     ...is ? { status: "firing", lasts: true } : { status: "resolved" },
     subject: name,
     labels: { webhook: name },
-    message: oneLine(is ? `${name} is sent nothing more: ${why}` : `somebody has seen to ${name}`),
+    message: oneLine(
+      is ? `delivery to ${name} is paused: ${why}` : `delivery to ${name} is no longer paused`,
+    ),
     atMs: nowMs,
   };
 }

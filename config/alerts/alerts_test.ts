@@ -85,16 +85,16 @@ Deno.test("Alertmanagers may be several, and a mail server may have an authority
 Deno.test("a channel that could never be reached is refused, with its path", () => {
   const cases: [unknown, RegExp][] = [
     [{ type: "pigeon" }, /^alerts\.channels\.x(\.type)?: /],
-    [{ type: "slack" }, /^alerts\.channels\.x\.url: give one of url, urlFile and urlEnv/],
+    [{ type: "slack" }, /^alerts\.channels\.x\.url: set one of url, urlFile and urlEnv/],
     [{ ...HOOK, urlFile: "f" }, /^alerts\.channels\.x\.url: give one of/],
-    [{ type: "pagerduty" }, /routingKeyFile: give one of routingKeyFile and routingKeyEnv/],
+    [{ type: "pagerduty" }, /routingKeyFile: set one of routingKeyFile and routingKeyEnv/],
     [{ ...HOOK, secretEnv: "PATH" }, /secretEnv: must be a variable that begins with ORRERY_/],
     [{ ...HOOK, secret: "s3cret" }, /^alerts\.channels\.x\.secret: unknown field/],
     [{ ...HOOK, url: "ftp://x" }, /url: must begin with http:\/\/ or https:\/\//],
-    [{ ...HOOK, url: "https://me:pw@x" }, /url: must not hold a password/],
+    [{ ...HOOK, url: "https://me:pw@x" }, /url: must not contain a password/],
     [{ type: "email", url: "https://x", from: "a@b", to: ["c@d"] }, /url: must begin with smtp/],
     [{ type: "email", url: "smtp://x", from: "a@b", to: [] }, /to/],
-    [{ type: "email", url: "smtp://x", from: "a\n@b", to: ["c@d"] }, /from: must be a mail/],
+    [{ type: "email", url: "smtp://x", from: "a\n@b", to: ["c@d"] }, /from: must be an email/],
   ];
   for (const [x, problem] of cases) {
     const problems = problemsOf({ channels: { x } });
@@ -183,6 +183,6 @@ Deno.test("a rule that makes no sense is refused, with its path", () => {
   }
   const twins = [rule({ name: "x" }), rule({ name: "x" })];
   assert.deepEqual(problemsOf({ channels: { ops: HOOK }, rules: twins }), [
-    "alerts.rules[1].name: x names an earlier rule",
+    "alerts.rules[1].name: x is already the name of another rule",
   ]);
 });

@@ -13,7 +13,7 @@ const env = secretVariable().optional();
 /** A mail address. */
 export const mailbox = z.string().regex(
   /^[^\r\n@]{1,200}@[^\r\n@]{1,200}$/,
-  "must be a mail address",
+  "must be an email address",
 );
 
 const address = z.string().min(1).max(2_000);
@@ -75,7 +75,7 @@ export const channels = z.record(name(), channel);
 function* problemsOf(asked: ChannelRequest): Generator<{ path: string; message: string }> {
   const places = ["url", "urlFile", "urlEnv"].filter((key) => (asked as Texts)[key] !== undefined);
   if (places.length > 1 || (places.length === 0 && asked.type !== "pagerduty")) {
-    yield { path: "url", message: "give one of url, urlFile and urlEnv" };
+    yield { path: "url", message: "set one of url, urlFile and urlEnv" };
   }
   if (asked.url !== undefined) {
     const urls = asked.type === "alertmanager" ? asked.url.split(" ") : [asked.url];
@@ -88,7 +88,7 @@ function* problemsOf(asked: ChannelRequest): Generator<{ path: string; message: 
     (asked as Texts)[key] !== undefined
   );
   if (given.length > 1 || (given.length === 0 && asked.type === "pagerduty")) {
-    yield { path: `${secret}File`, message: `give one of ${secret}File and ${secret}Env` };
+    yield { path: `${secret}File`, message: `set one of ${secret}File and ${secret}Env` };
   }
 }
 
@@ -107,8 +107,10 @@ function addressProblem(text: string, mail: boolean): string | null {
   if (url === null || url.hostname === "" || !known.includes(url.protocol)) {
     return `must begin with ${known.map((one) => `${one}//`).join(" or ")} and name a host`;
   }
-  if (url.password !== "") return "must not hold a password: name a file or a variable that does";
-  return !mail && url.username !== "" ? "must not hold a user" : null;
+  if (url.password !== "") {
+    return "must not contain a password: put it in a file or an environment variable";
+  }
+  return !mail && url.username !== "" ? "must not contain a user" : null;
 }
 
 function channelOf(asked: ChannelRequest) {

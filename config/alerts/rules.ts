@@ -27,25 +27,29 @@ const span = (text: string, maxMs = 30 * DAY_MS) => duration({ minMs: 0, maxMs }
 
 const threshold = z.strictObject({
   count: field(z.int().min(1).max(1_000).default(1), {
-    description: "Events within `window` that make an incident.",
+    description: "The number of events within `window` that opens an incident.",
   }),
   window: field(duration({ minMs: 1_000, maxMs: DAY_MS }).prefault("5m"), {
     description: "The period for `count` and `rate`.",
     unit: "duration",
   }),
   depth: field(z.int().min(0).max(1_000_000_000).optional(), {
-    description: "`queue.backlog`: if more due jobs than this wait. 1000 unless `age` is given.",
+    description:
+      "For `queue.backlog`: alert if more due jobs than this are waiting. Defaults to 1000 " +
+      "unless `age` is given.",
     unit: "jobs",
   }),
   age: field(duration({ minMs: 1_000, maxMs: 30 * DAY_MS }).optional(), {
-    description: "`queue.backlog`: if the oldest has been due for longer than this.",
+    description: "For `queue.backlog`: alert if the oldest job has been due for longer than this.",
     unit: "duration",
   }),
   rate: field(z.number().min(0.001).max(1).default(0.5), {
-    description: "`failure-rate`: if this part of the jobs that ended within `window` failed.",
+    description:
+      "For `failure-rate`: alert if this fraction of the jobs that finished within `window` " +
+      "failed.",
   }),
   minimum: field(z.int().min(1).max(1_000_000).default(10), {
-    description: "`failure-rate`: if at least this many ended.",
+    description: "For `failure-rate`: the minimum number of finished jobs.",
     unit: "jobs",
   }),
 }).prefault({}).transform(({ window, depth, age, ...rest }) => ({
@@ -76,7 +80,8 @@ const silence = z.strictObject({
     return { kind: "once" as const, fromMs, toMs };
   }
   const message =
-    'give two times of day ("22:00", "06:00"), or two moments with a zone, the first before the second';
+    'must be two times of day ("22:00", "06:00"), or two timestamps with a zone, the ' +
+    "earlier one first";
   context.addIssue({ code: "custom", path: ["from"], message });
   return z.NEVER;
 });
@@ -85,10 +90,11 @@ const silence = z.strictObject({
 export const rule = z.strictObject({
   name: field(name().optional(), {
     description:
-      "The rule's name, by default made of `on` and `channels`. Changing it starts new incidents.",
+      "The rule's name, by default built from `on` and `channels`. Changing it starts new " +
+      "incidents.",
   }),
   on: field(z.array(z.enum(ALERT_KINDS)).min(1), {
-    description: "Which events it is for.",
+    description: "The events that trigger the rule.",
   }),
   match: field(match, {
     description:

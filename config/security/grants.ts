@@ -21,7 +21,7 @@ const rate = z.strictObject({
     unit: "duration",
   }),
   burst: field(z.int().min(1).max(1_000_000).nullable().default(null), {
-    description: "Requests that can come at once after a pause; null: as many as `requests`.",
+    description: "The maximum burst of requests; null: the same as `requests`.",
     unit: "requests",
   }),
 }).transform(({ requests, per, burst }) => ({ requests, perMs: per, burst: burst ?? requests }));
@@ -29,6 +29,7 @@ const rate = z.strictObject({
 /** The rate limit of a caller. */
 export const rateLimit = (whose: string) =>
   field(rate.nullable().prefault(null), {
-    description: `Request rate of ${whose} on all nodes together; null: no limit. ` +
-      "Each job in `POST /jobs` counts.",
+    description:
+      `Request rate limit for ${whose} across all nodes; null: no limit. Each job in \`POST ` +
+      "/jobs` counts.",
   });

@@ -14,9 +14,9 @@ const SAFE_RULE = "must be https://…, or http://… on this machine";
 const text = (charsMax: number) => z.string().min(1).max(charsMax);
 
 const right = z.strictObject({
-  scopes: field(z.array(scope).min(1), { description: "What they may do, as for a key." }),
+  scopes: field(z.array(scope).min(1), { description: "The group's scopes, as for a key." }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {
-    description: "Their namespaces, as for a key; null: all.",
+    description: "The group's namespaces, as for a key; null: all.",
   }),
 });
 
@@ -49,14 +49,15 @@ export const oidc = z.strictObject({
       'More parameters for the authorization request, such as `{"access_type": "offline"}`.',
   }),
   groupsClaim: field(text(500).default("groups"), {
-    description:
-      "The claim with a person's groups, text or a list. A path such as `realm_access.roles` leads into objects.",
+    description: "The claim with a user's groups, as a string or a list. Use a path such as " +
+      "`realm_access.roles` for nested claims.",
   }),
   groups: field(
     z.record(text(500), right).refine((all) => Object.keys(all).length > 0, "must name a group"),
     {
       description:
-        "What the members of each group may do. `*` is everyone who can sign in. Several groups add up.",
+        "Permissions by group. `*` is everyone who can sign in. A user in several groups " +
+        "gets the permissions of all of them.",
     },
   ),
   contact: field(text(200).nullable().default(null), {
@@ -74,7 +75,7 @@ export const oidc = z.strictObject({
   rate: rateLimit("each person"),
 }).refine(
   ({ clientSecretFile, clientSecretEnv }) => clientSecretFile === null || clientSecretEnv === null,
-  { path: ["clientSecretFile"], message: "give one of clientSecretFile and clientSecretEnv" },
+  { path: ["clientSecretFile"], message: "set only one of clientSecretFile and clientSecretEnv" },
 ).transform(({ session, recheck, clientSecretFile, clientSecretEnv, ...rest }) => ({
   ...rest,
   sessionMs: session,

@@ -20,7 +20,7 @@ export const nodeTls = field(
 /** Fields of the section `store`. */
 export const storeCredentials = {
   passwordFile: optional("File with the password for Redis, instead of one in `store.url`."),
-  sentinelPasswordFile: optional("The same for the Sentinels."),
+  sentinelPasswordFile: optional("File with the password for the Sentinels."),
   tls: field(
     z.strictObject({
       caFile: optional("The certificate authorities to trust, as PEM; null: the public ones."),
@@ -29,7 +29,7 @@ export const storeCredentials = {
       serverName: optional("The name in the servers' certificates; null: each server's host."),
     }).refine(
       ({ certFile, keyFile }) => (certFile === null) === (keyFile === null),
-      "give both certFile and keyFile, or neither",
+      "set both certFile and keyFile, or neither",
     ).nullable().default(null),
     {
       description: "Certificates for Redis and its Sentinels, see docs/tls.md.",

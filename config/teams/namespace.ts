@@ -8,5 +8,5 @@ import { z } from "../../deps.ts";
 /** A queue's name, which also stands for the queues below it. */
 export const namespace = z.string().regex(
   /^[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/,
-  "must be the name of a queue: 1 to 100 of A-Z a-z 0-9 . _ : -",
+  "must be a queue name: 1 to 100 characters from A-Z a-z 0-9 . _ : -",
 );

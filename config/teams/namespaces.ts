@@ -9,11 +9,14 @@ import { namespace } from "./namespace.ts";
 
 const quotas = z.strictObject({
   slots: field(z.int().min(1).max(100_000).nullable().default(null), {
-    description: "How many of its jobs run at once on all nodes; null: no limit.",
+    description:
+      "The maximum number of the namespace's jobs running at once across all nodes; null: no " +
+      "limit.",
     unit: "jobs",
   }),
   storageMiB: field(z.int().min(1).max(1_000_000_000).nullable().default(null), {
-    description: "Size of its payloads, results and checkpoints; null: no limit.",
+    description:
+      "Storage quota for the namespace's payloads, results and checkpoints; null: no limit.",
     unit: "MiB",
   }),
 });

@@ -9,7 +9,8 @@ import { field, name, secretVariable } from "../values.ts";
 import { namespace } from "./namespace.ts";
 
 const HOST_RULE =
-  'must be a host like "api.example.com", with a port if it is not 443, and with http:// where it has no TLS';
+  'must be a host like "api.example.com", with a port if it is not 443, and with http:// ' +
+  "if it does not use TLS";
 
 /** Converted to an origin. */
 const host = z.string().max(300).transform((text, context) => {
@@ -29,25 +30,32 @@ const secret = z.strictObject({
     { description: "Instead of the file: an environment variable `ORRERY_…`." },
   ),
   namespaces: field(
-    z.array(namespace, 'say whose jobs may use it: ["billing"], or null for all').min(1).max(100)
+    z.array(
+      namespace,
+      'list the namespaces whose jobs may use the secret: ["billing"], or null for all',
+    ).min(1).max(100)
       .nullable(),
     {
       description: "Namespaces whose jobs may use it; null: all.",
     },
   ),
   hosts: field(z.array(host).max(100).default([]), {
-    description:
-      "Where `http` jobs may send it: `api.example.com` (HTTPS), `api.example.com:8443`, or `http://10.0.0.7` without TLS.",
+    description: "Hosts that `http` jobs may send the secret to: `api.example.com` (HTTPS), " +
+      "`api.example.com:8443`, or `http://10.0.0.7` without TLS.",
   }),
   commands: field(z.array(z.string().min(1)).max(100).default([]), {
-    description: "Programs that may get it from `command` jobs, as in `argv[0]`.",
+    description: "Programs that `command` jobs may pass the secret to, as in `argv[0]`.",
     relation: "They must also be in `executors.command.allow`.",
   }),
 }).superRefine(({ file, env, hosts, commands }, context) => {
   const wrong = (path: string, message: string) =>
     context.addIssue({ code: "custom", path: [path], message });
-  if ((file === undefined) === (env === undefined)) wrong("file", "give one of file and env");
-  if (hosts.length + commands.length === 0) wrong("hosts", "say where it may be sent");
+  if ((file === undefined) === (env === undefined)) {
+    wrong("file", "set exactly one of file and env");
+  }
+  if (hosts.length + commands.length === 0) {
+    wrong("hosts", "list the hosts or commands that may receive the secret");
+  }
 }).transform(({ file, env, ...rest }) => ({
   ...rest,
   source: file === undefined

@@ -32,11 +32,14 @@ Deno.test("the jobs that may use a secret, and its origins, are required", () =>
   const whole = { env: "ORRERY_STRIPE", namespaces: null, hosts: ["api.example.com"] };
   assert.equal(load(whole).kind, "config");
   const wrong = [
-    [{ ...whole, namespaces: undefined }, /namespaces: say whose jobs may use it/],
-    [{ ...whole, file: "x" }, /file: give one of file and env/],
-    [{ ...whole, env: undefined }, /file: give one of file and env/],
+    [
+      { ...whole, namespaces: undefined },
+      /namespaces: list the namespaces whose jobs may use the secret/,
+    ],
+    [{ ...whole, file: "x" }, /file: set exactly one of file and env/],
+    [{ ...whole, env: undefined }, /file: set exactly one of file and env/],
     [{ ...whole, env: "HOME" }, /env: must be a variable that begins with ORRERY_/],
-    [{ ...whole, hosts: [] }, /hosts: say where it may be sent/],
+    [{ ...whole, hosts: [] }, /hosts: list the hosts or commands that may receive the secret/],
     ...["*.example.com", "api.example.com/v1", "user@api.example.com", "ftp://api", "a b", ""]
       .map((host) => [{ ...whole, hosts: [host] }, /hosts\[0\]: must be a host like/] as const),
     [{ ...whole, value: "sk_live_1" }, /value: unknown field/],

@@ -26,28 +26,28 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Its shards are taken over by the others within seconds. Alone, nothing runs. See the node's log.
+          summary: "{{ $labels.instance }} is unreachable"
+          description: Other nodes take over its shards within seconds. If it is the only node, no jobs run. Check its log.
       - alert: OrreryNodeNotReady
         expr: orrery_ready == 0 and orrery_draining == 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is up and cannot do its work"
-          description: GET /readyz of the node says why.
+          summary: "{{ $labels.instance }} is up but not ready"
+          description: GET /readyz on the node gives the reason.
       - alert: OrreryEventLoopLate
         expr: orrery:event_loop_lag_seconds:p99_5m > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is out of breath: {{ $value | humanizeDuration }} behind"
-          description: Inline handlers that compute, or too much work for one core. Give it fewer slots, or add a node.
+          summary: "{{ $labels.instance }} is overloaded: its event loop is {{ $value | humanizeDuration }} behind"
+          description: The cause is CPU-heavy inline handlers, or too much work for one core. Lower its slots, or add a node.
       - alert: OrreryDeadLetters
         expr: increase(orrery_dead_letters_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: Messages on {{ $labels.instance }} reached no actor
-          description: The node's log has each, as "dead letter".
+          summary: Messages on {{ $labels.instance }} could not be delivered
+          description: Search the node's log for "dead letter".
 
   - name: orrery-cluster
     rules:
@@ -57,22 +57,21 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} shards have no owner"
-          description: Their jobs wait. Is there a node with the role worker, and does it reach the store?
+          description: Their jobs are not running. Check that a node with the worker role is up and can reach the store.
       - alert: OrreryShardsTaken
         expr: increase(orrery_shards_lost_total[10m]) - increase(orrery_shard_handoffs_total[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: Shards were taken from {{ $labels.instance }}
           description: >-
-            It did not renew its session in time and goes on: a long pause of the process, of its machine, or of its way
-            to the store.
+            The node is still running but did not renew its session in time. Look for a long pause of the process, the machine or the network.
       - alert: OrreryMembersDisagree
         expr: max(orrery_members{state="alive"}) != min(orrery_members{state="alive"})
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Nodes disagree on who is there
-          description: Some cannot reach each other at node.peer. Jobs are safe, but go longer ways.
+          summary: Nodes disagree about cluster membership
+          description: Some nodes cannot reach each other at node.peer. Jobs are safe, but requests may be slower.
 
   - name: orrery-queues
     rules:
@@ -84,21 +83,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A job in queue {{ $labels.queue }} has been due for {{ $value | humanizeDuration }}
-          description: Slots are full, the queue's concurrency is, or no node runs. GET /job/{id} says what one waits for.
+          description: All slots are busy, the queue is at its concurrency limit, or no node is running. GET /job/{id} shows why a job is waiting.
       - alert: OrreryStartsLate
         expr: orrery:job_start_lag_seconds:p99_5m > 5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: One in a hundred jobs of queue {{ $labels.queue }} starts more than {{ $value | humanizeDuration }} late
-          description: Look at the slots in use, and at orrery_commit_seconds.
+          summary: 1% of the jobs in queue {{ $labels.queue }} start more than {{ $value | humanizeDuration }} late
+          description: Check slot usage and orrery_commit_seconds.
       - alert: OrrerySlotsFull
         expr: sum(orrery_slots_running) / sum(orrery_slots) > 0.95 and on () sum(max by (queue) (orrery_queue_depth)) > 0
         for: 15m
         labels: { severity: info }
         annotations:
-          summary: All slots are in use and jobs wait
-          description: More slots where handlers wait for others, more nodes where they compute.
+          summary: All slots are in use and jobs are waiting
+          description: Add slots if handlers mostly wait for I/O, or add nodes if they are CPU-bound.
 
   - name: orrery-jobs
     rules:
@@ -109,7 +108,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the jobs {{ $labels.name }} in {{ $labels.queue }} fail for good"
+          summary: "{{ $value | humanizePercentage }} of the jobs {{ $labels.name }} in {{ $labels.queue }} fail with no retries left"
           description: GET /jobs?state=failed&name={{ $labels.name }} lists them with their errors.
       - alert: OrreryAttemptsLost
         expr: >-
@@ -118,21 +117,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Attempts of {{ $labels.name }} in {{ $labels.queue }} are lost
-          description: Nodes died, or the handler kills its worker (memory, an endless loop, Deno.exit).
+          description: Nodes crashed, or the handler crashes its worker (memory, an endless loop, Deno.exit).
       - alert: OrrerySlaBreached
         expr: sum by (queue, name, level) (increase(orrery_job_sla_breaches_total[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.name }} in {{ $labels.queue }} missed its service level: {{ $labels.level }}"
-          description: The jobs say so in `sla.breached`.
+          description: Affected jobs list the missed deadline in `sla.breached`.
       - alert: OrrerySchedulesMisfired
         expr: sum(increase(orrery_schedule_occurrences_total{decision="misfired"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: Schedules did not fire at their times
+          summary: Scheduled runs were missed
           description: >-
-            No node could act on them for more than ten seconds, and their misfire policy does not make up for all.
-            GET /schedule/{id}/occurrences of each tells which.
+            No node could process them for over ten seconds, and their misfire policy does not catch up on every run. GET /schedule/{id}/occurrences lists the missed runs.
 
   - name: orrery-store
     rules:
@@ -141,26 +139,26 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }}: the store fails ({{ $labels.code }})"
-          description: "`full` and `read-only`: its disk. `unavailable` and `timeout`: its way, or its load."
+          summary: "{{ $labels.instance }}: store requests are failing ({{ $labels.code }})"
+          description: "For `full` and `read-only`, check the store's disk. For `unavailable` and `timeout`, check the network and the store's load."
       - alert: OrreryCommitsSlow
         expr: orrery:commit_seconds:p99_5m > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for a commit"
-          description: The store's disk or processor is at its end, or it is far away.
+          description: The store's disk or CPU is saturated, or network latency to it is high.
       - alert: OrreryWritesPiling
         expr: orrery_writes_pending > 10000
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} writes wait on {{ $labels.instance }}"
-          description: At 20,000 submissions are refused with 503.
+          summary: "{{ $value }} writes are waiting on {{ $labels.instance }}"
+          description: At 20,000 waiting writes, submissions are rejected with 503.
       - alert: OrreryWritesFenced
         expr: sum by (instance) (rate(orrery_store_writes_total{outcome="fenced"}[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps writing to shards of others"
-          description: Refused, so nothing is harmed. A few belong to every takeover; minutes of it are a fault of ours.
+          summary: "{{ $labels.instance }} keeps writing to shards that other nodes own"
+          description: The store rejects these writes, so no data is harmed. A few are normal during a takeover. If they continue for minutes, report it as a bug.

@@ -34,15 +34,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: orrery, instance: b }
             exp_annotations:
-              summary: b does not answer
-              description: Its shards are taken over by the others within seconds. Alone, nothing runs. See the node's log.
+              summary: b is unreachable
+              description: Other nodes take over its shards within seconds. If it is the only node, no jobs run. Check its log.
       - eval_time: 5m
         alertname: OrreryNodeNotReady
         exp_alerts:
           - exp_labels: { severity: warning, instance: c }
             exp_annotations:
-              summary: c is up and cannot do its work
-              description: GET /readyz of the node says why.
+              summary: c is up but not ready
+              description: GET /readyz on the node gives the reason.
 
   - name: an event loop that is late, and one that is not; a dead letter
     interval: 15s
@@ -69,8 +69,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
-              summary: "b is out of breath: 497.5ms behind"
-              description: Inline handlers that compute, or too much work for one core. Give it fewer slots, or add a node.
+              summary: "b is overloaded: its event loop is 497.5ms behind"
+              description: The cause is CPU-heavy inline handlers, or too much work for one core. Lower its slots, or add a node.
       - eval_time: 5m
         alertname: OrreryDeadLetters
       - eval_time: 15m
@@ -78,8 +78,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
-              summary: Messages on b reached no actor
-              description: The node's log has each, as "dead letter".
+              summary: Messages on b could not be delivered
+              description: Search the node's log for "dead letter".
 
   - name: shards that nobody owns, in the eyes of all
     interval: 15s
@@ -97,7 +97,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: 4 shards have no owner
-              description: Their jobs wait. Is there a node with the role worker, and does it reach the store?
+              description: Their jobs are not running. Check that a node with the worker role is up and can reach the store.
 
   - name: shards that moved in good order, and shards that were taken; views that differ
     interval: 15s
@@ -126,8 +126,7 @@ tests:
             exp_annotations:
               summary: Shards were taken from b
               description: >-
-                It did not renew its session in time and goes on: a long pause of the process, of its machine, or of
-                its way to the store.
+                The node is still running but did not renew its session in time. Look for a long pause of the process, the machine or the network.
       - eval_time: 6m
         alertname: OrreryMembersDisagree
       - eval_time: 12m
@@ -135,8 +134,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Nodes disagree on who is there
-              description: Some cannot reach each other at node.peer. Jobs are safe, but go longer ways.
+              summary: Nodes disagree about cluster membership
+              description: Some nodes cannot reach each other at node.peer. Jobs are safe, but requests may be slower.
 
   - name: queues, one behind, one paused, one on time, as two nodes tell it
     interval: 15s
@@ -164,7 +163,7 @@ tests:
           - exp_labels: { severity: warning, queue: late }
             exp_annotations:
               summary: A job in queue late has been due for 15m 0s
-              description: Slots are full, the queue's concurrency is, or no node runs. GET /job/{id} says what one waits for.
+              description: All slots are busy, the queue is at its concurrency limit, or no node is running. GET /job/{id} shows why a job is waiting.
 
   - name: starts that are late in one queue
     interval: 15s
@@ -193,8 +192,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, queue: late }
             exp_annotations:
-              summary: One in a hundred jobs of queue late starts more than 14.8s late
-              description: Look at the slots in use, and at orrery_commit_seconds.
+              summary: 1% of the jobs in queue late start more than 14.8s late
+              description: Check slot usage and orrery_commit_seconds.
 
   - name: slots that are all in use while jobs wait
     interval: 15s
@@ -219,8 +218,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: info }
             exp_annotations:
-              summary: All slots are in use and jobs wait
-              description: More slots where handlers wait for others, more nodes where they compute.
+              summary: All slots are in use and jobs are waiting
+              description: Add slots if handlers mostly wait for I/O, or add nodes if they are CPU-bound.
 
   - name: slots that are all in use with nothing waiting
     interval: 15s
@@ -274,7 +273,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, queue: q, name: bad }
             exp_annotations:
-              summary: 25% of the jobs bad in q fail for good
+              summary: 25% of the jobs bad in q fail with no retries left
               description: GET /jobs?state=failed&name=bad lists them with their errors.
       - eval_time: 14m
         alertname: OrreryAttemptsLost
@@ -284,7 +283,7 @@ tests:
           - exp_labels: { severity: warning, queue: q, name: bad }
             exp_annotations:
               summary: Attempts of bad in q are lost
-              description: Nodes died, or the handler kills its worker (memory, an endless loop, Deno.exit).
+              description: Nodes crashed, or the handler crashes its worker (memory, an endless loop, Deno.exit).
       - eval_time: 14m
         alertname: OrrerySlaBreached
       - eval_time: 18m
@@ -293,7 +292,7 @@ tests:
           - exp_labels: { severity: warning, queue: q, name: bad, level: start }
             exp_annotations:
               summary: "bad in q missed its service level: start"
-              description: The jobs say so in `sla.breached`.
+              description: Affected jobs list the missed deadline in `sla.breached`.
 
   - name: schedules that miss their times for a while
     interval: 15s
@@ -310,10 +309,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Schedules did not fire at their times
+              summary: Scheduled runs were missed
               description: >-
-                No node could act on them for more than ten seconds, and their misfire policy does not make up for all.
-                GET /schedule/{id}/occurrences of each tells which.
+                No node could process them for over ten seconds, and their misfire policy does not catch up on every run. GET /schedule/{id}/occurrences lists the missed runs.
       - eval_time: 30m
         alertname: OrrerySchedulesMisfired
 
@@ -350,15 +348,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: b, code: full }
             exp_annotations:
-              summary: "b: the store fails (full)"
-              description: "`full` and `read-only`: its disk. `unavailable` and `timeout`: its way, or its load."
+              summary: "b: store requests are failing (full)"
+              description: "For `full` and `read-only`, check the store's disk. For `unavailable` and `timeout`, check the network and the store's load."
       - eval_time: 20m
         alertname: OrreryCommitsSlow
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
               summary: b waits 992.5ms for a commit
-              description: The store's disk or processor is at its end, or it is far away.
+              description: The store's disk or CPU is saturated, or network latency to it is high.
       - eval_time: 9m
         alertname: OrreryWritesPiling
       - eval_time: 20m
@@ -366,12 +364,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
-              summary: 15000 writes wait on b
-              description: At 20,000 submissions are refused with 503.
+              summary: 15000 writes are waiting on b
+              description: At 20,000 waiting writes, submissions are rejected with 503.
       - eval_time: 20m
         alertname: OrreryWritesFenced
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
-              summary: b keeps writing to shards of others
-              description: Refused, so nothing is harmed. A few belong to every takeover; minutes of it are a fault of ours.
+              summary: b keeps writing to shards that other nodes own
+              description: The store rejects these writes, so no data is harmed. A few are normal during a takeover. If they continue for minutes, report it as a bug.

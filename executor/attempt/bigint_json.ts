@@ -30,8 +30,9 @@ export function parseForeignJson({ text, what, bigint, log }: ForeignJson): unkn
   if (misread !== undefined) {
     const { key, written, read } = misread;
     log(
-      `${key === "" ? what : `${key} in ${what}`} is ${written.slice(0, 100)}, and was read as ` +
-        `${read}: with \`bigint: true\` this handler gets long whole numbers as BigInt`,
+      `${key === "" ? what : `${key} in ${what}`} is ${written.slice(0, 100)}, but was ` +
+        `rounded to ${read}: set \`bigint: true\` on the handler to receive large integers as ` +
+        "BigInt",
     );
   }
   return parseOwnJson(text, bigint);

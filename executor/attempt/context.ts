@@ -127,7 +127,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       if ((known === undefined || Math.abs(known - Number(percent)) > 1) && !oddProgress) {
         oddProgress = true;
         const taken = known === undefined ? "ignored" : `taken as ${known}`;
-        log("progress is a number from 0 to 100:", percent, `is ${taken}`);
+        log("progress must be a number from 0 to 100:", percent, `is ${taken}`);
       }
       return Promise.resolve();
     },

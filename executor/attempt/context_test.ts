@@ -83,7 +83,7 @@ Deno.test("ctx.progress() never fails: it accepts all plausible values, and logs
   }
   assert.deepEqual(said, [
     ["progress", 100],
-    ["log", "progress is a number from 0 to 100: 250 is taken as 100"],
+    ["log", "progress must be a number from 0 to 100: 250 is taken as 100"],
     ["progress", 0],
   ]);
 });

@@ -57,7 +57,7 @@ export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
   if (typeof value === "number" && value >= 0 && value <= DURATION_MS_MAX) {
     const ms = Math.round(value);
     if (value === 0 || value > SECONDS_LIKELY_MAX) return { ms };
-    const note = `\`retryAfter: ${value}\` is taken as ${ms} ms; for seconds write "${value}s"`;
+    const note = `\`retryAfter: ${value}\` is read as ${ms} ms; for seconds write "${value}s"`;
     return { ms, note };
   }
   const ms = parseDuration(value) ?? headerMs(value, nowMs);
@@ -65,7 +65,9 @@ export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
   const shown = typeof value === "object"
     ? "an object"
     : JSON.stringify(String(value).slice(0, 100));
-  return { note: `\`retryAfter\` is ${shown}, which is no time: the job's backoff holds` };
+  return {
+    note: `\`retryAfter\` is ${shown}, which is not a valid time: the job's normal backoff applies`,
+  };
 }
 
 /**

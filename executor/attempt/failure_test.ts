@@ -19,8 +19,8 @@ Deno.test("failureOf() honours retryAfter, and logs how it took an ambiguous val
     return [retryAfterMs, ...lines];
   };
   assert.deepEqual(told("2m"), [120_000]);
-  assert.deepEqual(told(4), [4, '`retryAfter: 4` is taken as 4 ms; for seconds write "4s"']);
-  assert.match(String(told("soon")), /"soon", which is no time/);
+  assert.deepEqual(told(4), [4, '`retryAfter: 4` is read as 4 ms; for seconds write "4s"']);
+  assert.match(String(told("soon")), /"soon", which is not a valid time/);
 });
 
 const NOW_MS = Date.UTC(2026, 9, 21, 7, 28);
@@ -60,6 +60,6 @@ Deno.test("readRetryAfter() reports an invalid time", () => {
   for (const value of odd) {
     const { ms, note } = readRetryAfter(value, NOW_MS);
     assert.equal(ms, undefined, String(value));
-    assert.match(note ?? "", /is no time: the job's backoff holds/);
+    assert.match(note ?? "", /is not a valid time: the job's normal backoff applies/);
   }
 });

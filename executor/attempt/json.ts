@@ -33,7 +33,7 @@ export function encodeJson(value: unknown, options: EncodeOptions): string {
       return JSON.stringify(value);
     case "function":
     case "symbol":
-      throw new UnserializableError(`${what} is a ${typeof value}, which JSON cannot hold`);
+      throw new UnserializableError(`${what} is a ${typeof value}, which JSON cannot represent`);
     case "bigint": {
       if (options.digits !== true) throw new UnserializableError(`${what} is ${BIGINT_REFUSED}`);
       const digits = String(value);
@@ -56,7 +56,7 @@ export interface EncodeOptions {
 }
 
 const BIGINT_REFUSED =
-  "a bigint, which would come back as a number: `bigint: true` in the handler keeps it";
+  "a bigint, which would be read back as a number: set `bigint: true` on the handler to keep it";
 
 /** The beginning of `text`, if possible all of it, whose JSON has at most `charsMax` characters. */
 export function fitJson(text: string, charsMax: number): string {
@@ -93,11 +93,11 @@ function encodeLarge(value: unknown, options: EncodeOptions): string {
     if (loss !== undefined && !told) {
       told = true;
       const place = key === "" ? "" : ` at \`${key.slice(0, 100)}\``;
-      lost?.(`${what} holds ${loss.thing}${place}, which JSON writes as ${loss.written}`);
+      lost?.(`${what} contains ${loss.thing}${place}, which JSON writes as ${loss.written}`);
     }
     if (typeof part !== "bigint") return part;
     if (digits === true) return writtenNumber(part);
-    throw new UnserializableError(`${what} holds ${BIGINT_REFUSED}`);
+    throw new UnserializableError(`${what} contains ${BIGINT_REFUSED}`);
   };
   let text: string | undefined;
   try {
@@ -117,7 +117,7 @@ function sizeOf(part: unknown, what: string): number {
   if (typeof part === "string") return part.length;
   if (typeof part !== "object" || part === null) return 1;
   if (ArrayBuffer.isView(part) || part instanceof ArrayBuffer) {
-    throw new UnserializableError(`${what} holds binary data: encode it as text, e.g. base64`);
+    throw new UnserializableError(`${what} contains binary data: encode it as text, e.g. base64`);
   }
   return Array.isArray(part) ? part.length : 1;
 }

@@ -29,14 +29,17 @@ export function boundedLog(
   return (...parts) => {
     if (left <= 0) {
       if (sinceMs === undefined) {
-        write(`[only ${LOG_LINES_MAX} lines are kept at once, then ${LINES_PER_SECOND} a second]`);
+        write(
+          `[log rate limit: only ${LOG_LINES_MAX} lines are kept at once, then ${LINES_PER_SECOND} ` +
+            "per second]",
+        );
         sinceMs = nowMs();
       }
       const earned = Math.floor((nowMs() - sinceMs) / 1_000) * LINES_PER_SECOND;
       if (earned <= 0) return void missed++;
       left = Math.min(earned, LOG_LINES_MAX);
       sinceMs = nowMs();
-      if (missed > 0) write(`[${missed} lines left out]`);
+      if (missed > 0) write(`[${missed} lines dropped]`);
       missed = 0;
     }
     left--;

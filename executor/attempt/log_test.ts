@@ -8,11 +8,11 @@ Deno.test("boundedLog() keeps many lines at once, then some a second, and counts
   const log = boundedLog((line) => lines.push(line), () => nowMs);
   for (let at = 0; at < LOG_LINES_MAX + 500; at++) log("line", at);
   assert.equal(lines.length, LOG_LINES_MAX + 1);
-  assert.match(lines.at(-1) ?? "", /only 1000 lines .* then 10 a second/);
+  assert.match(lines.at(-1) ?? "", /only 1000 lines .* then 10 per second/);
   lines.length = 0;
   nowMs = 2_000;
   for (let at = 0; at < 100; at++) log("later", at);
-  assert.deepEqual([lines.length, lines[0], lines[1]], [21, "[500 lines left out]", "later 0"]);
+  assert.deepEqual([lines.length, lines[0], lines[1]], [21, "[500 lines dropped]", "later 0"]);
 });
 
 Deno.test("logLine() shows any value without throwing", () => {

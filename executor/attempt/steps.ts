@@ -123,7 +123,7 @@ export class Steps {
   /** `ctx.step`: the result of the next use of `name` (executor.C1). */
   use(name: string, fn: () => unknown): Promise<unknown> {
     if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX) {
-      const rule = `a step's name is text of 1 to ${NAME_CHARS_MAX} characters`;
+      const rule = `a step's name must be a string of 1 to ${NAME_CHARS_MAX} characters`;
       return Promise.reject(new TypeError(rule));
     }
     if (typeof fn !== "function") {
@@ -138,8 +138,8 @@ export class Steps {
 
   #refuse(name: string): Promise<never> {
     const error = new StepRefusedError(
-      `the step ${JSON.stringify(name)} is still under way, and two at once can't be told apart: ` +
-        `await one before the next, or ${hint(name)}`,
+      `the step ${JSON.stringify(name)} is still running, and concurrent steps need ` +
+        `different names: await one before the next, or ${hint(name)}`,
     );
     this.#parts.fail(error);
     return Promise.reject(error);
@@ -175,8 +175,8 @@ export class Steps {
       return [...kept.values()][0];
     }
     const why =
-      `the step ${JSON.stringify(name)} failed in an earlier attempt, which then used the ` +
-      `name again, so that nobody can tell what of it is done: ${hint(name)}`;
+      `the step ${JSON.stringify(name)} failed in an earlier attempt that then reused the ` +
+      `name, so its saved results are ambiguous: ${hint(name)}`;
     this.#parts.log(why);
     throw new StepRefusedError(why);
   }
@@ -185,8 +185,8 @@ export class Steps {
     const { signal, keep, log, bigint } = this.#parts;
     signal().throwIfAborted(); // (executor.C2)
     if (this.#stored >= JOURNAL_LINES_MAX) {
-      const rule =
-        `a job can have ${JOURNAL_LINES_MAX} steps at most: keep in a checkpoint how far it is`;
+      const rule = `a job can have ${JOURNAL_LINES_MAX} steps at most: use a checkpoint to track ` +
+        "progress instead";
       throw new StepRefusedError(rule);
     }
     const outer = this.#openScope();
@@ -260,5 +260,5 @@ function hasLater(kept: ReadonlyMap<number, string>, turn: number): boolean {
 }
 
 function hint(name: string): string {
-  return `give each a name of its own, e.g. \`${name} \${id}\``;
+  return `give each a unique name, e.g. \`${name} \${id}\``;
 }

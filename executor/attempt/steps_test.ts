@@ -90,7 +90,10 @@ Deno.test("ctx.step() fails the attempt at two uses of a name at once, also when
     const all = LIST.map((to) => step("send", () => send(to)));
     await assert.rejects(Promise.all(all), (error) => {
       assert.ok(error instanceof StepRefusedError && !error.retryable);
-      assert.match(error.message, /"send" is still under way.*give each a name.*`send \$\{id\}`/);
+      assert.match(
+        error.message,
+        /"send" is still running.*give each a unique name.*`send \$\{id\}`/,
+      );
       return true;
     });
     assert.deepEqual(sent, begun);

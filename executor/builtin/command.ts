@@ -120,7 +120,9 @@ async function revealed(
   for (const [name, ref] of Object.entries(secretEnv)) {
     all[name] = await secrets.read(ref, target);
     if (all[name].includes("\0")) {
-      throw invalid(`command: the secret ${ref.secret} is no text, and \`${name}\` can't hold it`);
+      throw invalid(
+        `command: the secret ${ref.secret} is not text, so it can't be passed in \`${name}\``,
+      );
     }
   }
   return { env: all, stdin: typeof stdin === "object" ? await secrets.read(stdin, target) : stdin };
@@ -218,7 +220,7 @@ async function read(
     chars += piece.length;
     text += piece.slice(0, OUTPUT_CHARS_MAX - text.length);
     tail = (tail + piece).slice(-TAIL_CHARS_MAX);
-    if (!binary && piece.includes("\0")) log("[what follows is no text, and not logged]");
+    if (!binary && piece.includes("\0")) log("[the remaining output is binary and is not logged]");
     binary ||= piece.includes("\0");
     if (!binary) lines.add(piece);
   }

@@ -40,7 +40,7 @@ export function readCommandPayload(payload: unknown, allow: readonly string[]): 
     !Array.isArray(argv) || argv.length === 0 || argv.length > ARGS_MAX ||
     !argv.every((arg) => typeof arg === "string" && !arg.includes("\0"))
   ) {
-    throw invalid(`command: \`argv\` must be a list of 1 to ${ARGS_MAX} texts`);
+    throw invalid(`command: \`argv\` must be a list of 1 to ${ARGS_MAX} strings`);
   }
   const [program, ...args] = argv as [string, ...string[]];
   if (!allow.includes(program) || program.includes("/") && !program.startsWith("/")) {
@@ -65,7 +65,9 @@ function readEnv(value: unknown): Pick<CommandPayload, "env" | "secretEnv"> {
   const unknown = Object.keys(secretEnv).map((name) => [name, ""] as const);
   for (const [name, text] of [...Object.entries(env), ...unknown]) {
     if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name) || text.includes("\0")) {
-      throw invalid(`command: \`env\` holds ${JSON.stringify(name)}, which is not a variable`);
+      throw invalid(
+        `command: \`env\` contains ${JSON.stringify(name)}, which is not a valid variable name`,
+      );
     }
     if (CODE_VARIABLES.test(name)) {
       throw new CommandRefusedError(
@@ -84,6 +86,6 @@ function withoutUser(ref: SecretRef, what: string): SecretRef {
 
 function optionalText(value: unknown, field: string): string | undefined {
   if (value === undefined || value === null) return undefined;
-  if (typeof value !== "string") throw invalid(`command: \`${field}\` must be text`);
+  if (typeof value !== "string") throw invalid(`command: \`${field}\` must be a string`);
   return value;
 }

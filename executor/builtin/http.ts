@@ -101,7 +101,8 @@ async function secretHeaders(
     const text = await secrets.read(ref, { kind: "host", origin: exchange.url.origin });
     if (!/^[\x20-\x7e]*$/.test(text)) {
       throw invalid(
-        `http: header \`${name}\` with the secret ${ref.secret} has characters that no header can carry`,
+        `http: header \`${name}\` with the secret ${ref.secret} contains characters that are ` +
+          "not allowed in a header",
       );
     }
     headers[name] = text;

@@ -93,10 +93,10 @@ export function followRedirect(
   if (!REDIRECTS.has(status) || location === undefined) return null;
   const url = URL.canParse(location, from.url) ? new URL(location, from.url) : null;
   if (!url || !isHttp(url)) {
-    throw invalid(`http: it redirects to ${location}, which is no http URL`);
+    throw invalid(`http: the server redirects to ${location}, which is not an http URL`);
   }
   if (from.url.protocol === "https:" && url.protocol === "http:") { // (builtin.Y2)
-    throw invalid("http: it redirects from https to http");
+    throw invalid("http: the server redirects from https to http");
   }
   const drop = status === 303 && from.method !== "HEAD" ||
     (status === 301 || status === 302) && from.method === "POST";
@@ -131,7 +131,7 @@ function readUrl(value: unknown): URL {
   const url = new URL(value);
   if (!isHttp(url)) throw invalid("http: `url` must begin with http:// or https://");
   if (url.username !== "" || url.password !== "") {
-    throw invalid("http: `url` must not hold credentials; send a header instead");
+    throw invalid("http: `url` must not contain credentials; send a header instead");
   }
   return url;
 }
@@ -155,7 +155,8 @@ function readHeaders(value: unknown): ReturnType<typeof textsAndSecrets> {
   const anonymous = Object.keys(named).find((name) => ANONYMOUS_HEADERS.has(name));
   if (anonymous !== undefined) { // (builtin.Y3)
     throw invalid(
-      `http: header \`${anonymous}\` can hold no secret: redirects take it to other hosts`,
+      `http: header \`${anonymous}\` can't contain a secret, because redirects forward it to ` +
+        "other hosts",
     );
   }
   return { texts: lowerCased(texts), secrets: named };

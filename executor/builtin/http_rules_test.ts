@@ -100,8 +100,8 @@ Deno.test("followRedirect() does not carry identifying headers to another origin
 
 Deno.test("followRedirect() refuses downgrades and other schemes (builtin.Y2), and stays without a location", () => {
   assert.throws(() => follow(302, "http://api.example.com/"), /https to http/);
-  assert.throws(() => follow(302, "file:///etc/passwd"), /no http URL/);
-  assert.throws(() => follow(302, "http://["), /no http URL/);
+  assert.throws(() => follow(302, "file:///etc/passwd"), /not an http URL/);
+  assert.throws(() => follow(302, "http://["), /not an http URL/);
   assert.equal(follow(302), null);
   assert.equal(follow(200, "/y"), null);
   assert.equal(follow(304, "/y"), null);
@@ -128,12 +128,12 @@ Deno.test("readHttpPayload() distinguishes secrets in headers from texts, which 
 
 Deno.test("readHttpPayload() refuses secrets that would be lost, or sent to another origin", () => {
   const cases = [
-    [{ authorization: { name: "stripe" } }, /`authorization` must be text, or name a secret: /],
-    [{ authorization: { secret: "a", prefix: "Basic ", user: "b" } }, /must be text, or name/],
-    [{ authorization: { secret: "a", user: "b:c" } }, /must be text, or name/],
-    [{ authorization: ["a"] }, /must be text, or name/],
-    [{ authorization: 5 }, /`authorization` must be text/],
-    [{ "User-Agent": { secret: "a" } }, /`user-agent` can hold no secret: redirects/],
+    [{ authorization: { name: "stripe" } }, /`authorization` must be a string, or name a secret: /],
+    [{ authorization: { secret: "a", prefix: "Basic ", user: "b" } }, /must be a string, or name/],
+    [{ authorization: { secret: "a", user: "b:c" } }, /must be a string, or name/],
+    [{ authorization: ["a"] }, /must be a string, or name/],
+    [{ authorization: 5 }, /`authorization` must be a string/],
+    [{ "User-Agent": { secret: "a" } }, /`user-agent` can't contain a secret, because redirects/],
     [{ Host: { secret: "a" } }, /`Host` is set by the connection/],
     [{ "a b": { secret: "a" } }, /header "a b" is not valid/],
   ] as const;

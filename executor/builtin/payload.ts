@@ -28,7 +28,7 @@ function textRecord(value: unknown, what: string): Record<string, string> {
   if (value === undefined || value === null) return {};
   const fields = record(what, value);
   for (const [key, text] of Object.entries(fields)) {
-    if (typeof text !== "string") throw invalid(`${what}: \`${key}\` must be text`);
+    if (typeof text !== "string") throw invalid(`${what}: \`${key}\` must be a string`);
   }
   return fields as Record<string, string>;
 }
@@ -55,7 +55,7 @@ export function secretRef(value: unknown, what: string): SecretRef {
     (user === null || typeof user === "string" && prefix === "" && !user.includes(":"));
   if (isKnown && Object.keys(rest).length === 0) return { secret, prefix, user };
   throw invalid(
-    `${what} must be text, or name a secret: {"secret": "NAME"}, with a "prefix" such as "Bearer ", ` +
-      'or with the "user" whose password it is',
+    `${what} must be a string, or name a secret: {"secret": "NAME"}, with a "prefix" such as ` +
+      '"Bearer ", or with the "user" whose password it is',
   );
 }

@@ -59,7 +59,7 @@ export class ProcessReaper {
         this.#process = null;
         if (tries < SEND_TRIES_MAX && !this.#closed) continue;
         this.#watched.delete(mark);
-        throw new Error("the program was not started: its process reaper does not run", {
+        throw new Error("the program was not started: its process reaper is not running", {
           cause: error,
         });
       }
@@ -102,7 +102,7 @@ export class ProcessReaper {
   }
 
   async #send(order: ReaperCommand): Promise<void> {
-    if (this.#closed) throw new Error("the node stops");
+    if (this.#closed) throw new Error("the node is stopping");
     const process = this.#process ?? this.#start();
     await process.write(`${JSON.stringify(order)}\n`);
   }

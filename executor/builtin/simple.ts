@@ -40,7 +40,7 @@ export const sleep: InlineRun = (ctx, payload) => {
 export const fail: InlineRun = (ctx, payload) => {
   const { message, times } = payload === null ? {} : record("fail", payload);
   if (message !== undefined && typeof message !== "string") {
-    throw invalid("fail: `message` must be text");
+    throw invalid("fail: `message` must be a string");
   }
   if (times !== undefined && (!Number.isInteger(times) || (times as number) < 0)) {
     throw invalid("fail: `times` must be a whole number");

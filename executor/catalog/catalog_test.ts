@@ -52,7 +52,7 @@ Deno.test("buildCatalog() gives each good file a handler, whatever the others' p
   });
   assert.deepEqual(modules.get("b")?.permissions.read, ["/srv/in"]);
   assert.deepEqual(problems, [
-    { file: "a.ts", problem: "`name` must be text", handler: null, names: [] },
+    { file: "a.ts", problem: "`name` must be a string", handler: null, names: [] },
     { file: "c.ts", problem: "broken", handler: null, names: ["c"] },
   ]);
 });

@@ -112,9 +112,9 @@ function rejected(problems: readonly string[]): Described {
 }
 
 function nameProblems(name: unknown): string[] {
-  if (typeof name !== "string") return ["`name` must be text"];
+  if (typeof name !== "string") return ["`name` must be a string"];
   if (name.length > NAME_CHARS_MAX || !NAME_PATTERN.test(name)) {
-    return [`\`name\` must be 1 to ${NAME_CHARS_MAX} of A-Z a-z 0-9 . _ : / -`];
+    return [`\`name\` must be 1 to ${NAME_CHARS_MAX} characters from A-Z a-z 0-9 . _ : / -`];
   }
   return [];
 }
@@ -132,7 +132,7 @@ function permissionProblems(permissions: unknown): string[] {
     if (!kinds.includes(kind)) return [`unknown permission \`${kind}\``];
     return typeof grant === "boolean" || isTextList(grant)
       ? []
-      : [`permission \`${kind}\` must be true, false or a list of text`];
+      : [`permission \`${kind}\` must be true, false or a list of strings`];
   });
 }
 

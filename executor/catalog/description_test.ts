@@ -65,7 +65,7 @@ Deno.test("describe() warns of durations so short that their unit may be missing
 
 Deno.test("describe() finds each mistake", () => {
   const cases: [Record<string, unknown>, RegExp][] = [
-    [{ name: undefined }, /`name` must be text/],
+    [{ name: undefined }, /`name` must be a string/],
     [{ name: "" }, /`name` must be 1 to 200/],
     [{ name: "-x" }, /`name` must be/],
     [{ name: "x".repeat(201) }, /`name` must be/],

@@ -34,10 +34,8 @@ export function createPostpone(
     const atMs = momentOf(when, now());
     if (atMs === undefined) {
       const refused = new PostponeRefused(
-        `ctx.postpone takes a span of up to ${
-          DURATION_MS_MAX / DAY_MS
-        } days (${DURATION_FORMS}), ` +
-          `a Date, or a moment like "2027-01-01T00:00:00Z"`,
+        `ctx.postpone takes a duration of up to ${DURATION_MS_MAX / DAY_MS} days ` +
+          `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
       );
       note(failureOf(refused));
       throw refused;

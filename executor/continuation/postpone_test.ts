@@ -37,7 +37,7 @@ Deno.test("ctx.postpone() fails the attempt for an invalid time, including a tim
   for (const when of wrong) {
     const { noted, thrown } = call(when);
     assert.ok(noted.kind === "error" && !noted.retryable, String(when));
-    assert.match(thrown.message, /^ctx.postpone takes a span/);
+    assert.match(thrown.message, /^ctx.postpone takes a duration/);
     assert.equal(noted.error.message, thrown.message);
   }
 });

@@ -106,8 +106,8 @@ export class Submissions {
     if (call.kind === "unfit") throw new SubmissionRefused(call.problem);
     if (this.read === undefined || submitter === undefined) {
       throw new SubmissionRefused(
-        "the node that owns this job is of a version that knows no submissions: update every node, " +
-          "then retry the job",
+        "the node that owns this job runs a version without support for ctx.submit: upgrade " +
+          "every node, then retry the job",
       );
     }
     if (call.step === undefined) attempt.calls++;
@@ -119,16 +119,16 @@ export class Submissions {
     if (earlier !== undefined) {
       // New code may submit the same key elsewhere than the step that stored it: that is still one job.
       if (call.restored || attempt.restored?.delete(earlier.id)) return earlier;
-      throw new SubmissionRefused(`this attempt has submitted ${submission.id} already`); // (executor.SU4)
+      throw new SubmissionRefused(`this attempt has already submitted ${submission.id}`); // (executor.SU4)
     }
     if (call.restored) (attempt.restored ??= new Set()).add(submission.id);
     attempt.actors += draftCountOf(submission.job);
     attempt.chars += call.payload.length + call.request.length;
     if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.chars > SUBMITTED_CHARS_MAX) { // (executor.SU3)
       throw new SubmissionRefused(
-        `an attempt submits at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or expires ` +
-          `counts twice) of ${SUBMITTED_CHARS_MAX} characters together: submit one that submits the ` +
-          "others",
+        `an attempt can submit at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or ` +
+          `expires counts twice) and ${SUBMITTED_CHARS_MAX} characters in total: submit a job ` +
+          "that submits the rest",
       );
     }
     return submission;

@@ -93,7 +93,7 @@ Deno.test("no built-in handler does something for a sandboxed one that the latte
 Deno.test("no id is submitted twice in an attempt (executor.SU4)", async () => {
   const { submit } = setup();
   await submit({ name: "a", id: "x" });
-  await assert.rejects(submit({ name: "b", id: "x" }), /has submitted x already/);
+  await assert.rejects(submit({ name: "b", id: "x" }), /has already submitted x/);
 });
 
 Deno.test("an attempt's submissions fit into one commit (executor.SU3)", async () => {
@@ -107,12 +107,12 @@ Deno.test("an attempt's submissions fit into one commit (executor.SU3)", async (
   const large = setup();
   const payload = "1".repeat(SUBMITTED_CHARS_MAX / 4);
   for (let at = 0; at < 3; at++) await large.submit({ name: "a" }, payload);
-  await assert.rejects(large.submit({ name: "a" }, payload), /characters together/);
+  await assert.rejects(large.submit({ name: "a" }, payload), /characters in total/);
 });
 
 Deno.test("an attempt gets an error if its job's owner does not support submissions", async () => {
   const { submit, end } = setup({});
-  await assert.rejects(submit({ name: "a" }), /update every node/);
+  await assert.rejects(submit({ name: "a" }), /upgrade every node/);
   assert.equal(end().kind, "error");
 });
 

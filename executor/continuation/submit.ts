@@ -49,7 +49,7 @@ function callOf(
       }),
       request: encodeJson({ ...options as object, name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
-        what: "what the job is submitted with",
+        what: "the options argument",
         digits: true,
       }),
     };

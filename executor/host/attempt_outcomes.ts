@@ -14,7 +14,7 @@ export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOu
     case "cancelled":
       return { kind: "cancelled" };
     case "drain":
-      return interrupted("the node drains");
+      return interrupted("the node is draining");
   }
 }
 
@@ -35,7 +35,7 @@ export function endOf(
 
 /** It exceeded its time-out. */
 function timedOut(timeoutMs: number | null): AttemptOutcome {
-  const message = `the attempt ran longer than its time-out of ${timeoutMs ?? 0} ms`;
+  const message = `the attempt exceeded its timeout of ${timeoutMs ?? 0} ms`;
   return { kind: "timeout", error: { name: "TimeoutError", message } };
 }
 
@@ -61,7 +61,7 @@ export const NO_WORKER: AttemptOutcome = {
 
 /** The outcome of an attempt that was stopped for `reason` before its handler was called. */
 export function stoppedBefore(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
-  return reason === "drain" ? neverBegan("the node drains") : stopped(reason, timeoutMs);
+  return reason === "drain" ? neverBegan("the node is draining") : stopped(reason, timeoutMs);
 }
 
 /** Its worker or host ended, for an unknown reason. */
@@ -86,11 +86,11 @@ export function hostDied(
     readonly heapMiB: number;
   },
 ): AttemptOutcome {
-  if (neighbour) return interrupted(`another attempt is to blame: ${exit.description}`);
+  if (neighbour) return interrupted(`another attempt caused the crash: ${exit.description}`);
   if (!alone) return { ...lost(exit.description), shared: true };
   if (!exit.memory) return lost(exit.description);
   return broke(
     "MemoryLimitExceeded",
-    `the handler ended its process by taking more memory than its limit of ${heapMiB} MiB`,
+    `the handler's process was stopped for exceeding its memory limit of ${heapMiB} MiB`,
   );
 }

@@ -46,9 +46,9 @@ const STARVED_MS = 40;
 /** Share of V8's bound at which a worker takes no new attempts. */
 const HEAP_HEAVY = 0.6;
 /** The reason given to evicted attempts, and shown in their jobs' histories. */
-const EVICTED = "its worker's memory ran away, and it is repeated in a process of its own";
+const EVICTED = "its worker ran out of memory, so it is repeated in a separate process";
 /** The reason given to attempts whose worker is ended for lack of room, and shown in their jobs' histories. */
-const CROWDED = "too many workers waited for their last attempts";
+const CROWDED = "too many workers were waiting for their last attempts to finish";
 /** Memory of an empty host with its workers, MiB, added to what heaps may take. */
 const BASE_MIB = 256;
 /** Memory of one worker without attempts, MiB: retiring workers are added. */

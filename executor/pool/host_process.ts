@@ -199,7 +199,7 @@ export async function socketPath(): Promise<string> {
     if (new TextEncoder().encode(path).length <= SOCKET_PATH_BYTES_MAX) return path;
     await Deno.remove(folder);
   }
-  throw new Error("no folder for temporary files has a path that is short enough for a socket");
+  throw new Error("no temporary folder has a path that is short enough for a socket");
 }
 
 /**

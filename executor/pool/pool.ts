@@ -245,7 +245,11 @@ export class Pool {
         reported: (batch) => this.#step({ kind: "host-said", host, batch }),
         down: (exit) => {
           this.#processes.delete(host);
-          log("debug", "executor-host ended", { event: "executor.host-ended", host, ...exit });
+          log("debug", "an executor host process ended", {
+            event: "executor.host-ended",
+            host,
+            ...exit,
+          });
           this.#step({ kind: "host-down", host, exit });
           if (this.#processes.size > 0) return;
           for (const ended of this.#closeWaiters.splice(0)) ended();

@@ -95,10 +95,11 @@ export class PoolScheduler {
       case null:
         return null;
       case "worker-limit":
-        return `it needs a worker of its own, and all ${this.limits.dedicatedWorkers} are in use ` +
-          "(executors.dedicatedWorkers)";
+        return `the job needs a dedicated worker, and all ${this.limits.dedicatedWorkers} are in ` +
+          "use (executors.dedicatedWorkers)";
       case "process-limit":
-        return "a process died while it ran, and it waits to be repeated in a separate one";
+        return "a process died while running the job, which now waits to run again in a separate " +
+          "process";
       case "starting":
         return this.#failedStarts > 0
           ? `no worker can be started: ${this.#startProblem}`
@@ -194,7 +195,7 @@ export class PoolScheduler {
     };
     this.#attempts.set(ticket, attempt);
     this.#tickets.set(token, ticket);
-    if (this.#closed) return this.#end(attempt, neverBegan("the node stops"));
+    if (this.#closed) return this.#end(attempt, neverBegan("the node is stopping"));
     const applicant = { jobId, handler, site };
     const claim = attempt.request = this.#requests.claimOf(applicant) ?? null;
     if (claim) this.#requests.started(claim, attempt);
@@ -414,7 +415,10 @@ export class PoolScheduler {
   #close(): void {
     this.#closed = true;
     for (const one of this.#attempts.values()) {
-      this.#end(one, one.host ? interrupted("the node stops") : neverBegan("the node stops"));
+      this.#end(
+        one,
+        one.host ? interrupted("the node is stopping") : neverBegan("the node is stopping"),
+      );
     }
     this.#requests.drop(() => true);
     for (const host of this.#hosts.values()) this.#effects.push({ kind: "stop", host: host.id });

@@ -46,7 +46,7 @@ class AttemptStopped extends Error {
   readonly reason: StopReason;
 
   constructor(reason: StopReason) {
-    super(`the attempt is to stop: ${reason}`);
+    super(`the attempt was aborted: ${reason}`);
     this.reason = reason;
   }
 }
@@ -241,7 +241,7 @@ export class Runner {
   /** Sends a durable report; resolves when it is stored. */
   async #keep(attempt: LiveAttempt, report: AnsweredReport): Promise<void> {
     const { problem } = await this.#ask(attempt, report);
-    if (problem !== null) throw new Error(`the ${report.kind} could not be kept: ${problem}`);
+    if (problem !== null) throw new Error(`the ${report.kind} could not be saved: ${problem}`);
   }
 
   /** Sends a report and waits for its answer. */
@@ -320,7 +320,8 @@ function failed(
     const message = cut(where + failure.error.message);
     return { ...failure, error: { ...failure.error, message } };
   } catch {
-    const message = "it failed, and its error cannot be read: were methods of text replaced?";
+    const message =
+      "the handler failed, and its error cannot be read: did it replace built-in String methods?";
     return { kind: "error", error: { name: "Error", message }, retryable: true };
   }
 }

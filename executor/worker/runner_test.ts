@@ -102,7 +102,7 @@ Deno.test("Runner fires the signal with its reason, also for a handler that read
   start(0);
   runner.push([{ kind: "abort", slot: 0, sequence: 1, reason: "drain" }]);
   begun.resolve();
-  assert.match(JSON.stringify(await collect()), /the attempt is to stop: drain/);
+  assert.match(JSON.stringify(await collect()), /the attempt was aborted: drain/);
 });
 
 Deno.test("Runner waits for the answer to a durable report, and passes its problem on", async () => {
@@ -117,7 +117,7 @@ Deno.test("Runner waits for the answer to a durable report, and passes its probl
   assert.deepEqual(await collect(), [{ kind: "checkpoint", request: 2, value: "2" }]);
   runner.push([{ ...answer, request: 2, problem: "the store is full" }]);
   const outcome = outcomeOf(await collect());
-  assert.match(JSON.stringify(outcome), /checkpoint could not be kept: the store is full/);
+  assert.match(JSON.stringify(outcome), /checkpoint could not be saved: the store is full/);
 });
 
 Deno.test("Runner refuses reports of abandoned code, and reports when it has stopped (executor.R3)", async () => {
@@ -134,7 +134,7 @@ Deno.test("Runner refuses reports of abandoned code, and reports when it has sto
   runner.push([{ kind: "abandon", slot: 0, sequence: 1 }]);
   assert.equal(outcomeOf(await collect()).kind, "ok");
   assert.deepEqual(refusals, [
-    "the step could not be kept: the attempt is over",
+    "the step could not be saved: the attempt is over",
     "the attempt is over",
   ]);
   assert.equal(runner.load, 0);
@@ -230,5 +230,5 @@ Deno.test("Runner logs what a result loses, and how retryAfter was taken", async
   start(0);
   assert.match(JSON.stringify(await collect()), /the result holds NaN at `rate`/);
   start(1, { payload: '"fail"' });
-  assert.match(JSON.stringify(await collect()), /taken as 4 ms/);
+  assert.match(JSON.stringify(await collect()), /read as 4 ms/);
 });

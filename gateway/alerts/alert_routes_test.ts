@@ -91,7 +91,7 @@ Deno.test("POST /alerts/{id}/close ends what nothing else does, once", async () 
   assert.deepEqual([status, json["status"], message], [
     200,
     "resolved",
-    "closed by hand: it was removed",
+    "closed manually: it was removed",
   ]);
   assert.deepEqual((await ask(`POST /alerts/${id}/close`)).json["last"], json["last"]);
   assert.equal((await ask("POST /alerts/nosuch/close")).status, 404);

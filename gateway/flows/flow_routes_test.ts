@@ -113,7 +113,7 @@ Deno.test("GET /flow/{id} says which job could not be made, and why", async () =
   const [job] = json["jobs"] as Record<string, unknown>[];
   assert.deepEqual([job?.state, job?.jobId, job?.error], ["failed", null, {
     name: "IdTaken",
-    message: "the id f/charge is taken by a job that is not the flow's",
+    message: "the id f/charge is in use by a job outside the flow",
   }]);
 });
 

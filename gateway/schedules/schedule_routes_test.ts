@@ -31,7 +31,7 @@ Deno.test("what may surprise whoever makes a schedule is told with the answer, a
   const { ask } = setup();
   const body = { ...BODY, timezone: "EST" };
   const made = scheduleResponseSchema.parse((await ask("PUT /schedule/early", { body })).json);
-  assert.match(made.warnings?.join() ?? "", /^timezone: EST has no summer time/);
+  assert.match(made.warnings?.join() ?? "", /^timezone: EST has no daylight saving time/);
   assert.match((await ask("POST /schedule/preview", { body })).text, /"warnings":\["timezone/);
   assert.equal("warnings" in (await ask("GET /schedule/early")).json, false);
 });
@@ -234,7 +234,7 @@ Deno.test("requests about schedules answer every outcome", async () => {
   const { ask, schedules } = await withSchedule();
   const cases = [
     [{ kind: "missing" }, 404, null],
-    [{ kind: "refused", why: "it has ended: nothing would fire" }, 409, null],
+    [{ kind: "refused", why: "the schedule has ended and has no runs left" }, 409, null],
     [{ kind: "busy" }, 503, "1"],
     [{ kind: "unknown" }, 504, null],
   ] as const;

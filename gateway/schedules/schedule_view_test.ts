@@ -122,7 +122,7 @@ Deno.test("warningsOf() tells when a star makes both days of a cron text necessa
 Deno.test("warningsOf() tells when midnight is only what an rrule leaves out", () => {
   const warnings = (text: string, more: Partial<ScheduleSpec> = {}) =>
     warningsOf(specOf({ reading: 2, rule: { kind: "rrule", text }, startAtMs: null, ...more }));
-  assert.match(warnings("FREQ=MONTHLY;BYDAY=-1FR").join(), /^rrule: names no hour.*BYHOUR=9/);
+  assert.match(warnings("FREQ=MONTHLY;BYDAY=-1FR").join(), /^rrule: has no hour.*BYHOUR=9/);
   assert.deepEqual(warnings("FREQ=DAILY", { startAtMs: NOW_MS }), []);
   assert.deepEqual(warningsOf(specOf({ rule: { kind: "rrule", text: "FREQ=DAILY" } })), []);
   for (const plain of ["FREQ=DAILY;BYHOUR=9", "FREQ=HOURLY"]) {

@@ -17,7 +17,7 @@ export const PLAIN: Paint = (_colour, text) => text;
 
 const RESULT_CHARS_SHOWN = 200;
 const FRAMES_SHOWN = 3;
-const NO_HANDLER = "none yet: `orrery init` writes a first one";
+const NO_HANDLER = "none yet: run `orrery init` to create one";
 /** Log events that are obvious to a user who has just started or stopped the node. */
 const HIDDEN: ReadonlySet<unknown> = new Set(["node.draining", "node.stopped", "keys.read"]);
 
@@ -77,7 +77,7 @@ export function jobTexts(job: JobState, sinceMs: number, paint: Paint): string[]
         `${paint("green", "completed")}${tookText(ended.at(-1))}${resultText(job)}`,
       ];
     case "failed":
-      return [...texts, `${paint("red", "failed")} for good${endText(job, failed)}`];
+      return [...texts, `${paint("red", "failed")} with no retries left${endText(job, failed)}`];
     case "cancelled":
       return [...texts, paint("yellow", "cancelled")];
     case "retrying":

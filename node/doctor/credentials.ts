@@ -59,7 +59,7 @@ function* checkKeyPair(field: string, files: KeyPairFiles): Generator<Finding> {
 function* checkSecretFile(field: string, path: string): Generator<Finding> {
   readCredential(path);
   if (((Deno.statSync(path).mode ?? 0) & 0o004) !== 0) {
-    yield warning(field, `every user of this machine may read ${path}: chmod o-r`);
+    yield warning(field, `every user of this machine can read ${path}: run chmod o-r on it`);
   }
 }
 

@@ -54,7 +54,7 @@ export function* checkDisk(path: string, shards: number): Findings {
   const free = `${mebibytes(bavail * bsize)} are free in ${folder}`;
   yield bavail * bsize >= FREE_BYTES_MIN
     ? ok("disk", free)
-    : warning("disk", `only ${free}, and a full disk takes no jobs: make room`);
+    : warning("disk", `only ${free}, and jobs are rejected when the disk is full: free some space`);
   if (existsSync(path) && Deno.statSync(path).size > 0) yield* checkFile(path, shards);
   else yield NO_STORE;
 }
@@ -63,7 +63,10 @@ function* checkFile(path: string, wanted: number): Generator<Finding> {
   const { mtime } = Deno.statSync(path);
   if (mtime !== null && mtime.getTime() > Date.now() + AHEAD_MS_MAX) {
     const when = mtime.toISOString();
-    yield warning("clock", `the store was written in the future, ${when}: set the clock by NTP`);
+    yield warning(
+      "clock",
+      `the store's last write is in the future, ${when}: synchronize the clock with NTP`,
+    );
   }
   try {
     const { bytes, freeBytes, shards } = checkStoreFile(path);
@@ -72,6 +75,9 @@ function* checkFile(path: string, wanted: number): Generator<Finding> {
   } catch (thrown) {
     yield thrown instanceof StoreInUseError
       ? warning("store", `${path} is in use, and was not checked: only one node can open it`)
-      : error("store", `${path}: ${reasonOf(thrown)}; docs/backups.md says how to restore one`);
+      : error(
+        "store",
+        `${path}: ${reasonOf(thrown)}; docs/backups.md explains how to restore a backup`,
+      );
   }
 }

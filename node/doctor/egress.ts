@@ -25,7 +25,8 @@ export async function* checkEgress({ egress }: Config, env: Variables): Findings
   if (egress.proxyChecksTargets) {
     yield warning(
       "egress.proxyChecksTargets",
-      "the node doesn't check where host names lead: make sure that the proxy refuses private addresses",
+      "the node doesn't check which addresses host names resolve to: make sure that the " +
+        "proxy refuses private addresses",
     );
   }
   const proxies = ["https", "http"].map((scheme) => [scheme, proxyOf(`${scheme}:`, env)] as const);

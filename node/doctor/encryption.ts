@@ -20,8 +20,8 @@ export function* checkEncryptionKeys({ security }: Config, env: ConfigSources["e
   if (security.encryption === null || security.encryption.decrypt) {
     yield warning(
       FIELD,
-      "secrets of webhooks and alert channels that are set through the API are stored unencrypted, " +
-        "also in backups: name a key, see docs/security.md",
+      "secrets of webhooks and alert channels that are set through the API are stored " +
+        "unencrypted, also in backups: configure an encryption key, see docs/security.md",
     );
   }
   if (security.encryption === null) return;

@@ -29,7 +29,7 @@ export const warning = at("warning");
 export const error = at("error");
 
 /** There is nothing at `store.url` yet. */
-export const NO_STORE = ok("store", "there is none yet; the node will create it");
+export const NO_STORE = ok("store", "does not exist yet; the node will create it");
 
 /** `findings`, and what they throw as an error about `subject`. */
 export async function* about(subject: string, findings: Findings): AsyncGenerator<Finding> {

@@ -35,16 +35,16 @@ export async function* checkLimits(config: Config, limits: () => Promise<Machine
   const files = OPEN_FILES_BASE + 2 * config.node.slots;
   yield openFiles >= files ? ok("open files", `up to ${openFiles}`) : warning(
     "open files",
-    `${openFiles} are too few for clients and ${config.node.slots} slots: ` +
-      `allow at least ${files} (ulimit -n, LimitNOFILE)`,
+    `a limit of ${openFiles} is too low for clients and ${config.node.slots} slots: allow at ` +
+      `least ${files} (ulimit -n, LimitNOFILE)`,
   );
   const { workers, heapMiB } = config.executors;
   const needed = processCount(config.node) *
     (NODE_MIB + (hasRole(config, "worker") ? workers * heapMiB : 0)) * 2 ** 20;
   yield memoryBytes >= needed ? ok("memory", mebibytes(memoryBytes)) : warning(
     "memory",
-    `the node and its workers may use ${mebibytes(needed)} of ${mebibytes(memoryBytes)}, and be ` +
-      "killed: lower executors.workers or executors.heapMiB, or add memory",
+    `the node and its workers may use ${mebibytes(needed)} of ${mebibytes(memoryBytes)}, and ` +
+      "risk being killed: lower executors.workers or executors.heapMiB, or add memory",
   );
 }
 
@@ -60,10 +60,14 @@ export async function* checkEnvironment({ handlers }: Config, env: ConfigSources
   if (proxy !== undefined && !/127\.0\.0\.|^\*$/.test(valueOf("NO_PROXY") ?? "")) {
     yield warning(
       proxy,
-      "requests to this machine go through the proxy, with their keys: set NO_PROXY=127.0.0.1,localhost",
+      "requests to this machine go through the proxy, including their API keys: set " +
+        "NO_PROXY=127.0.0.1,localhost",
     );
   }
   if (env["NODE_TLS_REJECT_UNAUTHORIZED"] === "0") {
-    yield warning("NODE_TLS_REJECT_UNAUTHORIZED", "certificates are not checked: remove it");
+    yield warning(
+      "NODE_TLS_REJECT_UNAUTHORIZED",
+      "this turns off certificate verification: remove it",
+    );
   }
 }

@@ -19,11 +19,15 @@ export function* checkApi({ node, security }: Config): Findings {
   yield checkPort("node.http", node.http);
   if (isLoopback(node.http.host)) return;
   if (!requiresAuthentication(security)) {
-    yield warning("security.insecure", "whoever reaches the port can run jobs: set security.keys");
+    yield warning(
+      "security.insecure",
+      "anyone who can reach the port can run jobs: set security.keys",
+    );
   } else if (node.tls === null && !node.hosts.publicUrl?.startsWith("https:")) {
     yield warning(
       "node.tls",
-      "API keys cross the network in plain text: set it, or name a proxy's https:// URL in node.hosts",
+      "API keys cross the network in plain text: configure TLS, or add a proxy's https:// " +
+        "URL to node.hosts",
     );
   }
 }
@@ -42,10 +46,13 @@ export async function* checkPeer({ node, store, security: { curve } }: Config): 
   const { host } = node.advertise ?? node.peer;
   const hasRemoteSeeds = node.seeds.some((seed) => !isLoopback(seed.host));
   if (host === "0.0.0.0" || host === "::" || isLoopback(host) && hasRemoteSeeds) {
-    yield error("node.advertise", `other machines can't reach ${host}: name this one's address`);
+    yield error("node.advertise", `other machines can't reach ${host}: use this machine's address`);
   }
   if (node.seeds.length === 0) {
-    yield warning("node.seeds", "after a restart the node knows no other: list some on every node");
+    yield warning(
+      "node.seeds",
+      "after a restart the node can't find the cluster: list seed nodes on every node",
+    );
   }
   if (curve === null) return;
   const { publicKey } = await readKeys(curve.secretKeyFile, curve.allowed);
@@ -86,16 +93,19 @@ export async function* checkProxy(url: string, key: string | undefined): Finding
   if (upload?.status === 413) {
     yield warning(
       "proxy",
-      "it refuses large bulk submissions: raise client_max_body_size or its like",
+      "the proxy refuses large bulk submissions: raise client_max_body_size or its equivalent",
     );
   }
   try {
     const stream = await ask("/events", { headers: key ? { authorization: `Bearer ${key}` } : {} });
     for await (const _ of stream.body ?? []) break;
     yield stream.ok
-      ? ok("proxy", "event streams pass")
+      ? ok("proxy", "event streams pass through")
       : warning("proxy", `streams were not checked (status ${stream.status}): set ORRERY_KEY`);
   } catch {
-    yield warning("proxy", "it holds back event streams: turn off its buffering and compression");
+    yield warning(
+      "proxy",
+      "the proxy buffers event streams: turn off its buffering and compression",
+    );
   }
 }

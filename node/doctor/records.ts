@@ -40,7 +40,7 @@ function checkRecord(snapshot: Snapshot): Finding | null {
   if (fault === null) return null;
   const problem = fault.message.slice(`${fault.op}: `.length);
   return STORED_KINDS[snapshot.kind]?.disposable
-    ? warning("records", `${problem}; the node deletes it when it needs it, and makes a new one`)
+    ? warning("records", `${problem}; the node will delete and recreate it when needed`)
     : error("records", `${problem}; replace it, or run: orrery delete-unreadable ${snapshot.id}`);
 }
 

@@ -39,7 +39,7 @@ export async function* checkRedis({ store, shards }: Config, wallMs: () => numbe
     }
     await checkScripts(client);
     const exists = await hasStore(client, { shards, groups: store.groups });
-    yield exists ? ok("store", "Redis has one that fits") : NO_STORE;
+    yield exists ? ok("store", "Redis has a suitable replica") : NO_STORE;
   } catch (thrown) {
     throw faultOf("store.open", calls.refusal ?? thrown, { writes: false });
   } finally {
@@ -64,8 +64,8 @@ async function* checkSettings(server: Redis, { durability }: Config["store"]): F
   if (most > 0 && used > MEMORY_SHARE_MAX * most) {
     yield warning(
       "store",
-      `Redis uses ${mebibytes(used)} of ${mebibytes(most)}, and takes no jobs when it is full: ` +
-        `raise ${limit}, or shorten retention`,
+      `Redis uses ${mebibytes(used)} of ${mebibytes(most)}, and rejects jobs when it is ` +
+        `full: raise ${limit}, or shorten retention`,
     );
   }
   if (/^(aof_last_write|rdb_last_bgsave)_status:err/m.test(info)) {
@@ -92,6 +92,9 @@ async function* checkClock(server: Redis, wallMs: () => number): Findings {
   }
   const skew = `${(Math.abs(aheadMs) / 1_000).toFixed(1)} s ${aheadMs > 0 ? "ahead of" : "behind"}`;
   yield Math.abs(aheadMs) - tripMs / 2 > SKEW_MS_MAX
-    ? warning("clock", `${skew} Redis's, so jobs may start early or late: set both by NTP`)
+    ? warning(
+      "clock",
+      `${skew} Redis's, so jobs may start early or late: synchronize both with NTP`,
+    )
     : ok("clock", "agrees with Redis's");
 }

@@ -30,7 +30,8 @@ const ADVICE: Readonly<Record<string, string>> = {
   [SCHEDULE_KIND]: "replace or delete these schedules",
   [QUEUE_KIND]: "remove that setting from these queues",
   [SETTINGS_KIND]: "change or delete those alert rules and channels",
-  [API_KEY_KIND]: "move these keys to security.keys, without which that version is open to all",
+  [API_KEY_KIND]:
+    "move these keys to security.keys, or that version will not require authentication",
 };
 
 /** Reads the whole store, which must exist. */
@@ -48,10 +49,13 @@ export async function* checkRollback(store: Store, version: string): Findings {
       if (used.length > 0 && ++found <= IDS_SHOWN) shown.push(snapshot.id);
     }
     const advice = ADVICE[kind] ?? `replace or delete each ${kind}`;
-    const problem = `${version} does not know ${[...titles].join(", nor ")}`;
+    const problem = `${version} does not support ${[...titles].join(", nor ")}`;
     if (found > 0) {
       yield error("rollback", `${problem}; ${advice} (${found}): ${shown.join(", ")}`);
-    } else yield ok("rollback", `no ${kind} of ${all} is in the way of ${version}`);
+    } else {yield ok(
+        "rollback",
+        `no stored ${kind} (${all} checked) prevents a rollback to ${version}`,
+      );}
   }
 }
 

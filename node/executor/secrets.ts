@@ -15,7 +15,7 @@ export async function logMissingSecrets(config: Config, log: Log): Promise<void>
       await new Secrets(SECRET_STORE).read(source);
     } catch (error) {
       const problem = error instanceof SecretMissingError ? error.message : "cannot be read";
-      log("error", "a secret that jobs may name cannot be used", {
+      log("error", "a configured secret for jobs cannot be used", {
         event: "secrets.missing",
         name,
         problem,

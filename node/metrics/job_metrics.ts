@@ -107,14 +107,14 @@ export class JobMetrics {
       }),
       this.#counter({
         name: "orrery_job_retries_total",
-        help: "Attempts to be repeated, by how they ended.",
+        help: "Attempts that will be retried, by outcome.",
         by: "cause",
         keys: CAUSES,
         of: ({ retries }) => retries,
       }),
       this.#counter({
         name: "orrery_job_failures_total",
-        help: "Jobs that failed for good, by how their last attempt ended.",
+        help: "Jobs that failed with no retries left, by the outcome of their last attempt.",
         by: "cause",
         keys: CAUSES,
         of: ({ failures }) => failures,

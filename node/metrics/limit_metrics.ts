@@ -32,13 +32,13 @@ export function limitMetrics({ registry, queues, slots, permits }: LimitParts): 
     {
       kind: "gauge",
       name: "orrery_queue_concurrency_limit",
-      help: "Jobs of the queue that may run at once in the whole cluster; absent: no limit.",
+      help: "The queue's cluster-wide concurrency limit; absent if there is none.",
       read: () => each((queue) => settings(queue).concurrency),
     },
     {
       kind: "gauge",
       name: "orrery_queue_rate_limit",
-      help: "Starts per second that the queue may have in the whole cluster; absent: no limit.",
+      help: "The queue's cluster-wide rate limit, in starts per second; absent if there is none.",
       read: () => each((queue) => perSecond(settings(queue).rate)),
     },
     {
@@ -50,8 +50,8 @@ export function limitMetrics({ registry, queues, slots, permits }: LimitParts): 
     {
       kind: "gauge",
       name: "orrery_permits_held",
-      help:
-        "Permits for the concurrency of the queue and its keys that this node holds; absent: none needed.",
+      help: "Concurrency permits that this node holds for the queue and its keys; absent if none " +
+        "are needed.",
       read: () =>
         registry.queues().flatMap((queue) =>
           Object.entries(permits.held(laneOf(queue)))

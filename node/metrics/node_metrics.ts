@@ -43,10 +43,10 @@ export function nodeMetrics(parts: ReadParts): Metric[] {
 function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
   const gauge = gaugeOf;
   return [
-    gauge("orrery_ready", "1 while the node can work.", () => +system.readiness().ready),
+    gauge("orrery_ready", "1 while the node is ready.", () => +system.readiness().ready),
     gauge(
       "orrery_draining",
-      "1 while the node drains.",
+      "1 while the node is draining.",
       () => +system.readiness().reasons.includes("draining"),
     ),
     gauge("orrery_slots", "Attempts that can run at once on this node.", () => slots.total),
@@ -69,7 +69,7 @@ function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
     ),
     gauge(
       "orrery_writes_pending",
-      "Writes that wait for their commit.",
+      "Writes waiting to be committed.",
       () => system.load().writesPending,
     ),
     counterOf(
@@ -107,7 +107,7 @@ function shardMetrics({ system, cluster, shards }: ReadParts): Metric[] {
     counterOf("orrery_shards_gained_total", "Shards that this node took.", () => moves().gained),
     counterOf(
       "orrery_shard_takeovers_total",
-      "Shards that this node took from owners that had died or left without handing over.",
+      "Shards that this node took over from owners that died or left without a handover.",
       () => moves().taken,
     ),
     counterOf(
@@ -117,7 +117,7 @@ function shardMetrics({ system, cluster, shards }: ReadParts): Metric[] {
     ),
     counterOf(
       "orrery_shard_handoffs_total",
-      "Shards that this node handed over; the other lost ones were taken from it.",
+      "Shards that this node handed over voluntarily.",
       () => moves().released,
     ),
   ];
@@ -155,7 +155,7 @@ function memberMetrics(cluster: Pick<Cluster, "members" | "counts">): Metric[] {
     ),
     counterOf(
       "orrery_stalls_total",
-      "Times that this node found it had been frozen.",
+      "Times that this node detected a long pause of its own process.",
       () => counts().stalls,
     ),
     {

@@ -60,7 +60,7 @@ export class QueueMetrics {
       {
         kind: "gauge",
         name: "orrery_queue_depth",
-        help: "Due jobs of the whole cluster that wait, for whatever reason.",
+        help: "Due jobs that are waiting for any reason, across the cluster.",
         read: () =>
           this.#samples(({ counts }) =>
             [...counts].map(([queue, states]) => ({
@@ -72,7 +72,7 @@ export class QueueMetrics {
       {
         kind: "gauge",
         name: "orrery_queue_without_handler",
-        help: "Those of the waiting jobs whose handler no node has.",
+        help: "Waiting jobs whose handler is not loaded on any node.",
         read: () =>
           this.#samples(({ counts, withoutHandler }) =>
             [...counts.keys()].map((queue) => ({
@@ -84,7 +84,7 @@ export class QueueMetrics {
       {
         kind: "gauge",
         name: "orrery_queue_oldest_age_seconds",
-        help: "How long the oldest due job has waited, in the whole cluster; 0: none waits.",
+        help: "How long the oldest due job has waited, across the cluster; 0 if none is waiting.",
         read: () =>
           this.#samples(({ counts, oldestMs, atMs }) =>
             [...counts.keys()].map((queue) => ({

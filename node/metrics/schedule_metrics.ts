@@ -25,7 +25,7 @@ export class ScheduleMetrics {
     return [{
       kind: "counter",
       name: "orrery_schedule_occurrences_total",
-      help: "Times of schedules, by decision: `fired`, `misfired` and others.",
+      help: "Scheduled run times, by outcome: `fired`, `misfired` and others.",
       read: () =>
         [...this.#decisions].map(([decision, value]) => ({ labels: { decision }, value })),
     }];

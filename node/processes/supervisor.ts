@@ -68,7 +68,7 @@ export class ProcessSupervisor {
       this.#exitCode ||= signal === null ? code : Number(process.hasStarted());
       return this.drain();
     }
-    log("warn", `node ${id} ended with ${signal ?? `exit code ${code}`}, and is started again`, {
+    log("warn", `node ${id} ended with ${signal ?? `exit code ${code}`}, and is being restarted`, {
       event: "node.restarting",
     });
     clock.after(RESTART_DELAY_MS, () => void this.#run(id, { first: false })); // (node.PS1)

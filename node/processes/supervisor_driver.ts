@@ -30,7 +30,9 @@ export function superviseProcesses(
   { log, onDrain }: { readonly log: Log; readonly onDrain: () => void },
 ): ProcessSupervisor {
   if (Deno.build.os !== "linux") {
-    throw new Error("--processes needs Linux; here, start nodes with ports of their own");
+    throw new Error(
+      "--processes needs Linux; on this system, start separate nodes on different ports",
+    );
   }
   const layout = layOut(node);
   const ids = layout.nodes.map(({ id }) => id);
@@ -58,7 +60,7 @@ function layOut(node: Config["node"]): Omit<Layout, "index"> {
     try {
       return listeners.use(Deno.listen({ hostname: host, port })).addr.port;
     } catch (cause) {
-      const why = `${(cause as Error).message}; --http and --peer take other addresses`;
+      const why = `${(cause as Error).message}; use --http and --peer to choose other addresses`;
       throw new Error(`cannot listen on ${formatEndpoint({ host, port })}: ${why}`, { cause });
     }
   };

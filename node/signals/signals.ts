@@ -65,13 +65,17 @@ export class Signals {
     const nowMs = clock.monotonicMs();
     if (this.#stopAskedMs === undefined) {
       this.#stopAskedMs = nowMs;
-      this.#say("info", signal, `draining, at most ${this.#patience()}; again to end now`);
+      this.#say(
+        "info",
+        signal,
+        `draining for at most ${this.#patience()}; send the signal again to stop now`,
+      );
       return this.drain();
     }
     if (nowMs - this.#stopAskedMs < COPIES_WITHIN_MS) { // (node.G1)
-      return this.#say("debug", signal, "a copy of the one before");
+      return this.#say("debug", signal, "ignored as a duplicate of the previous signal");
     }
-    this.#say("warn", signal, "ending now; attempts that run will be repeated");
+    this.#say("warn", signal, "stopping now; running attempts will be repeated");
     actions.endNow();
   }
 
@@ -91,9 +95,9 @@ export class Signals {
     const { log, inTerminal } = this.#options;
     const ended = `the \`${name}\` that started this node (process ${pid}) has ended`;
     if (hungUp && !inTerminal) {
-      return log("info", `${ended} by SIGHUP: the node goes on`, { event: "node.signal" });
+      return log("info", `${ended} by SIGHUP: the node keeps running`, { event: "node.signal" });
     }
-    log("warn", `${ended}: draining, at most ${this.#patience()}`, { event: "node.signal" });
+    log("warn", `${ended}: draining for at most ${this.#patience()}`, { event: "node.signal" });
     this.drain();
   }
 
@@ -103,11 +107,13 @@ export class Signals {
     actions.reopenAudit();
     actions.readKeys();
     if (this.#draining) {
-      return this.#say("info", "SIGHUP", "nothing but the keys is read, the node drains");
+      return this.#say("info", "SIGHUP", "reloading only the keys, because the node is draining");
     }
-    if (this.#reloadComes) return this.#say("debug", "SIGHUP", "a copy of the one before");
+    if (this.#reloadComes) {
+      return this.#say("debug", "SIGHUP", "ignored as a duplicate of the previous signal");
+    }
     this.#reloadComes = true;
-    this.#say("info", "SIGHUP", "reading the keys, the handlers and the calendars' files again");
+    this.#say("info", "SIGHUP", "reloading the keys, handlers and calendar files");
     clock.after(COPIES_WITHIN_MS, () => {
       this.#reloading = this.#reloading.then(() => this.#reload());
     });
@@ -120,7 +126,7 @@ export class Signals {
     try {
       await actions.reload();
     } catch (error) {
-      log("error", "the handlers could not be read again; the node goes on", {
+      log("error", "could not reload the handlers; the node keeps running", {
         event: "handlers.unusable",
         error,
       });

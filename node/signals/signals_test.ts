@@ -35,7 +35,7 @@ Deno.test("Signals drains once for copies within a second, also of the other sig
   await clock.pass(500);
   signals.stop("SIGTERM");
   assert.deepEqual(done, ["drain"]);
-  assert.deepEqual(said, ["SIGINT: draining, at most 25 s; again to end now"]);
+  assert.deepEqual(said, ["SIGINT: draining for at most 25 s; send the signal again to stop now"]);
 });
 
 Deno.test("Signals ends the node at a signal a second after the first (node.G2)", async () => {
@@ -55,8 +55,8 @@ Deno.test("Signals does not count a drain with another cause as a first signal (
   signals.stop("SIGTERM");
   assert.deepEqual(done, ["drain"]);
   assert.deepEqual(said, [
-    "the `npx` that started this node (process 7) has ended: draining, at most 25 s",
-    "SIGTERM: draining, at most 25 s; again to end now",
+    "the `npx` that started this node (process 7) has ended: draining for at most 25 s",
+    "SIGTERM: draining for at most 25 s; send the signal again to stop now",
   ]);
   await clock.pass(1_000);
   signals.stop("SIGTERM");
@@ -98,7 +98,7 @@ Deno.test("Signals reads nothing while the node drains, and goes on when reading
   });
   signals.hangUp();
   await clock.pass(1_000);
-  assert.match(said.at(-1) ?? "", /could not be read again/);
+  assert.match(said.at(-1) ?? "", /could not reload the handlers/);
   signals.hangUp();
   signals.stop("SIGTERM");
   signals.hangUp();

@@ -47,7 +47,7 @@ Deno.test("a handler that hangs is ended by its time-out; one without a time-out
   const { error, attempts } = await (await node.client.submit("slow", null)).ended();
   assert.deepEqual([error?.name, attempts?.length], ["TimeoutError", 2]);
   const job = await node.client.submit("endless", null);
-  await assert.rejects(job.result(), /neither ends nor has a time-out/);
+  await assert.rejects(job.result(), /never finishes and has no timeout/);
   await node.pass("1h");
   assert.equal((await job.get()).state, "running");
 });
@@ -91,10 +91,10 @@ Deno.test("invalid options are reported at once", async () => {
   assert.throws(() => createTestNode({ now: "soon" }), /no moment: soon/);
   assert.throws(() => createTestNode({ now: "2027-01-01T09:00" }), /no time zone/);
   const node = createTestNode();
-  await assert.rejects(node.pass("a while"), /no time that can pass: a while/);
-  await assert.rejects(node.pass(new Date(0)), /no time that can pass/);
+  await assert.rejects(node.pass("a while"), /cannot advance time by a while/);
+  await assert.rejects(node.pass(new Date(0)), /cannot advance time by/);
   const job = await node.client.submit("unheard-of", null);
-  await assert.rejects(job.result(), /nothing is under way and nothing is due/);
+  await assert.rejects(job.result(), /nothing is running and nothing is due/);
 });
 
 Deno.test("pass() runs all jobs that are due at its end, also more than start in one turn", async () => {

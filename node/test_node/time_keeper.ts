@@ -60,7 +60,7 @@ export class TimeKeeper {
     const ms = time instanceof Date ? time.getTime() - this.nowMs : parseDuration(time);
     if (ms === undefined || !(ms >= 0)) {
       throw new TypeError(
-        `no time that can pass: ${time}; write "30d", milliseconds or a later Date`,
+        `cannot advance time by ${time}; use "30d", milliseconds or a later Date`,
       );
     }
     const untilMs = this.nowMs + ms;
@@ -122,7 +122,9 @@ export class TimeKeeper {
       await this.#letWork();
       const inVain = this.#hangs && this.#world.endless() === this.#hanging;
       this.#inVain = inVain ? this.#inVain + 1 : 0;
-      if (this.#inVain > HOPELESS_TICKS) this.#giveUp("a handler neither ends nor has a time-out");
+      if (this.#inVain > HOPELESS_TICKS) {
+        this.#giveUp("a handler never finishes and has no timeout");
+      }
       quiet = atRest() ? quiet + 1 : 0;
       if (quiet === 0) await clock.tick();
       else if (quiet < QUIET_LOOKS) await eventLoopTurn();
@@ -169,7 +171,7 @@ export class TimeKeeper {
     const nextMs = Math.min(dueMs - AHEAD_MS, ...ends);
     if (nextMs === Infinity) {
       if (quiet < QUIET_LOOKS + POLLING_TICKS) return false;
-      this.#giveUp("nothing is under way and nothing is due");
+      this.#giveUp("nothing is running and nothing is due");
       return true;
     }
     if (nextMs <= nowMs) return false;

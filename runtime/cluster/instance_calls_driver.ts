@@ -92,6 +92,7 @@ interface Message {
 
 function unreachable(to: InstanceId, channel: string): Fault {
   const message =
-    `the process start ${to} does not answer on ${channel}: it has ended, or is not known here`;
+    `the process ${to} does not answer on ${channel}: it has stopped, or is unknown to this ` +
+    "node";
   return new Fault("cluster.call", "unavailable", { message });
 }

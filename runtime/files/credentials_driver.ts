@@ -46,7 +46,7 @@ export function readCertificates(path: string): [X509Certificate, ...X509Certifi
   try {
     return [new X509Certificate(first), ...rest.map((text) => new X509Certificate(text))];
   } catch {
-    throw new Error(`${path} must hold complete certificates as PEM (BEGIN CERTIFICATE)`);
+    throw new Error(`${path} must contain complete PEM certificates (BEGIN CERTIFICATE)`);
   }
 }
 
@@ -58,7 +58,7 @@ export function readKeyPair({ certFile, keyFile }: KeyPairFiles): KeyPair {
   try {
     fits = chain[0].checkPrivateKey(createPrivateKey(key));
   } catch {
-    throw new Error(`${keyFile} must hold a private key as PEM, without a passphrase`);
+    throw new Error(`${keyFile} must contain a PEM private key without a passphrase`);
   }
   if (!fits) throw new Error(`${keyFile} is not the key of the first certificate in ${certFile}`);
   if ((chain[0].publicKey.asymmetricKeyDetails?.modulusLength ?? Infinity) < RSA_BITS_MIN) {
@@ -80,7 +80,7 @@ export function rereading<Value>(read: () => Value, warn: (message: string) => v
       problem = undefined;
     } catch (error) {
       const { message } = error as Error;
-      if (message !== problem) warn(`${message}; what was read before stays in use`);
+      if (message !== problem) warn(`${message}; the previous version stays in use`);
       problem = message;
     }
     return value;

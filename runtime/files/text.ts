@@ -101,7 +101,7 @@ export class TextReader {
       for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) this.#lines++;
       return this.#withoutLast(text);
     } catch {
-      if (decoder.encoding !== "utf-8") throw new TextError("breaks off within its UTF-16");
+      if (decoder.encoding !== "utf-8") throw new TextError("is truncated UTF-16");
       throw new NotUtf8Error(notUtf8(bytes, this.#lines));
     }
   }

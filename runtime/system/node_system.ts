@@ -435,7 +435,7 @@ export class NodeSystem implements ActorSystem {
   #reportUnreadable({ id, kind }: Snapshot, error: unknown): void {
     const { log, actorQuarantined, kinds } = this.#options;
     const message = kinds?.[kind]?.disposable
-      ? "a stored record can't be read, and is deleted; the node makes a new one"
+      ? "deleted an unreadable stored record; the node will recreate it"
       : "a stored record can't be read; replace it, or delete it with orrery delete-unreadable";
     log("error", message, { event: "record.unreadable", actor: id, kind, error });
     actorQuarantined?.(id, error);
@@ -444,7 +444,7 @@ export class NodeSystem implements ActorSystem {
   #logHealth(fault: Fault | null): void {
     const { log } = this.#options;
     if (fault) log("warn", "store fault", { event: "store.fault", error: fault });
-    else log("info", "store is back", { event: "store.back" });
+    else log("info", "the store is reachable again", { event: "store.back" });
     this.#options.storeHealth?.(fault);
   }
 

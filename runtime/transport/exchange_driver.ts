@@ -83,18 +83,19 @@ export class Exchange {
     }
     if (lane === "full") return refused("overloaded", to, channel, "too many links are in use");
     if (!(options.deadlineMs > 0)) {
-      return refused("unavailable", to, channel, "its deadline was over before it was sent");
+      return refused("unavailable", to, channel, "its deadline passed before it was sent");
     }
     const packed = packOrNot(body);
     if (packed === undefined) {
-      const what = `its body can't be packed, or into more than ${TRANSPORT_BODY_BYTES_MAX} bytes`;
+      const what =
+        `its body can't be serialized, or is larger than ${TRANSPORT_BODY_BYTES_MAX} bytes`;
       return refused("mismatch", to, channel, what);
     }
     return new Promise((resolve, reject) => {
       const ask: Ask = { lane, channel, slot: undefined, resolve, reject };
       const deadlineMs = Math.min(options.deadlineMs, TRANSPORT_DEADLINE_MS_MAX);
       if (this.#send(ask, { packed, deadlineMs, traceparent })) return;
-      reject(faultOf("overloaded", to, channel, "too many messages wait"));
+      reject(faultOf("overloaded", to, channel, "too many messages are waiting"));
     });
   }
 

@@ -59,7 +59,7 @@ export class InboundDriver {
     }
     if (this.#handling >= TRANSPORT_ASKS_HANDLED_MAX) {
       this.wiring.refuse("overload");
-      return this.#fault(answerable, "overloaded", "too many asks are being handled");
+      return this.#fault(answerable, "overloaded", "too many requests are being handled");
     }
     let body: unknown;
     try {

@@ -13,15 +13,15 @@
 export const REFUSAL_TEXTS = {
   "frames": "a message with frames that this program never sends",
   "garbage": "a message that can't be read",
-  "version": "a message in a version of the protocol that isn't spoken here",
+  "version": "a message with an unsupported protocol version",
   "body": "a body that can't be unpacked",
   "channel": "a message on a channel that nobody serves",
-  "late-reply": "a reply that nobody waits for (any more)",
-  "stolen-name": "a node name that another key speaks for",
-  "handshake": "a connection that didn't speak the protocol, or too slowly",
+  "late-reply": "a late or unexpected reply",
+  "stolen-name": "a node name that belongs to another key",
+  "handshake": "a connection with an invalid or slow handshake",
   "key": "a connection with an unknown key, or none",
-  "overload": "asks beyond what can be handled at once",
-  "dropped": "messages that their peer didn't take in time",
+  "overload": "more requests than can be handled at once",
+  "dropped": "messages that the peer didn't accept in time",
 } as const;
 
 /** One of the {@link REFUSAL_TEXTS}. */

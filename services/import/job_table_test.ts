@@ -108,7 +108,10 @@ Deno.test("readJobTable() reads clock times by the zone that is said", async () 
   }
   assert.match(await at("2027-10-31 02:30", "Europe/Berlin"), /daylight saving repeats that time/);
   assert.match(await at("2027-03-28 02:30", "Europe/Berlin"), /daylight saving skips that time/);
-  await assert.rejects(at("2027-07-01 09:30", "BST"), /"BST" is short for several time zones/);
+  await assert.rejects(
+    at("2027-07-01 09:30", "BST"),
+    /"BST" is an abbreviation for several time zones/,
+  );
   const [first] = await jobs("name;runAt\na;07/01/2027 09:30\na;07/31/2027 09:30", {
     timezone: "Europe/Berlin",
   });

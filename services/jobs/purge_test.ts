@@ -96,7 +96,10 @@ Deno.test("a flow is retried without its purged jobs if they completed, and else
   await purgeJob(gone.system, "f/b");
   const refused = await gone.retry();
   const reply = refused.kind === "replied" ? refused.reply : assert.fail();
-  assert.match(reply.kind === "refused" ? reply.why : "", /its job b was deleted for good/);
+  assert.match(
+    reply.kind === "refused" ? reply.why : "",
+    /the flow's job b was permanently deleted/,
+  );
 });
 
 Deno.test("a flow that has not ended keeps its jobs, and says why", async () => {

@@ -40,7 +40,7 @@ async function alone(test: Deno.TestContext, { image, network, dir }: Site): Pro
   // An engine fills a new volume from the image.
   await run(["cp", "-a", `${image.root}/app/data`, dir]);
   const bare = { machine: await network.add(), hostname: "one", mounts: {} };
-  await assert.rejects(run(inContainer(image, bare, ["orrery", "node"])), /no key is asked for/);
+  await assert.rejects(run(inContainer(image, bare, ["orrery", "node"])), /without an API key/);
   const files = filesIn(dir, {
     "/app/cluster.json": JSON.stringify({
       security: { keys },

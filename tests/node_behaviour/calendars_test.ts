@@ -110,7 +110,7 @@ Deno.test("calendars from files apply, are read again on SIGHUP, and kept while 
   await write("de.ics", "BEGIN:VCALENDAR");
   node.signal("SIGHUP");
   const error = await node.line(({ event }) => event === "calendar.unreadable", { what: "error" });
-  assert.match(String(error["error"]), /de\.ics: breaks off within VCALENDAR/);
+  assert.match(String(error["error"]), /de\.ics: ends unexpectedly inside VCALENDAR/);
   await decides({ client }, "ticks", "excluded");
 
   await write("de.ics", ics(["BEGIN:VEVENT\r\nDTSTART:20200101\r\nEND:VEVENT\r\n"]));

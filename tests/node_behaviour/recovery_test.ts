@@ -30,7 +30,7 @@ const KILLED: Readonly<Record<string, (context: SuiteContext) => Promise<SuiteSt
         done.attempts.map(({ number, outcome }) => [number, outcome]),
         [[1, "lost"], [1, "ok"]],
       );
-      assert.match(done.attempts[0]?.error?.message ?? "", /node a went away/);
+      assert.match(done.attempts[0]?.error?.message ?? "", /node a went down/);
     };
   },
 

@@ -82,9 +82,15 @@ Deno.test("jobs name secrets instead of carrying them", async (test) => {
 
   await test.step("no secret is sent to an arbitrary server, or used by another team", async () => {
     const cases = [
-      [http(`${stranger.url}/`), /may not go to http:\/\/127\.0\.0\.1:\d+: secrets\.stripe\.hosts/],
-      [http(`${api.url}/`, { queue: "mail" }), /not for jobs of the queue mail: .*namespaces/],
-      [http(`${api.url}/`, { queue: "billings" }), /not for jobs of the queue billings/],
+      [
+        http(`${stranger.url}/`),
+        /may not be sent to http:\/\/127\.0\.0\.1:\d+: check secrets\.stripe\.hosts/,
+      ],
+      [
+        http(`${api.url}/`, { queue: "mail" }),
+        /not available to jobs in the queue mail: .*namespaces/,
+      ],
+      [http(`${api.url}/`, { queue: "billings" }), /not available to jobs in the queue billings/],
     ] as const;
     for (const [job, message] of cases) {
       const failed = await run(client, job);

@@ -179,8 +179,9 @@ async function sendToPagerDuty(
 
 /** Another node may have the key, and somebody may put it back. */
 const KEY_MISSING =
-  "the incident stays open in PagerDuty: it was opened with a routing key that this node no longer has; " +
-  "put that key below the present one, or resolve the incident there";
+  "the incident stays open in PagerDuty: it was opened with a routing key that this node no " +
+  "longer has; add that key on a line below the current one, or resolve the incident in " +
+  "PagerDuty";
 
 /** Whom the server refuses for now is tried again, alone: nobody gets a mail twice, and nobody is left out. */
 async function sendEmail(
@@ -209,7 +210,7 @@ async function sendEmail(
     const over = new Set([...accepted, ...never.map(({ address }) => address)]);
     const done = to.filter((one) => settled.includes(one) || over.has(addressOf(one)));
     await ctx.checkpoint({ settled: done });
-    throw new DeliveryError(`the mail server refused for now ${said(later)}`);
+    throw new DeliveryError(`the mail server temporarily refused ${said(later)}`);
   }
   if (notification.test === true && never.length > 0) {
     throw new DeliveryError(`the mail server refused ${said(never)}`, { retryable: false });
@@ -221,7 +222,8 @@ async function sendEmail(
 function redacted(error: unknown, secrets: Secrets): unknown {
   if (error instanceof AddressRefusedError) {
     return new DeliveryError(
-      "the receiver's address is private: the channel's allowPrivate allows it, or webhooks.allowPrivate for channels that are not in the file",
+      "the receiver's address is private: to allow it, set the channel's allowPrivate, or " +
+        "webhooks.allowPrivate for channels created through the API",
     );
   }
   const clean = (text: string) => secrets.clean(text);

@@ -33,5 +33,7 @@ export class DeliveryError extends Error {
 /** `message`, and what to do where a certificate is not believed. */
 export function withHint(message: string): string {
   const isUntrusted = /self.signed|unknown.?issuer|unable to (get|verify)/i.test(message);
-  return isUntrusted ? `${message}; the channel's caFile names the authority to believe` : message;
+  return isUntrusted
+    ? `${message}; set the channel's caFile to the CA certificate to trust`
+    : message;
 }

@@ -81,7 +81,7 @@ export class ResendDriver {
   /** Ends. Idempotent. */
   close(): void {
     this.#timer?.cancel();
-    this.#stop.abort(new Error("the node stops"));
+    this.#stop.abort(new Error("the node is stopping"));
   }
 
   /** Tells every Alertmanager how things stand. Rejects when that can't be read. */
@@ -155,7 +155,7 @@ export class ResendDriver {
           if (signal.aborted) return;
           const problem = secrets.clean(error instanceof Error ? error.message : String(error));
           const fields = { event: "alerts.resend", channel: name, problem };
-          log("warn", "alerts that go on could not be repeated", fields);
+          log("warn", "could not resend ongoing alerts", fields);
         },
       );
   }

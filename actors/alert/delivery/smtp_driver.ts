@@ -132,6 +132,6 @@ async function approved(host: string, allows: (address: string) => boolean): Pro
   const bad = found.find((address) => !allows(address));
   const [first] = found;
   if (bad !== undefined) throw new AddressRefusedError(`${host} is not a public address`);
-  if (first === undefined) throw new Error(`${host} stands for no address`);
+  if (first === undefined) throw new Error(`${host} does not resolve to an address`);
   return first;
 }

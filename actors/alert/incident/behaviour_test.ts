@@ -284,7 +284,7 @@ Deno.test("somebody can say that an incident is over which nobody else will", ()
   hosted.tell({ kind: "close", note: null });
   assert.match(
     summaryOf(hosted.notifications.at(-1)!),
-    /^Closed: .*closed by hand: it was removed$/,
+    /^Closed: .*closed manually: it was removed$/,
   );
   assert.deepEqual(hosted.sent, ["ops firing 1", "ops resolved 1"]);
 });

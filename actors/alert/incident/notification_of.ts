@@ -19,7 +19,7 @@ export function notificationOf(
 ): AlertNotification {
   const { subject, episode, count, open, openMore, first, last, openedAtMs, resolvedAtMs } = state;
   const sample = last ?? first ??
-    programSample(state, { message: "nothing is known of it", nowMs });
+    programSample(state, { message: "no details are available", nowMs });
   return {
     incident: nameOfIncident(id),
     episode,

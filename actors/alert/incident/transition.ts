@@ -120,7 +120,7 @@ export class IncidentTransition {
   /** Somebody says that it is over. */
   close(note: string | null): void {
     if (this.#state.status !== "firing") return;
-    this.#resolve(this.#sample(note === null ? "closed by hand" : `closed by hand: ${note}`));
+    this.#resolve(this.#sample(note === null ? "closed manually" : `closed manually: ${note}`));
     this.#set({ quieted: true });
   }
 

@@ -113,10 +113,13 @@ function reasonOf(
   const depth = depths.get(queue) ?? 0;
   const ageMs = nowMs - (dueSinceMs.get(queue) ?? nowMs);
   if (threshold.depth !== null && depth > threshold.depth) {
-    return `${depth} due jobs wait in ${queue}; more than ${threshold.depth}`;
+    return `${depth} due jobs are waiting in ${queue}; the threshold is ${threshold.depth}`;
   }
   if (threshold.ageMs === null || ageMs <= threshold.ageMs) return null;
-  return `a job in ${queue} is due for ${Math.round(ageMs / 1_000)} s; ${Math.max(1, depth)} wait`;
+  return `a job in ${queue} has been due for ${Math.round(ageMs / 1_000)} s; ${
+    Math.max(1, depth)
+  } ` +
+    "waiting";
 }
 
 function eventOf(

@@ -101,7 +101,7 @@ export class MonitorDriver {
       status: "firing",
       subject: `shard ${shard}`,
       labels: { node },
-      message: `${actor} in shard ${shard} is left alone for a while: ${error}`,
+      message: `${actor} in shard ${shard} is suspended for a while after an error: ${error}`,
       atMs: nowMs,
     });
   }
@@ -120,9 +120,9 @@ export class MonitorDriver {
     const seconds = Math.round((nowMs - sinceMs) / 1_000);
     const event = { kind: "store.down", subject: node, labels: { node } } as const;
     const id = `store/${boot}/${sinceMs}`;
-    const remote = `the store was out of reach of node ${node} for ${seconds} s`;
+    const remote = `node ${node} could not reach the store for ${seconds} s`;
     notification({ ...event, id, status: "firing", message: remote, atMs: sinceMs });
-    const back = "the store is back";
+    const back = "the store is reachable again";
     notification({ ...event, id: `${id}/back`, status: "resolved", message: back, atMs: nowMs });
   }
 

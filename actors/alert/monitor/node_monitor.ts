@@ -54,7 +54,7 @@ function eventOf(
     ...(status === "firing" && { lasts: true }),
     subject: name,
     labels: { node: name },
-    message: status === "firing" ? `node ${name} is lost` : `node ${name} is there`,
+    message: status === "firing" ? `node ${name} is down` : `node ${name} is up`,
     atMs: nowMs,
   };
 }

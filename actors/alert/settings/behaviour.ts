@@ -142,7 +142,7 @@ function changed(
       if (user === undefined) return { ...state, channels: left };
       return {
         kind: "refused",
-        why: `the rule ${user.name} notifies it: change or delete that first`,
+        why: `the rule ${user.name} uses this channel: change or delete the rule first`,
       };
     }
     case "silence":
@@ -162,7 +162,7 @@ function silenced(
   if (chars <= TEAM_CHARS_MAX || silence.untilMs <= nowMs) return { ...state, silences };
   return {
     kind: "refused",
-    why: `silences of ${team} may take ${TEAM_CHARS_MAX / 1024} KiB: end some first`,
+    why: `silences of ${team} are limited to ${TEAM_CHARS_MAX / 1024} KiB: end some first`,
   };
 }
 
@@ -173,7 +173,7 @@ function bounded(next: AlertSettings | SettingsReply): AlertSettings | SettingsR
     if (JSON.stringify(part).length <= SETTINGS_CHARS_MAX) continue;
     return {
       kind: "refused",
-      why: `${what} may take ${SETTINGS_CHARS_MAX / 1024} KiB in all: remove some first`,
+      why: `${what} are limited to ${SETTINGS_CHARS_MAX / 1024} KiB in total: remove some first`,
     };
   }
   return next;

@@ -28,7 +28,7 @@ export function cancel(job: JobState, context: ReducerContext): JobStep {
   if (isWaiting(job.state)) {
     return transitionTo(job, { state: "cancelled", finishedAtMs: nowMs, waiting: null }, { nowMs });
   }
-  if (job.running === null) return refused(job, `it is already ${job.state}`);
+  if (job.running === null) return refused(job, `the job is already ${job.state}`);
   const reply = { kind: "stopping" } as const;
   const effects = [{
     kind: "abort",
@@ -48,7 +48,10 @@ export function cancel(job: JobState, context: ReducerContext): JobStep {
 export function runNow(job: JobState, context: ReducerContext): JobStep {
   if (job.state === "pending") return unchanged(job);
   if (!isWaiting(job.state)) {
-    return refused(job, `only a scheduled or retrying job can be run now, it is ${job.state}`);
+    return refused(
+      job,
+      `only a scheduled or retrying job can be run now; this one is ${job.state}`,
+    );
   }
   const runAtMs = Math.min(job.runAtMs, context.nowMs);
   return transitionTo(job, { state: "pending", runAtMs }, { nowMs: context.nowMs });
@@ -57,7 +60,10 @@ export function runNow(job: JobState, context: ReducerContext): JobStep {
 /** `supersede`: the job gets another spec, and keeps its id and creation; no attempt of it was ever ordered. */
 export function supersede(job: JobState, spec: JobSpec, context: ReducerContext): JobStep {
   if (!isUntouched(job)) {
-    return refused(job, `only a job that has not started can be replaced, it is ${job.state}`);
+    return refused(
+      job,
+      `only a job that has not started can be replaced; this one is ${job.state}`,
+    );
   }
   const { nowMs } = context;
   const { createdAtMs, newsVersion } = job;

@@ -48,7 +48,7 @@ Deno.test("cancel() again while the attempt stops repeats the abort and writes n
 
 Deno.test("cancel() of a finished job is refused with its state", () => {
   const { reply } = cancel(jobIn("failed"), context);
-  assert.deepEqual(reply, { kind: "refused", state: "failed", why: "it is already failed" });
+  assert.deepEqual(reply, { kind: "refused", state: "failed", why: "the job is already failed" });
 });
 
 Deno.test("runNow() makes a scheduled or retrying job due now", () => {

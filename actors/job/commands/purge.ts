@@ -22,7 +22,7 @@ export function purge(job: JobState): JobStep {
   if (finishedAtMs === null) {
     return refused(
       job,
-      `only a finished job can be deleted for good, it is ${state}: cancel it first`,
+      `only a finished job can be permanently deleted; this one is ${state}: cancel it first`,
     );
   }
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };

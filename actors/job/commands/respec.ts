@@ -30,7 +30,7 @@ export function withFormerPayload(
 ): JobStep {
   const { payload } = job.spec;
   if (payload === step.state.spec.payload) return step;
-  const line = `${new Date(nowMs).toISOString()} ${why}; it was ${payload}`;
+  const line = `${new Date(nowMs).toISOString()} ${why}; the previous payload was ${payload}`;
   const lines = { stream: LOG_STREAM, texts: [line.slice(0, LOG_LINE_CHARS_MAX)] };
   return { ...step, carries: { ...step.carries, lines } };
 }

@@ -24,8 +24,8 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
   const { parents, payload = job.spec.payload, fromStart = false } = wish;
   const isOver = job.state === "failed" || job.state === "cancelled";
   if (!isOver && !(fromStart && job.state === "completed")) {
-    const hint = job.state === "completed" ? "; with fromStart: true it runs again" : "";
-    const why = `only a failed or cancelled job can be retried, it is ${job.state}${hint}`;
+    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
+    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
     return refused(job, why);
   }
   const { nowMs } = context;

@@ -15,7 +15,7 @@ import type { JobState } from "../state.ts";
 
 /** `observe`: from now on that actor is notified when the job ends; refused if it has ended. An existing observer stays. */
 export function observe(job: JobState, observer: ActorId, { nowMs }: ReducerContext): JobStep {
-  if (job.finishedAtMs !== null) return refused(job, `it is already ${job.state}`);
+  if (job.finishedAtMs !== null) return refused(job, `the job is already ${job.state}`);
   if (job.spec.observer !== undefined) return unchanged(job);
   return withBody(transitionTo({ ...job, spec: { ...job.spec, observer } }, {}, { nowMs }));
 }

@@ -23,19 +23,22 @@ import { encodeSpec } from "../codec.ts";
 /** `update`: changes a waiting job; refused in any other state. */
 export function update(job: JobState, changes: JobChanges, context: ReducerContext): JobStep {
   if (!isWaiting(job.state)) {
-    const hint = job.finishedAtMs === null ? "let it end, or cancel it" : "retry it";
-    return refused(job, `only a job that waits can be changed, it is ${job.state}: ${hint}`);
+    const hint = job.finishedAtMs === null ? "wait for it to finish, or cancel it" : "retry it";
+    return refused(job, `only a waiting job can be changed; this one is ${job.state}: ${hint}`);
   }
   const spec = specWith(job, changes);
   const spent = job.maxAttempts - job.spec.retry.attempts;
   const had = job.counted - spent;
   if (spec.retry.attempts <= had) {
-    return refused(job, `it has had ${had} attempts: allow more than those, or cancel it`);
+    return refused(
+      job,
+      `the job has already had ${had} attempts: allow more than that, or cancel it`,
+    );
   }
   const expiresMs = expiresAtMs(spec);
   if (isUntouched(job) && expiresMs !== null && expiresMs <= spec.runAtMs) {
     const moment = new Date(expiresMs).toISOString();
-    return refused(job, `it expires at ${moment}, and would never run: change expires too`);
+    return refused(job, `the job expires at ${moment}, so it would never run: change expires too`);
   }
   const next = { ...job, spec };
   const { runAtMs = job.runAtMs } = changes;

@@ -69,7 +69,10 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
 
 Deno.test("update() of a job that runs or has ended is refused, with the remedy", () => {
   for (
-    const [state, hint] of [["running", /let it end, or cancel/], ["failed", /retry/]] as const
+    const [state, hint] of [["running", /wait for it to finish, or cancel/], [
+      "failed",
+      /retry/,
+    ]] as const
   ) {
     const job = jobIn(state);
     const step = update(job, { priority: 1 }, context);
@@ -94,7 +97,7 @@ Deno.test("update() of the retries counts past attempts, and leaves at least one
   const job = jobIn("retrying", { counted: 5, maxAttempts: 6, startedAtMs: NOW_MS }); // Retried by hand after 3.
   assert.equal(update(job, { retry: { attempts: 4 } }, context).state.maxAttempts, 7);
   const { reply } = update(job, { retry: { attempts: 2 } }, context);
-  assert.match(reply?.kind === "refused" ? reply.why : "", /it has had 2 attempts/);
+  assert.match(reply?.kind === "refused" ? reply.why : "", /the job has already had 2 attempts/);
 });
 
 Deno.test("update() of the retries makes them the job's own: its handler's rules no longer apply", () => {

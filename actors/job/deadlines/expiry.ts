@@ -49,7 +49,7 @@ export function expiryOf(job: JobState, nowMs: number): JobPatch {
   const byMs = expiresAtMs(job.spec) ?? nowMs;
   const error = {
     name: EXPIRED_ERROR_NAME,
-    message: `it had not started by ${new Date(byMs).toISOString()}, when it expired`,
+    message: `the job expired at ${new Date(byMs).toISOString()} before it started`,
   };
   return { state: "cancelled", finishedAtMs: nowMs, waiting: null, error };
 }

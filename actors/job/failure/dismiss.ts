@@ -8,7 +8,7 @@ import { DONE, type JobStep, refused, unchanged } from "../step.ts";
 /** `dismiss` and `restore`. */
 export function setDismissed(job: JobState, dismissed: boolean): JobStep {
   if (job.state !== "failed") {
-    return refused(job, `only a failed job can be dismissed or restored, it is ${job.state}`);
+    return refused(job, `only a failed job can be dismissed or restored; this one is ${job.state}`);
   }
   if (dismissed === (job.dismissed ?? false)) return unchanged(job);
   return { state: dismissed ? { ...job, dismissed } : undismissed(job), reply: DONE, effects: [] };

@@ -63,8 +63,8 @@ export function dayCaution(text: string): string | null {
   if (!days.some((field) => field.startsWith("*")) || /^(\*\/7$|\+)/.test(weekday)) return null;
   return `a day must match both "${quoted(day)}" and "${
     quoted(weekday)
-  }", because one begins with *; ` +
-    "if either is to be enough, write a range in its place, as in 1-31/2";
+  }", because one begins with ` +
+    "*; to match either one, use a range instead, as in 1-31/2";
 }
 
 /** A warning about a weekday with a step, such as `1/2`, which people write for "every other Monday". Never throws. */

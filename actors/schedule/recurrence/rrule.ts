@@ -82,7 +82,7 @@ export function parseRrule(text: string, options: RruleOptions): RuleTimes {
 /** A warning about a rule without a DTSTART, for its author; null: none. Never throws. */
 export function hourCaution(text: string): string | null {
   if (!/FREQ=(DAILY|WEEKLY|MONTHLY|YEARLY)/i.test(text) || /BYHOUR=/i.test(text)) return null;
-  return "names no hour, and fires at midnight: add one, as in BYHOUR=9, or a startAt";
+  return "has no hour, so it fires at midnight: add one, as in BYHOUR=9, or a startAt";
 }
 
 /** Tells whether it means an interval of at most an hour. */

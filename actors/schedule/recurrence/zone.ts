@@ -65,21 +65,24 @@ export function namedZone(name: string): TimeZone {
   if (!SHORT_NAMES.has(name.toUpperCase())) return timeZone(name);
   throw new InvalidRuleError(
     "timezone",
-    `"${name}" is short for several time zones: give an IANA name such as Europe/London`,
+    `"${name}" is an abbreviation for several time zones: give an IANA name such as ` +
+      "Europe/London",
   );
 }
 
 /** A warning about the zone, for its user; null: none. */
 export function zoneCaution(name: string): string | null {
   const summery = { EST: "America/New_York", MST: "America/Denver" }[name.toUpperCase()];
-  if (summery !== undefined) return `${name} has no summer time; ${summery} has`;
+  if (summery !== undefined) return `${name} has no daylight saving time; ${summery} does`;
   if (SHORT_NAMES.has(name.toUpperCase())) {
     const { timeZone } = new Intl.DateTimeFormat("en-US", { timeZone: name }).resolvedOptions();
-    return `${name} is short for several time zones, and taken for ${timeZone}: give the IANA name that you mean`;
+    return `${name} is an abbreviation for several time zones, and is read as ${timeZone}: give the ` +
+      "IANA name that you mean";
   }
   const [, sign, hours] = /^Etc\/GMT([+-])([1-9]\d?)$/i.exec(name) ?? [];
   if (hours === undefined) return null;
-  return `${name} is ${hours} h ${sign === "+" ? "behind" : "ahead of"} UTC, as POSIX has it`;
+  return `${name} is ${hours} h ${sign === "+" ? "behind" : "ahead of"} UTC, following the POSIX ` +
+    "sign convention";
 }
 
 /** When the wall clock first shows `localMs`; for a skipped time, the first instant after the gap. */
@@ -104,7 +107,8 @@ export class TimeZone {
     } catch {
       throw new InvalidRuleError(
         "timezone",
-        `"${name.slice(0, 60)}" is no known time zone: give an IANA name such as Europe/Berlin`,
+        `"${name.slice(0, 60)}" is not a known time zone: give an IANA name such as ` +
+          "Europe/Berlin",
       );
     }
   }

@@ -42,9 +42,9 @@ Deno.test("namedZone() refuses short names that the platform accepts and IANA do
 });
 
 Deno.test("zoneCaution() warns of zones without summer time, with an inverted offset, or with an ambiguous short name", () => {
-  assert.match(zoneCaution("EST") ?? "", /no summer time; America\/New_York has/);
+  assert.match(zoneCaution("EST") ?? "", /no daylight saving time; America\/New_York does/);
   assert.match(zoneCaution("Etc/GMT+2") ?? "", /2 h behind UTC/);
-  assert.match(zoneCaution("ist") ?? "", /taken for Asia\/(Calcutta|Kolkata): give/);
+  assert.match(zoneCaution("ist") ?? "", /is read as Asia\/(Calcutta|Kolkata): give/);
   assert.equal(zoneCaution("Europe/Berlin"), null);
 });
 

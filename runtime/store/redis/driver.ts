@@ -299,7 +299,11 @@ export class RedisStore implements Store {
     const emptied = await this.#calls.command("renew", (redis) => {
       return checkParameters(redis, { shards, groups });
     });
-    if (emptied) warn("Redis was emptied: the jobs that it had are gone; the cluster begins anew");
+    if (emptied) {
+      warn(
+        "Redis was emptied: its jobs are gone, and the cluster starts again with an empty store",
+      );
+    }
   }
 
   /** By the clock of the first group, as in `sessions`. */

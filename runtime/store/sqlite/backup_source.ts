@@ -52,7 +52,7 @@ export class BackupSource {
   /** The next piece; throws a `Fault` when the backup was given up (sqlite.K1). */
   read(id: string): Uint8Array {
     if (id !== this.#current || this.#file === undefined) {
-      const message = `the backup was given up: ${this.#endedBecause}`;
+      const message = `the backup was aborted: ${this.#endedBecause}`;
       throw new Fault("store.backup", "unavailable", { message });
     }
     this.#readAtMs = Date.now();
@@ -79,10 +79,10 @@ export class BackupSource {
     const { bavail, bsize } = builtinModule("node:fs").statfsSync(this.path);
     if (nowMs - this.#readAtMs > BACKUP_IDLE_MS) this.giveUp("it was not read for a minute");
     else if (bytes > LOG_BYTES_MAX) {
-      this.giveUp("4 GiB were written meanwhile; read it over a faster link");
+      this.giveUp("4 GiB were written during the download; use a faster connection");
     } else if (bytes > this.#logBytesAtStart && bavail * bsize < 2 * bytes) {
       // The next checkpoint may need as much space as the log, which can't shrink before.
-      this.giveUp("the disk has too little space for what is written meanwhile");
+      this.giveUp("the disk has too little space for the writes made during the download");
     }
   }
 

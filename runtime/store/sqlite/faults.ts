@@ -23,8 +23,8 @@ const SQLITE_AUTH = 23;
 
 const CODES: ReadonlyMap<number, { code: FaultCode; message: string }> = new Map([
   [SQLITE_PERM, { code: "unavailable", message: "access to the store's file was denied" }],
-  [SQLITE_BUSY, { code: "unavailable", message: "another process holds this store" }],
-  [SQLITE_LOCKED, { code: "unavailable", message: "another process holds this store" }],
+  [SQLITE_BUSY, { code: "unavailable", message: "another process has this store open" }],
+  [SQLITE_LOCKED, { code: "unavailable", message: "another process has this store open" }],
   [SQLITE_NOMEM, { code: "unavailable", message: "no memory was left" }],
   [SQLITE_READONLY, { code: "read-only", message: "the store's file can't be written to" }],
   [SQLITE_IOERR, { code: "unavailable", message: "the disk reported an error" }],

@@ -38,7 +38,9 @@ export async function restoreBackup(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<StoreSummary> {
   if (existsSync(`${from}-wal`)) {
-    throw new Error(`${from} is incomplete without ${from}-wal: orrery vacuum joins the two`);
+    throw new Error(
+      `${from} is incomplete without ${from}-wal: run orrery vacuum to merge the two`,
+    );
   }
   return await saveStoreFile(to, async () => (await Deno.open(from)).readable);
 }
@@ -114,7 +116,7 @@ function withStore<Result>(path: string, work: (db: DatabaseSync) => Result): Re
   try {
     db.prepare("PRAGMA locking_mode = EXCLUSIVE").all();
     const tables = "SELECT count(*) FROM sqlite_master WHERE name IN ('meta', 'actor', 'fence')";
-    if (valueOf(db, tables) !== 3) throw new Error("the file is no store of Orrery");
+    if (valueOf(db, tables) !== 3) throw new Error("the file is not an Orrery store");
     const format = valueOf(db, "SELECT value FROM meta WHERE key = 'schema'");
     if (format !== SCHEMA_VERSION) {
       throw new Error(`the store has format ${format}, this version reads ${SCHEMA_VERSION}`);
@@ -130,7 +132,7 @@ function withStore<Result>(path: string, work: (db: DatabaseSync) => Result): Re
 function checked(db: DatabaseSync, path: string): StoreSummary {
   // SQLite would fill the last page with zeros.
   if (Deno.statSync(path).size % Number(valueOf(db, "PRAGMA page_size")) !== 0) {
-    throw new Error("the file is damaged: its end is missing");
+    throw new Error("the file is damaged: it is truncated");
   }
   const verdict = String(valueOf(db, "PRAGMA integrity_check(1)"));
   if (verdict !== "ok") throw new Error(`the file is damaged: ${verdict.replaceAll("\n", " ")}`);

@@ -39,7 +39,7 @@ export class ThreadClient {
       event.preventDefault();
       this.end(`the store's thread died: ${event.message}`);
     };
-    port.onmessageerror = () => this.end("the store's thread sent what can't be read");
+    port.onmessageerror = () => this.end("unreadable message from the store's thread");
   }
 
   /** Sends a call; resolves with its value, rejects with a `Fault`. Answers come in the calls' order. */

@@ -93,7 +93,7 @@ export async function startSdk(
       const timer = setTimeout(
         late.reject,
         CLOSE_MS_MAX,
-        new Error("the node stopped before it took them"),
+        new Error("the node stopped before they were exported"),
       );
       await Promise.race([provider.shutdown(), late.promise]).catch((error) =>
         problems.dropped(error)

@@ -38,6 +38,6 @@ export function faultOfBody(body: unknown): Fault {
   const { op, code, message } = (typeof body === "object" ? body ?? {} : {}) as Partial<FaultBody>;
   const known = typeof code === "string" && Object.hasOwn(CODES, code);
   return new Fault(typeof op === "string" ? op : "transport.ask", known ? code : "timeout", {
-    message: typeof message === "string" ? message : "the peer failed in a way unknown here",
+    message: typeof message === "string" ? message : "the peer reported an unknown error",
   });
 }

@@ -173,7 +173,7 @@ export class ZmqTransport extends ExchangeTransport {
     try {
       return watched.turn();
     } catch (error) {
-      this.#log("error", "a message broke its handling", { event: "transport.bug", error });
+      this.#log("error", "handling a message failed", { event: "transport.bug", error });
       return true;
     }
   }
@@ -206,8 +206,8 @@ function endpointOf({ bind, advertise, curve }: ZmqOptions): string {
   if (parsed === undefined) throw wrong(`${JSON.stringify(bind)} isn't host:port`);
   if (curve === undefined && !isLoopback(parsed.host)) {
     throw wrong(
-      `${bind} can be reached by other machines, and there are no keys: give security.curve ` +
-        "(`orrery keygen` makes a key file), or listen at 127.0.0.1",
+      `${bind} can be reached by other machines without authentication: set security.curve ` +
+        "(`orrery keygen` creates a key file), or listen on 127.0.0.1",
     );
   }
   if (advertise !== undefined && parseAddress(advertise) === undefined) {
@@ -215,7 +215,8 @@ function endpointOf({ bind, advertise, curve }: ZmqOptions): string {
   }
   if (advertise === undefined && (parsed.host === "0.0.0.0" || parsed.host === "::")) {
     throw wrong(
-      `peers can't reach ${parsed.host}: say under which address they do (--advertise HOST:PORT)`,
+      `peers can't reach ${parsed.host}: set the address that they should use (--advertise ` +
+        "HOST:PORT)",
     );
   }
   const host = parsed.host === "localhost" ? "127.0.0.1" : parsed.host;

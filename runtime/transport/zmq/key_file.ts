@@ -33,7 +33,8 @@ export async function newKeyPair(): Promise<KeyPair> {
 /** The text of a key file for a new pair; its public key is in a comment. */
 export function keyFileText({ publicKey, secretKey }: KeyPair): string {
   return [
-    "# The key of an Orrery cluster. Whoever reads this file can be a node of it: mode 600.",
+    "# The key of an Orrery cluster. Anyone who can read this file can join the cluster: use " +
+    "mode 600.",
     `# public = ${publicKey}`,
     `secret = ${secretKey}`,
     "",

@@ -2969,9 +2969,9 @@ export interface components {
             }[];
         };
         readonly AlertRuleRequest: {
-            /** @description The rule's name, by default made of `on` and `channels`. Changing it starts new incidents. */
+            /** @description The rule's name, by default built from `on` and `channels`. Changing it starts new incidents. */
             readonly name?: string;
-            /** @description Which events it is for. */
+            /** @description The events that trigger the rule. */
             readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down")[];
             /**
              * @description Only for events with these labels: `queue`, `name`, `schedule`, `node`, `tag`, each a pattern with `*` or a list of patterns.
@@ -2988,7 +2988,7 @@ export interface components {
             /** @default {} */
             readonly threshold?: {
                 /**
-                 * @description Events within `window` that make an incident.
+                 * @description The number of events within `window` that opens an incident.
                  * @default 1
                  */
                 readonly count?: number;
@@ -2997,17 +2997,17 @@ export interface components {
                  * @default 5m
                  */
                 readonly window?: number | string;
-                /** @description `queue.backlog`: if more due jobs than this wait. 1000 unless `age` is given. */
+                /** @description For `queue.backlog`: alert if more due jobs than this are waiting. Defaults to 1000 unless `age` is given. */
                 readonly depth?: number;
-                /** @description `queue.backlog`: if the oldest has been due for longer than this. */
+                /** @description For `queue.backlog`: alert if the oldest job has been due for longer than this. */
                 readonly age?: number | string;
                 /**
-                 * @description `failure-rate`: if this part of the jobs that ended within `window` failed.
+                 * @description For `failure-rate`: alert if this fraction of the jobs that finished within `window` failed.
                  * @default 0.5
                  */
                 readonly rate?: number;
                 /**
-                 * @description `failure-rate`: if at least this many ended.
+                 * @description For `failure-rate`: the minimum number of finished jobs.
                  * @default 10
                  */
                 readonly minimum?: number;
@@ -3455,14 +3455,14 @@ export interface components {
             readonly content: string;
             /** @description Ends in .ics, .json, .csv or .txt. */
             readonly fileName: string;
-            /** @description Only events that have one of the texts in each field that is named. Whole words match, in any case; * stands for the rest of a word, and "" for an empty field. */
+            /** @description Only events that contain one of the given texts in each listed field. Matching is by whole words and ignores case; * matches the rest of a word, and "" an empty field. */
             readonly include?: {
                 readonly summary?: readonly string[];
                 readonly category?: readonly string[];
                 readonly location?: readonly string[];
                 readonly description?: readonly string[];
             };
-            /** @description No events that have any of these texts. */
+            /** @description Skip events that contain any of these texts. */
             readonly exclude?: {
                 readonly summary?: readonly string[];
                 readonly category?: readonly string[];

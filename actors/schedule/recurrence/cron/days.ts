@@ -59,7 +59,7 @@ export function weekDays(text: string, kind: FieldKind, sunday: number): DayRule
     text.split(",").map((item) => {
       const [, named, nth = "L"] = /^([0-9A-Z]+(?:-[0-9A-Z]+)?)(?:#([1-5L])|L)$/.exec(item) ?? [];
       if (item === "L" && sunday === 0) {
-        throw new FieldFault("is the last of which day? Write FRIL");
+        throw new FieldFault("needs a weekday, as in FRIL for the last Friday");
       }
       if (item === "L") return (month) => weekdayMask([6], month);
       if (named !== undefined) {

@@ -71,26 +71,30 @@ export function fieldTexts(text: string, dialect: CronDialect): FieldTexts {
   );
   if (odd !== undefined) {
     const name = fieldKinds(dialect)[odd].name;
-    throw wrong(`"?" stands for days only, not for the ${name}${likely(parts, dialect)}`);
+    throw wrong(
+      `"?" is only allowed in the day fields, not for the ${name}${likely(parts, dialect)}`,
+    );
   }
   if (dialect === "crontab") {
     // No other dialect has five fields.
     if (parts.length > FIVE.length) refuseForeignWeekdays(fields);
   } else if (![fields.day, fields.weekday].some((days) => days === "?" || days === "*")) {
-    throw wrong(`of day of month and day of week, one must be "?"`);
+    throw wrong('either day of month or day of week must be "?"');
   }
   return fields;
 }
 
 function partsOf(text: string, dialect: CronDialect): readonly string[] {
   const plain = text.trim().toUpperCase();
-  if (/^RATE\(/.test(plain)) throw wrong('"rate(…)" is an interval: write every, as in "5m"');
+  if (/^RATE\(/.test(plain)) throw wrong('"rate(…)" is an interval: use every instead, as in "5m"');
   const wrapped = /^CRON\((.*)\)$/.exec(plain)?.[1];
   if (wrapped !== undefined && dialect !== "eventbridge") {
-    throw wrong(`"cron(…)" is EventBridge's: add "dialect": "eventbridge"`);
+    throw wrong('"cron(…)" is EventBridge syntax: add "dialect": "eventbridge"');
   }
   if (/^(CRON_)?TZ=/.test(plain)) {
-    throw wrong(`"${quoted(text.trim().split(/\s/)[0] ?? "")}" is no field: write timezone`);
+    throw wrong(
+      `"${quoted(text.trim().split(/\s/)[0] ?? "")}" is not a cron field: use the timezone option`,
+    );
   }
   if (plain.startsWith("@") && dialect === "crontab") {
     const macro = MACROS[plain];
@@ -98,7 +102,7 @@ function partsOf(text: string, dialect: CronDialect): readonly string[] {
     const [, interval] = /^@EVERY\s+(\S{1,20})$/.exec(plain) ?? [];
     if (interval !== undefined) throw wrong(`write "every": "${interval.toLowerCase()}" instead`);
     const known = Object.keys(MACROS).join(", ").toLowerCase();
-    throw wrong(`"${quoted(text.trim())}" is none of ${known}`);
+    throw wrong(`"${quoted(text.trim())}" is not one of ${known}`);
   }
   return (wrapped ?? plain).match(/\S+/g) ?? [];
 }
@@ -107,10 +111,9 @@ function partsOf(text: string, dialect: CronDialect): readonly string[] {
 function refuseForeignWeekdays({ day, weekday }: FieldTexts): void {
   if (!day.includes("?") || !/[0-9]/.test(weekday.replace(/#[0-9]|\/[0-9]+/g, ""))) return;
   throw wrong(
-    `day of week "${
-      quoted(weekday)
-    }": with "?" it looks like Quartz, where 1 is Sunday; here 1 is ` +
-      `Monday. If it is, ${say("quartz")}; else write names such as MON-FRI, or "*" for "?"`,
+    `day of week "${quoted(weekday)}": with "?" it looks like Quartz, where 1 is Sunday; ` +
+      `here 1 is Monday. If it is Quartz, ${say("quartz")}; otherwise write names such as ` +
+      'MON-FRI, or "*" for "?"',
   );
 }
 
@@ -123,7 +126,7 @@ function countFault(parts: readonly string[], dialect: CronDialect): string {
     : dialect === "crontab"
     ? "5 fields, or 6 with seconds"
     : "6 fields, or 7 with the year";
-  const what = dialect === "crontab" ? "a cron text" : `a cron text of ${dialect}`;
+  const what = dialect === "crontab" ? "a cron expression" : `a cron expression for ${dialect}`;
   return `${what} has ${counts} (${names}); this one has ${parts.length}${likely(parts, dialect)}`;
 }
 

@@ -44,8 +44,8 @@ export function itemNumbers(item: string, kind: FieldKind): readonly number[] {
   const span = kind.max - kind.min + 1;
   const by = Number(step ?? 1);
   if (by < 1 || by > span) {
-    const what = by < 1 ? "has a step of 0" : `has a step of more than the ${span} that there are`;
-    throw new FieldFault(`${what}: for intervals of any length write every`);
+    const what = by < 1 ? "has a step of 0" : `has a step larger than the field's ${span} values`;
+    throw new FieldFault(`${what}: for intervals of any length, use every`);
   }
   if (to < from && kind.wraps !== true) throw backwards([first, last], kind);
   const numbers = [];
@@ -66,7 +66,7 @@ export function numberOf(text: string, kind: FieldKind, after = kind.min): numbe
 
 /** The problem of a field with an invalid value. */
 export function unfit({ holds }: FieldKind): FieldFault {
-  return new FieldFault(`is none of: ${holds}, *, a list, a range, a step such as */5`);
+  return new FieldFault(`is invalid: expected ${holds}, *, a list, a range, or a step such as */5`);
 }
 
 function backwards(

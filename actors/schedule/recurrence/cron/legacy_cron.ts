@@ -36,6 +36,9 @@ function compile(text: string): CronPattern {
     pattern.year = [];
     return pattern;
   } catch {
-    throw new InvalidRuleError("cron", `"${quoted(text)}" is no cron text of the first reading`);
+    throw new InvalidRuleError(
+      "cron",
+      `"${quoted(text)}" is not a valid cron expression for reading 1`,
+    );
   }
 }

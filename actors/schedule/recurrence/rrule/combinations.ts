@@ -14,22 +14,22 @@ const NO_YEAR_DAYS: ReadonlySet<Frequency> = new Set<Frequency>(["DAILY", "WEEKL
 export function checkCombination(parts: RruleParts): void {
   const { FREQ } = parts;
   if (parts.COUNT !== null && parts.UNTIL !== null) {
-    throw new RruleError("COUNT and UNTIL exclude each other: write one of them");
+    throw new RruleError("COUNT and UNTIL can't be used together: remove one of them");
   }
   if (parts.BYWEEKNO !== null && FREQ !== "YEARLY") {
     throw new RruleError(`BYWEEKNO needs FREQ=YEARLY, not ${FREQ}: it numbers the weeks of a year`);
   }
   if (parts.BYYEARDAY !== null && NO_YEAR_DAYS.has(FREQ)) {
     throw new RruleError(
-      `BYYEARDAY does not go with FREQ=${FREQ}: write FREQ=YEARLY, or BYMONTH with BYMONTHDAY`,
+      `BYYEARDAY can't be used with FREQ=${FREQ}: write FREQ=YEARLY, or BYMONTH with BYMONTHDAY`,
     );
   }
   if (parts.BYMONTHDAY !== null && FREQ === "WEEKLY") {
-    throw new RruleError("BYMONTHDAY does not go with FREQ=WEEKLY: write FREQ=MONTHLY or DAILY");
+    throw new RruleError("BYMONTHDAY can't be used with FREQ=WEEKLY: write FREQ=MONTHLY or DAILY");
   }
   checkOrdinals(parts);
   if (parts.BYSETPOS !== null && !hasOtherList(parts)) {
-    throw new RruleError("BYSETPOS needs another BY… part, of whose set it chooses");
+    throw new RruleError("BYSETPOS needs another BY… part to select from");
   }
 }
 
@@ -45,7 +45,7 @@ function checkOrdinals(parts: RruleParts): void {
     );
   }
   if (parts.BYWEEKNO !== null) {
-    throw new RruleError(`${written} does not go with BYWEEKNO: a week has each weekday once`);
+    throw new RruleError(`${written} can't be used with BYWEEKNO: a week has each weekday once`);
   }
   const never = numbered.find(({ ordinal }) => Math.abs(ordinal) > WEEKDAYS_PER_MONTH_MAX);
   if (never === undefined || (parts.FREQ === "YEARLY" && parts.BYMONTH === null)) return;

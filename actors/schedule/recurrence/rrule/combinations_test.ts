@@ -32,12 +32,12 @@ Deno.test("checkCombination() follows the RFC's table of forbidden combinations"
 
 Deno.test("checkCombination() gives the reason, and names the parts", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["FREQ=DAILY;COUNT=1;UNTIL=20270101", /COUNT and UNTIL exclude each other/],
+    ["FREQ=DAILY;COUNT=1;UNTIL=20270101", /COUNT and UNTIL can't be used together/],
     ["FREQ=MONTHLY;BYWEEKNO=20", /BYWEEKNO needs FREQ=YEARLY, not MONTHLY/],
-    ["FREQ=MONTHLY;BYYEARDAY=1", /BYYEARDAY does not go with FREQ=MONTHLY/],
-    ["FREQ=WEEKLY;BYMONTHDAY=1", /BYMONTHDAY does not go with FREQ=WEEKLY/],
+    ["FREQ=MONTHLY;BYYEARDAY=1", /BYYEARDAY can't be used with FREQ=MONTHLY/],
+    ["FREQ=WEEKLY;BYMONTHDAY=1", /BYMONTHDAY can't be used with FREQ=WEEKLY/],
     ["FREQ=WEEKLY;BYDAY=TU,-1MO", /BYDAY=-1MO needs FREQ=MONTHLY or YEARLY, not WEEKLY/],
-    ["FREQ=YEARLY;BYWEEKNO=20;BYDAY=1MO", /BYDAY=1MO does not go with BYWEEKNO/],
+    ["FREQ=YEARLY;BYWEEKNO=20;BYDAY=1MO", /BYDAY=1MO can't be used with BYWEEKNO/],
     ["FREQ=MONTHLY;BYDAY=1MO,6TU", /BYDAY=6TU counts within a month/],
     ["FREQ=YEARLY;BYMONTH=3;BYDAY=-20SU", /BYDAY=-20SU counts within a month/],
     ["FREQ=MONTHLY;BYSETPOS=1", /BYSETPOS needs another BY… part/],

@@ -93,9 +93,9 @@ function splitParts(text: string): Map<string, string> {
     if (part === "") {
       throw new RruleError("the rule has an empty part: write NAME=VALUE;NAME=VALUE");
     }
-    if (!KNOWN.has(name)) throw new RruleError(`there is no part ${quoted(name)}`);
+    if (!KNOWN.has(name)) throw new RruleError(`unknown rule part ${quoted(name)}`);
     if (value === undefined || value === "") throw new RruleError(`${name} has no value`);
-    if (values.has(name)) throw new RruleError(`${name} is there twice`);
+    if (values.has(name)) throw new RruleError(`${name} is given twice`);
     values.set(name, value);
   }
   return values;

@@ -104,8 +104,8 @@ function credentialsOf(username: string | undefined, password: string | undefine
 }
 
 function unreadable(): Fault {
-  const message = "the store's address can't be read: use redis://HOST:PORT/DB, " +
-    "redis-sentinel://HOST:PORT,HOST:PORT/NAME or redis-cluster://HOST:PORT,HOST:PORT " +
-    "(rediss… for TLS); what is special in a password is percent-encoded";
+  const message = "the store's address is invalid: use redis://HOST:PORT/DB, " +
+    "redis-sentinel://HOST:PORT,HOST:PORT/NAME or redis-cluster://HOST:PORT,HOST:PORT (rediss… " +
+    "for TLS), and percent-encode special characters in the password";
   return new Fault("store.open", "mismatch", { message });
 }

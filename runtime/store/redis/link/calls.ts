@@ -82,7 +82,7 @@ export class RedisCalls {
       throw new Fault(`store.${op}`, "unavailable", { message: "the store was closed" });
     }
     if (this.#calls >= REDIS_CALLS_MAX) {
-      const message = `${this.#calls} calls wait for Redis`;
+      const message = `${this.#calls} calls are waiting for Redis`;
       throw new Fault(`store.${op}`, "overloaded", { message });
     }
     this.#calls++;

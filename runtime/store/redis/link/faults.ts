@@ -52,9 +52,15 @@ const UNSENT = /isn't writeable|isn't ready|^connect E|^getaddrinfo /;
 
 /** What to do about some errors. Those of TLS are tried again: a server may be about to get its new certificate. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/fatal alert: (\w*Certificate|UnknownCA|DecryptError)/, "it needs another store.tls.certFile"],
-  [/altnames/, "store.tls.serverName names what its certificate is for"],
-  [/self.signed|unable to (verify|get)|UnknownIssuer/, "store.tls.caFile names its authority"],
+  [
+    /fatal alert: (\w*Certificate|UnknownCA|DecryptError)/,
+    "Redis needs a different client certificate: check store.tls.certFile",
+  ],
+  [/altnames/, "set store.tls.serverName to the name in its certificate"],
+  [
+    /self.signed|unable to (verify|get)|UnknownIssuer/,
+    "set store.tls.caFile to its CA certificate",
+  ],
   [/DB capacity quota exceeded/, "raise the database's size limit in the Upstash console"],
   [
     /requests? limit exceeded|rate-limited/,
@@ -90,7 +96,7 @@ export function faultOf(
   const message = withRemedy(error instanceof Error ? error.message : String(error));
   if (UNSENT.test(message)) {
     return new Fault(op, "unavailable", {
-      message: `Redis is out of reach: ${why ? withRemedy(why.message) : message}`,
+      message: `Redis is unreachable: ${why ? withRemedy(why.message) : message}`,
     });
   }
   const refusal = refusalCode(message);

@@ -91,11 +91,12 @@ export async function checkServer(redis: Redis, warn: (message: string) => void)
   }
   if (/role:slave/.test(await redis.info("replication"))) {
     throw new Fault("store.open", "read-only", {
-      message: "READONLY: this Redis is a replica; name its primary, or Sentinels that know it",
+      message:
+        "READONLY: this Redis is a replica; use the address of its primary, or of its Sentinels",
     });
   }
   if (/aof_enabled:0/.test(await redis.info("persistence"))) {
-    warn("Redis keeps no append-only file: jobs are lost with its process; set appendonly yes");
+    warn("Redis has no append-only file, so jobs are lost if it restarts; set appendonly yes");
   }
   const policy = /maxmemory_policy:(\S+)/.exec(await redis.info("memory"))?.[1];
   // `volatile-…` only evicts keys with an expiry, which this store never sets.
@@ -135,8 +136,8 @@ function compareParameters(text: string, wanted: StoredParameters): void {
   const layout = Number(born("layout") ?? 1);
   if (layout !== wanted.layout) {
     throw refusal(
-      `the store is of another version of this program: its layout is ${layout}, not ${wanted.layout}; ` +
-        "use that version, or an empty database",
+      `the store was created by another version of Orrery: its layout is ${layout}, not ` +
+        `${wanted.layout}; use that version, or an empty database`,
     );
   }
   for (const name of ["shards", "groups"] as const) {
@@ -144,8 +145,8 @@ function compareParameters(text: string, wanted: StoredParameters): void {
     if (there === wanted[name]) continue;
     const setting = name === "groups" ? "store.groups" : name;
     throw refusal(
-      `the store was born with ${there} ${name}, and is opened with ${wanted[name]}: ` +
-        `set ${setting} to ${there}`,
+      `the store was created with ${there} ${name}, but is being opened with ` +
+        `${wanted[name]}: set ${setting} to ${there}`,
     );
   }
 }

@@ -219,7 +219,7 @@ function admit(database: Database, shards: number): void {
     put.run("shards", shards);
     return;
   }
-  if (table?.[1] !== 1) refuse("the file holds tables of another program");
+  if (table?.[1] !== 1) refuse("the file contains another program's tables");
   const read = database.prepare("SELECT value FROM meta WHERE key = ?");
   const schema = read.get("schema")?.[0];
   if (schema !== SCHEMA_VERSION) {
@@ -228,8 +228,8 @@ function admit(database: Database, shards: number): void {
   const born = read.get("shards")?.[0];
   if (born !== shards) {
     refuse(
-      `the store was created with ${born} shards and is now opened with ${shards}: ` +
-        `set "shards" to ${born}, it can't change after a store's birth`,
+      `the store was created with ${born} shards and is now opened with ${shards}: set ` +
+        `"shards" to ${born}; it can't be changed later`,
     );
   }
 }
