@@ -147,7 +147,7 @@ Deno.test("loadConfig() warns of values that may be meant differently, and accep
   const channels = { ops: { type: "webhook", url: "http://127.0.0.1:1" } };
   assert.match(
     warned(JSON.stringify({ alerts: { channels, rules } })).warnings.join(),
-    /^alerts\.rules\[0\]\.silence\[1\]\.timezone: BST is an abbreviation for .* taken for Asia\/Dhaka/,
+    /^alerts\.rules\[0\]\.silence\[1\]\.timezone: BST is an abbreviation for .* read as Asia\/Dhaka/,
   );
   const latin1 = '{"store": {"url": "sqlite:J\u00fcrgen/db"}}';
   const folder = warned(Uint8Array.from(latin1, (char) => char.charCodeAt(0)));

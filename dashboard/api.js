@@ -103,7 +103,7 @@ async function send(path, init) {
   } catch (error) {
     if (error.name === "AbortError") throw error;
     throw new ApiError(0, {
-      title: "The node does not answer",
+      title: "The node is not responding",
       detail: "The node can't be reached. It may be restarting.",
     });
   }

@@ -20,7 +20,7 @@ const KEY = {
  * @returns {Promise<string | null>}
  */
 export async function askWho({ refused, signIn }) {
-  const why = refused ? "The node did not take the key." : "This node asks who you are.";
+  const why = refused ? "The API key was not accepted." : "This node requires authentication.";
   const account = signIn === undefined ? null : el(
     "p",
     {},

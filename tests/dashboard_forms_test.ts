@@ -105,7 +105,9 @@ async function offersNothing(browser: Browser, url: string, key: string): Promis
   for (const [name, [path, seen]] of Object.entries(VIEWS)) {
     if (path === "/webhooks") continue;
     await page.goto(`${url}/#${path}`);
-    await page.waitForSelector(/new|edit|import/.test(path) ? "text=You may only read" : seen);
+    await page.waitForSelector(
+      /new|edit|import/.test(path) ? "text=You have read-only access" : seen,
+    );
     await picture(page, `reader-${name}`);
     const offered = page.locator("main .button:visible:not(.pager *, .filters *)");
     assert.deepEqual(

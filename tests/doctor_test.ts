@@ -137,7 +137,7 @@ Deno.test("doctor names a proxy that limits uploads, buffers, or leads nowhere",
   );
   const at = (path: string) => ({ node: { hosts: [`http://127.0.0.1:${port}/${path}`] } });
   await assertNamed(at("good"), [
-    [/refuses large[^]*holds back/, at("bad")],
+    [/refuses large[^]*buffers event streams/, at("bad")],
     [/no node answers .*404/, at("none")],
   ]);
   await node.end("SIGKILL");

@@ -191,7 +191,7 @@ const REFUSALS: Readonly<
     },
     end: (client) => client.config("SET", "maxclients", 1_000),
     // The connection is usually closed before the reason is read.
-    refused: ["unavailable", /out of reach: .*(max number of clients|ECONNRESET|EPIPE|closed)/],
+    refused: ["unavailable", /unreachable: .*(max number of clients|ECONNRESET|EPIPE|closed)/],
   },
   "it loads its data": {
     begin: async (client) => {

@@ -157,11 +157,11 @@ Deno.test(
           clock: systemClock,
           warn: (text) => void warnings.push(text),
         });
-      await assert.rejects(open(redis.url, SHARDS + 1), isFault("mismatch", /born with 8 shards/));
+      await assert.rejects(open(redis.url, SHARDS + 1), isFault("mismatch", /created with 8 shards/));
       const groups = openStore(redis.url, { shards: SHARDS }, { clock: systemClock, groups: 3 });
       await assert.rejects(
         groups,
-        isFault("mismatch", /born with 1 groups.*set store.groups to 1/),
+        isFault("mismatch", /created with 1 groups.*set store.groups to 1/),
       );
       for (const parameters of [`layout=9,shards=${SHARDS}`, SHARDS]) {
         await redis.send(`SET {o0}birth ${parameters}`);

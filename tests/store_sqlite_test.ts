@@ -142,7 +142,7 @@ Deno.test("openStore() refuses files of other programs", () =>
     const other = new DatabaseSync(foreign);
     other.exec("CREATE TABLE theirs(x)");
     other.close();
-    await assert.rejects(open(foreign), isFault("mismatch", /another program/));
+    await assert.rejects(open(foreign), isFault("mismatch", /another program's tables/));
     const future = `${folder}/future.db`;
     await (await open(future)).close();
     const edited = new DatabaseSync(future);

@@ -36,7 +36,7 @@ Deno.test("fires that were missed are reported once, with the decision about the
     { schedule: "nightly", queue: "default", name: "noop" },
   ]);
   const latest = new Date(NOW_MS + 5 * MINUTE_MS).toISOString();
-  assert.equal(event?.message, `5 fires were missed, the latest at ${latest}; 2 caught up`);
+  assert.equal(event?.message, `5 runs were missed, the latest at ${latest}; 2 caught up`);
 });
 
 Deno.test("a step that is full of waiting fires has room for the report of missed ones (schedule.H4)", () => {

@@ -86,7 +86,7 @@ Deno.test("a channel that could never be reached is refused, with its path", () 
   const cases: [unknown, RegExp][] = [
     [{ type: "pigeon" }, /^alerts\.channels\.x(\.type)?: /],
     [{ type: "slack" }, /^alerts\.channels\.x\.url: set one of url, urlFile and urlEnv/],
-    [{ ...HOOK, urlFile: "f" }, /^alerts\.channels\.x\.url: give one of/],
+    [{ ...HOOK, urlFile: "f" }, /^alerts\.channels\.x\.url: set one of/],
     [{ type: "pagerduty" }, /routingKeyFile: set one of routingKeyFile and routingKeyEnv/],
     [{ ...HOOK, secretEnv: "PATH" }, /secretEnv: must be a variable that begins with ORRERY_/],
     [{ ...HOOK, secret: "s3cret" }, /^alerts\.channels\.x\.secret: unknown field/],

@@ -15,5 +15,5 @@ export function downloadButton(name, value) {
     el("a", { href, download: `${name}.json` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
   };
-  return button("Download", save, { title: "What this page shows, as JSON" });
+  return button("Download", save, { title: "Download this page's data as JSON" });
 }

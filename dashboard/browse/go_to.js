@@ -72,8 +72,8 @@ function matches(places, text) {
   const at = ({ name }) => name.toLowerCase().indexOf(text.toLowerCase());
   const found = places.filter((place) => at(place) >= 0).sort((a, b) => at(a) - at(b));
   const others = text === "" ? [] : [
-    { kind: "job of this id", name: text, path: `/jobs/${part(text)}` },
-    { kind: "flow of this id", name: text, path: `/flows/${part(text)}` },
+    { kind: "job with this id", name: text, path: `/jobs/${part(text)}` },
+    { kind: "flow with this id", name: text, path: `/flows/${part(text)}` },
     { kind: "search in jobs", name: text, path: `/jobs?search=${part(text)}` },
     { kind: "search in schedules", name: text, path: `/schedules?search=${part(text)}` },
   ];

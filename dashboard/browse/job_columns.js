@@ -57,6 +57,6 @@ export async function chooseColumns() {
     return el("label", { class: "row" }, box, one.label);
   });
   const fields = [el("div", { class: "column-choice" }, boxes)];
-  const ticked = await ask("Columns", { fields, confirm: "Show these" });
+  const ticked = await ask("Columns", { fields, confirm: "Show these columns" });
   if (ticked !== null) localStorage.setItem(KEPT, Object.keys(ticked).join());
 }

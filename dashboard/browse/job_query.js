@@ -37,7 +37,7 @@ const VALUES = {
   state: oneOf(STATES),
   order: oneOf(["newest", "oldest"]),
   since: {
-    wanted: "a span such as 15m, 2h or 7d",
+    wanted: "a duration such as 15m, 2h or 7d",
     read: (text) =>
       /^[1-9]\d{0,3}[mhd]$/.test(text) && String(parseInt(text) * SECONDS[text.slice(-1)]),
   },
@@ -58,7 +58,7 @@ export function parseQuery(line) {
     const text = written.replace(/^"(.+)"$/, "$1");
     if (name === "text") return ` ${text}`;
     const key = RENAMED[name] ?? name;
-    if (key in terms) throw new SyntaxError(`Give ${name}: only once.`);
+    if (key in terms) throw new SyntaxError(`Use ${name}: only once.`);
     const value = VALUES[name]?.read(text) ?? text;
     if (value !== false) {
       terms[key] = value;
@@ -68,7 +68,7 @@ export function parseQuery(line) {
       `${name}: takes ${VALUES[name].wanted}. To search for it, type text:${name}:${text}`,
     );
   });
-  if ("since" in terms && "from" in terms) throw new SyntaxError("Give since: or from:, not both.");
+  if ("since" in terms && "from" in terms) throw new SyntaxError("Use since: or from:, not both.");
   return { ...terms, search: rest.trim() };
 }
 

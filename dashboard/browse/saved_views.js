@@ -29,7 +29,7 @@ export function savedViewsBar({ query: { cursor: _, before: __, ...filter } }) {
     if (saved !== undefined) localStorage.removeItem(PREFIX + saved.name);
     else {
       const given = await ask("Save this view", {
-        text: "This browser keeps it. One of the same name is replaced.",
+        text: "Saved in this browser. A view with the same name is replaced.",
         fields: [{
           label: "Name of the view",
           name: "name",

@@ -41,7 +41,9 @@ export async function writingPage(page, { title, back }, make) {
     const mayWrite = (await settings())?.key.scopes.includes("write") ?? true;
     show(
       body,
-      mayWrite ? await make(head) : empty("You may only read", "This needs the scope write."),
+      mayWrite
+        ? await make(head)
+        : empty("You have read-only access", "This needs the write scope."),
     );
   } catch (error) {
     show(body, failure(error));
@@ -109,7 +111,7 @@ export function editorPage(page, place, load) {
  */
 function twoViews({ fields, arrange = (_) => {} }, refuse) {
   const asForm = el("div", { class: "form" }, fields);
-  const hint = "The body of the request, with any field of the API.";
+  const hint = "The request body. It can use any field of the API.";
   const asJson = el(
     "div",
     { class: "card form" },

@@ -38,8 +38,14 @@ const ALERT_FIELDS = {
  * @type {Record<string, string[]>}
  */
 const NOTES = {
-  "dst-gap": ["Skipped: the clocks jump over it", "The clocks go forward: runs after the jump"],
-  "dst-overlap": ["The clocks go back: skipped this time round", "The clocks go back: runs"],
+  "dst-gap": [
+    "Skipped: daylight saving skips this time",
+    "Daylight saving starts: runs after the change",
+  ],
+  "dst-overlap": [
+    "Daylight saving ends: this repeat is skipped",
+    "Daylight saving ends: runs at the repeated time",
+  ],
   excluded: ["Skipped: an excluded date"],
   moved: ["Moved to a workday", "Moved here from an excluded date"],
 };
@@ -49,7 +55,7 @@ const NOTES = {
  * @param {api.ScheduleNext["next"]} times
  */
 export function firesList(times) {
-  if (times.length === 0) return empty("It does not fire again");
+  if (times.length === 0) return empty("No upcoming runs");
   /** @param {typeof times[number]} time */
   const line = ({ at, local, fires, note }) =>
     el(
@@ -110,7 +116,7 @@ export function firesPreview(id) {
       show(list, empty("No times yet", why || error.message));
     }
   };
-  return { node: card("Next fires", { aside: zone }, list), update };
+  return { node: card("Next runs", { aside: zone }, list), update };
 }
 
 /**

@@ -20,7 +20,7 @@ export function newFlowPage(page) {
   editorPage(page, { title: "New flow", back: ["/flows", "Flows"] }, () => ({
     value: { jobs: [{}] },
     fields: [
-      section("Flow", textField("Id", "id", { hint: "Generated, unless you give one." })),
+      section("Flow", textField("Id", "id", { hint: "Generated if left empty." })),
       section("Jobs", flowJobsField(loadNames())),
     ],
     preview: { node: card("Graph", {}, drawing), update: (flow) => show(drawing, planGraph(flow)) },
@@ -49,7 +49,7 @@ export function flowJobsField(names) {
   /** @param {FieldEvent} event */
   const onfocus = ({ target }) =>
     target.list && show(target.list, keys().map((value) => el("option", { value })));
-  const choices = [["", "by default: if that completes"], ...Object.entries(WAYS)];
+  const choices = [["", "default: if it completes"], ...Object.entries(WAYS)];
   const dependency = () =>
     fieldRow(
       textField("After", "key", { suggest: [], onfocus }),
@@ -59,7 +59,7 @@ export function flowJobsField(names) {
     noun: "job",
     kind: "boxes",
     fields: () => [
-      textField("Key", "key", { placeholder: "The handler's name, unless given" }),
+      textField("Key", "key", { placeholder: "Defaults to the handler name" }),
       groupField("job", jobFields(names, durationField("Delay", "delay"))),
       repeatedField("dependsOn", { noun: "dependency", kind: "rows", fields: dependency, expand }),
     ],
@@ -90,7 +90,9 @@ export function planGraph({ jobs = [], onFailure = "fail" }) {
   if (planned.length === 0) return empty("Nothing to draw yet", "Choose the first job's handler.");
   const keys = planned.map(({ key }) => key);
   const twice = keys.find((key, at) => keys.indexOf(key) !== at);
-  if (twice !== undefined) return empty(`Two jobs are called ${twice}`, "Give one another key.");
+  if (twice !== undefined) {
+    return empty(`Two jobs are called ${twice}`, "Give one of them a different key.");
+  }
   const unknown = planned.flatMap((job) => job.dependsOn).find(({ key }) => !keys.includes(key));
   if (unknown !== undefined) return empty(`No job has the key ${unknown.key}`);
   const view = { class: "flow-graph", tabindex: "0", role: "region", "aria-label": "Graph" };

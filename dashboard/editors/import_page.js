@@ -20,8 +20,12 @@ import { dryRunReport, inPageWords, sheetsIn, submitJobs } from "./import_run.js
 const FIELDS = ["id", "runAt", "delay", "queue", "priority", "concurrencyKey", "tags", "payload"];
 const IN_PAYLOAD = "payload.";
 /** @type {Record<string, string>} */
-const FIELD_LABELS = { [IN_PAYLOAD]: "Payload field", payload: "Whole payload", "-": "Leave out" };
-const MARKS = [["", "Find out"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
+const FIELD_LABELS = {
+  [IN_PAYLOAD]: "Payload field",
+  payload: "Whole payload",
+  "-": "Skip column",
+};
+const MARKS = [["", "Detect automatically"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
 const TYPING_MS = 400;
 
 /** @param {import("../app.js").Page} page */
@@ -35,7 +39,7 @@ class Import {
   #report = el(
     "div",
     { class: "stack", "aria-live": "polite" },
-    empty("No file yet", "Nothing is submitted before you have seen what it holds."),
+    empty("No file yet", "You will see a preview before any job is submitted."),
   );
   // Not the form's own: Enter in a field must not submit thousands of jobs.
   /** @type {HTMLButtonElement} */
@@ -59,7 +63,8 @@ class Import {
       pattern: "[\\w.:\\-]{1,80}",
       title: "Letters, digits and . _ : -",
       value: `import-${randomKey()}`,
-      hint: "Its jobs' tag. Under the same name, no job is submitted twice.",
+      hint:
+        "Added to each job as a tag. Importing again under the same name creates no duplicates.",
     }),
   );
   #fields = el(
@@ -80,20 +85,19 @@ class Import {
     const node = section(
       "File",
       fileField("File of jobs", {
-        hint:
-          "Excel (.xlsx) or CSV with a row of titles, JSON or YAML. Up to 50,000 lines and 4 MiB.",
+        hint: "Excel (.xlsx) or CSV with a header row, JSON or YAML. Up to 50,000 lines and 4 MiB.",
         chosen: (file) => this.#choose(file),
       }),
       this.#sheet,
-      handlerField(this.#names, 'Of all rows, unless a column "name" has it'),
+      handlerField(this.#names, 'For all rows, unless there is a "name" column'),
       folded(
-        "Times, numbers and texts",
+        "Times, numbers and text",
         fieldRow(
-          zoneField("Time zone", "timezone", { hint: "Of times that name none." }),
+          zoneField("Time zone", "timezone", { hint: "For times without a zone." }),
           selectField("Decimal mark", "decimal", { choices: MARKS }),
         ),
         listField("Text columns", "texts", {
-          hint: "Titles of columns that only look like numbers.",
+          hint: "Columns to import as text even if they look like numbers.",
         }),
       ),
     );
@@ -126,7 +130,7 @@ class Import {
     if (names.length === 0 || (names.length === 1 && this.#sheet.hidden)) return;
     const chosen = readFields(this.#sheet);
     const choices = [
-      ["", "The one that has a table of jobs"],
+      ["", "Detect automatically"],
       ...names.map((name) => [name, name]),
     ];
     refresh(this.#sheet, selectField("Sheet", "sheet", { choices }));
@@ -209,7 +213,7 @@ class Import {
     );
     const heads = [
       { label: "Column", kind: "lead wrap" },
-      { label: "Becomes", kind: "full bare" },
+      { label: "Import as", kind: "full bare" },
       { label: "Field name", kind: "full" },
       { label: "Read as" },
       { label: "First value", kind: "mono wrap" },

@@ -74,8 +74,8 @@ function wrongLines(errors) {
   );
   if (errors.length > lines.length) lines.push(`and ${count(errors.length - lines.length)} more`);
   return [
-    el("p", { class: "note bad" }, `${many(errors.length, "line")} left out`),
-    code(lines.join("\n"), "Wrong lines"),
+    el("p", { class: "note bad" }, `${many(errors.length, "line")} skipped`),
+    code(lines.join("\n"), "Invalid lines"),
   ];
 }
 
@@ -111,13 +111,13 @@ export async function submitJobs({ jobs, errors }, all, report) {
         el(
           "p",
           { class: "note" },
-          `${count(done.existing)} not submitted: a job of that id or key is there already.`,
+          `${count(done.existing)} not submitted: a job with that id or key already exists.`,
         ),
       done.sent < jobs.length &&
         el(
           "p",
           { class: "note bad" },
-          "It broke off. Submit again for the rest: no job is taken twice.",
+          "The import was interrupted. Submit again to import the rest: no job is duplicated.",
         ),
       wrongLines(done.errors),
       el("p", {}, link(`/jobs?tag=${part(all.tag)}`, "Show the jobs of this import")),

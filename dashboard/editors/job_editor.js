@@ -37,14 +37,14 @@ export function newJobPage(page) {
       fields: [
         original && notCopied(original),
         section(
-          "What runs",
+          "What to run",
           jobFields(
             loadNames(),
-            textField("Id", "id", { hint: "Generated, unless you give one." }),
+            textField("Id", "id", { hint: "Generated if left empty." }),
           ),
         ),
         section(
-          "When, if not now",
+          "Start later (optional)",
           fieldRow(
             durationField("After a delay", "delay", { hint: "Such as 30s, 10m or 2d." }),
             momentField("Or at a time", "runAt"),
@@ -107,7 +107,7 @@ function requestPreview() {
   const text = el("div", {});
   const aside = el("span", { class: "mono" }, "POST /job");
   return {
-    node: card("The same from your code", { aside }, text),
-    update: (body) => show(text, code(body, "What is sent")),
+    node: card("Submit it from your code", { aside }, text),
+    update: (body) => show(text, code(body, "Request body")),
   };
 }

@@ -51,18 +51,18 @@ const POLICIES = {
     ["", "Skip this run"],
     ["queue-one", "Wait; at most one run waits"],
     ["queue-all", "Wait; all runs wait"],
-    ["allow", "Run beside it"],
-    ["cancel-previous", "Cancel it"],
+    ["allow", "Run both at once"],
+    ["cancel-previous", "Cancel the previous run"],
   ],
   "misfire.policy": [["", "Run once"], ["skip", "Skip them"], ["catch-up", "Run each of them"]],
-  "dst.gap": [["", "As suits the rule"], ["run-after", "Run after the jump"], ["skip", "Skip"]],
-  "dst.overlap": [["", "As suits the rule"], ["first", "Run the first time"], [
+  "dst.gap": [["", "Automatic"], ["run-after", "Run after the change"], ["skip", "Skip"]],
+  "dst.overlap": [["", "Automatic"], ["first", "Run the first time"], [
     "last",
     "Run the second time",
   ], ["both", "Run twice"]],
   "exclude.move": [["", "Skip"], ["next-workday", "Move to the next workday"], [
     "previous-workday",
-    "Move to the workday before",
+    "Move to the previous workday",
   ]],
 };
 
@@ -92,7 +92,8 @@ export function editSchedulePage(page) {
       seen = JSON.stringify(await requestOf(id));
       if (seen === before) return saved(await call("PUT", `/schedule/${part(id)}`, { body }));
       throw new Error(
-        "It was changed meanwhile. Reload to see how, or save again to replace that.",
+        "Someone else changed this schedule. Reload to see the change, or save again to " +
+          "overwrite it.",
       );
     };
     return { ...parts, value, confirm: "Save", submit };
@@ -126,7 +127,7 @@ async function scheduleForm(id) {
   const deadline = textField("Must have succeeded by", "succeedBy", {
     type: "time",
     hint: [
-      "In that zone. It needs a rule under ",
+      "In the schedule's time zone. It needs a rule under ",
       link("/alerts", "Alerts"),
       " to notify anyone.",
     ],
@@ -140,8 +141,8 @@ async function scheduleForm(id) {
   return {
     fields: [
       section(
-        "What runs",
-        fieldRow(id === undefined && name, field("Each run is", kind)),
+        "What to run",
+        fieldRow(id === undefined && name, field("Each run starts", kind)),
         job,
         flow,
       ),
@@ -201,13 +202,15 @@ function policyFields() {
       policyField("Missed runs", "misfire.policy"),
     ),
     fieldRow(
-      policyField("Times that the clocks skip", "dst.gap"),
-      policyField("Times that come twice", "dst.overlap"),
+      policyField("Times skipped by daylight saving", "dst.gap"),
+      policyField("Times repeated by daylight saving", "dst.overlap"),
     ),
     fieldRow(
       numberField("Alert after failures in a row", "alertAfterFailures", { min: 1 }),
       numberField("Pause after failures in a row", "pauseAfterFailures", { min: 1 }),
-      durationField("Jitter", "jitter", { hint: "Each run is late by up to this." }),
+      durationField("Jitter", "jitter", {
+        hint: "Delays each run by a random time up to this long.",
+      }),
     ),
   );
 }

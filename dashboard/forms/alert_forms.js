@@ -49,7 +49,7 @@ export const CHANNEL_TYPES = {
   },
   alertmanager: {
     title: "Alertmanager",
-    url: "URLs, with spaces between them",
+    url: "URLs, separated by spaces",
     example: "https://alertmanager.example.com",
     secret: "Token (optional)",
   },
@@ -141,7 +141,7 @@ export async function editChannel({ channels, rules }, channel, tested) {
  */
 function channelFields(type, channel) {
   const { url, example, secret } = CHANNEL_TYPES[type];
-  const kept = channel ? "Leave it empty to keep the present one." : "It is not shown again.";
+  const kept = channel ? "Leave empty to keep the current one." : "It won't be shown again.";
   return [
     textField(url, "url", { placeholder: channel ? `${channel.host}/…` : example, hint: kept }),
     secret &&
@@ -165,7 +165,7 @@ function channelFields(type, channel) {
 function assertFree(name, taken) {
   if (name !== undefined && !taken.some((one) => one.name === name)) return;
   throw new ApiError(409, {
-    errors: [{ path: "name", message: name ? "is taken" : "is required" }],
+    errors: [{ path: "name", message: name ? "is already in use" : "is required" }],
   });
 }
 
@@ -199,7 +199,7 @@ export async function editRule({ channels, rules }, rule) {
         listField("Handlers", "match.name", { placeholder: "All" }),
         listField("Schedules", "match.schedule", { placeholder: "All" }),
       ),
-      el("small", {}, "Put commas between several; * stands for any text."),
+      el("small", {}, "Separate values with commas; * is a wildcard."),
       moreRuleFields(rule),
     ],
     value: rule ?? { on: ["job.failed"], channels: names.length === 1 ? names : undefined },
@@ -230,26 +230,26 @@ function moreRuleFields(rule) {
         durationField("Longest wait", "threshold.age", like("Any", "For queue.backlog.")),
       ),
       fieldRow(
-        numberField("Part that failed", "threshold.rate", {
+        numberField("Failure rate", "threshold.rate", {
           ...like("0.5", "For failure-rate."),
           step: "any",
         }),
-        numberField("Of at least", "threshold.minimum", like("10", "Jobs, for failure-rate.")),
+        numberField("Minimum jobs", "threshold.minimum", like("10", "For failure-rate.")),
       ),
     ),
     folded(
       "Timing and grouping",
       fieldRow(
-        durationField("Collect for", "group", like("500ms")),
+        durationField("Wait before notifying", "group", like("500ms")),
         durationField("Repeat after", "throttle", like("15m")),
         durationField("Close if quiet for", "resolveAfter", like("1h")),
       ),
       listField("Only jobs with these tags", "match.tag", like("All")),
-      choicesField("One incident for each", "groupBy", {
+      choicesField("Group incidents by", "groupBy", {
         choices: ["queue", "name", "schedule", "node", "webhook"],
         hint: rule?.groupBy?.length === 0
-          ? "None: one for all."
-          : "None: as is usual for the event.",
+          ? "If none is selected: one incident for all events."
+          : "If none is selected: the event's default grouping.",
       }),
       jsonField("Quiet hours", "silence", {
         hint: '[{"from": "22:00", "to": "06:00", "timezone": "Europe/Berlin"}]',
@@ -266,7 +266,7 @@ function moreRuleFields(rule) {
 export async function askSilence(title, { text, silence, submit }) {
   const hint = silence === null
     ? "Such as 30m, 2h or 7d."
-    : `It is silent until ${clock(silence.until)}; 0 ends that.`;
+    : `Silenced until ${clock(silence.until)}. Enter 0 to end the silence.`;
   const said = await formDialog(title, {
     text,
     fields: [
@@ -277,7 +277,7 @@ export async function askSilence(title, { text, silence, submit }) {
     confirm: "Silence",
     /** @param {api.AlertSilence} body */
     submit: (body) =>
-      submit(body).then(() => body.for === 0 ? "No longer silent" : `Silent for ${body.for}`),
+      submit(body).then(() => body.for === 0 ? "Silence ended" : `Silenced for ${body.for}`),
   });
   if (said !== null) toast(said);
   return said !== null;

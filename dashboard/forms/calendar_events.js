@@ -40,7 +40,7 @@ export function eventChoice(file, first) {
     { "data-path": "events" },
     folded(
       "Choose events",
-      el("small", {}, "Whole words, with commas between several; * stands for the rest of a word."),
+      el("small", {}, "Whole words, separated by commas; * matches the rest of a word."),
       fields,
     ),
   );

@@ -102,7 +102,7 @@ export const momentField = (label, path, options) =>
     parse(text) {
       const iso = new Date(text).toISOString();
       if (clock(iso).replace(" ", "T").startsWith(text)) return iso;
-      throw new Error(`does not exist in ${LOCAL_ZONE}: the clocks skip it`);
+      throw new Error(`does not exist in ${LOCAL_ZONE}: daylight saving skips it`);
     },
     format: (iso) => clock(iso).replace(" ", "T"),
     ...options,

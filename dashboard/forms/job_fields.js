@@ -66,15 +66,15 @@ export function queueField({ queues }) {
 export function optionFields() {
   return [
     fieldRow(
-      numberField("Priority", "priority", { min: 0, max: 9, hint: "0 to 9; 9 goes first." }),
-      numberField("Attempts", "retry.attempts", { min: 1, hint: "The first included." }),
-      durationField("Time-out", "timeout", { hint: "Of an attempt, such as 10m." }),
+      numberField("Priority", "priority", { min: 0, max: 9, hint: "0 to 9; 9 runs first." }),
+      numberField("Attempts", "retry.attempts", { min: 1, hint: "Including the first." }),
+      durationField("Time-out", "timeout", { hint: "Per attempt, such as 10m." }),
     ),
     fieldRow(
       textField("Concurrency key", "concurrencyKey", {
         hint: "The tenant, for per-tenant limits.",
       }),
-      listField("Tags", "tags", { hint: "With commas between them." }),
+      listField("Tags", "tags", { hint: "Separated by commas." }),
     ),
   ];
 }
@@ -89,13 +89,15 @@ export function jobFields(names, ...more) {
     fieldRow(handlerField(names), queueField(names)),
     jsonField("Payload", "payload", { placeholder: 'JSON, such as {"customer": 42}' }),
     folded(
-      "More options of the job",
+      "More job options",
       optionFields(),
       fieldRow(
         durationField("Must succeed within", "sla.succeedWithin", {
-          hint: "After its time, such as 4h.",
+          hint: "Measured from when it is due, such as 4h.",
         }),
-        durationField("Expires after", "expires", { hint: "Cancelled unless started by then." }),
+        durationField("Expires after", "expires", {
+          hint: "The job is cancelled if it has not started by then.",
+        }),
       ),
       more,
     ),

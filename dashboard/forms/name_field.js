@@ -23,7 +23,8 @@ export function nameField(path, options = {}) {
     };
     show(
       offer,
-      name !== "" && ["A name has no spaces or special characters. ", button(`Use ${name}`, take)],
+      name !== "" &&
+        ["A name can't contain spaces or special characters. ", button(`Use ${name}`, take)],
     );
   };
   const node = textField("Name", path, { ...options, oninput });

@@ -37,7 +37,7 @@ function limitFields(prefix = "", whose = "") {
     numberField(`Concurrency${whose}`, `${prefix}concurrency`, {
       min: 1,
       max: 100_000,
-      hint: "Jobs that run at once.",
+      hint: "Maximum jobs running at once.",
     }),
     textField(`Rate limit${whose}`, `${prefix}rate`, {
       hint: "Jobs started, such as 100/min.",
@@ -53,7 +53,7 @@ function limitFields(prefix = "", whose = "") {
  */
 async function put(name, body) {
   await call("PUT", `/queue/${part(name)}`, { body });
-  toast(`${name} is changed`);
+  toast(`Saved ${name}`);
 }
 
 /**
@@ -74,7 +74,7 @@ export function editLimits(queue, taken = []) {
     confirm: "Set",
     /** @param {api.QueueUpdate & {name?: string}} values */
     submit({ name = "", concurrency = null, rate = null, perKey }) {
-      if (taken.includes(name)) throw new Error(`There is a queue ${name} already.`);
+      if (taken.includes(name)) throw new Error(`The queue ${name} already exists.`);
       return put(name, { concurrency, rate, perKey: { ...NONE, ...perKey } });
     },
   });
@@ -95,7 +95,7 @@ export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
       textField("Tenant", "key", {
         required: true,
         suggest: known,
-        hint: "The concurrency key of its jobs.",
+        hint: "The concurrency key of the tenant's jobs.",
       }),
       limitFields(),
     ],
@@ -103,7 +103,7 @@ export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
     confirm: "Set",
     /** @param {NonNullable<api.QueueUpdate["perKey"]> & {key?: string}} values */
     async submit({ key = "", ...limits }) {
-      if (isNew && Object.keys(limits).length === 0) throw new Error("Give at least one limit.");
+      if (isNew && Object.keys(limits).length === 0) throw new Error("Set at least one limit.");
       try {
         await put(name, { keys: { [key]: isNew ? limits : { ...NONE, ...limits } } });
       } catch (error) {

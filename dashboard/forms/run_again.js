@@ -27,9 +27,10 @@ export async function editAndRunAgain(id) {
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
       error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
-      completed
-        ? jsonField("Payload", "payload", { rows: 8 })
-        : await payloadField(job, { rows: 8, advice: 'Tick "From the start" to run them again.' }),
+      completed ? jsonField("Payload", "payload", { rows: 8 }) : await payloadField(job, {
+        rows: 8,
+        advice: 'Select "From the start" to run them again.',
+      }),
       !completed &&
       checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
     ],
@@ -39,6 +40,6 @@ export async function editAndRunAgain(id) {
     submit: ({ payload = null, fromStart }) =>
       post(`${path}/retry`, { fromStart, ...(payload !== job.payload && { payload }) }),
   });
-  if (answer !== null) toast("It runs again");
+  if (answer !== null) toast("The job will run again");
   return answer !== null;
 }

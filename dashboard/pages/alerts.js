@@ -122,7 +122,7 @@ function row(alert, load) {
   const about = [
     ...Object.entries(alert.labels).map((pair) => pair.join(" ")),
     `rule ${alert.rule}`,
-    silence && `silent until ${clock(silence.until)}`,
+    silence && `silenced until ${clock(silence.until)}`,
     silence?.note,
   ].filter(Boolean).join(" · ");
   const told = Object.entries(alert.channels).map(([name, channel]) => delivery(name, channel));

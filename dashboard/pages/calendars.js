@@ -30,7 +30,7 @@ import { count, many } from "../parts/format.js";
 /** @import * as api from "../api_types.ts" */
 
 const needs = "write cluster";
-const SOURCES = { api: "Made here or by the API", file: "A file of the configuration" };
+const SOURCES = { api: "Dashboard or API", file: "Configuration file" };
 const DAY = new Intl.DateTimeFormat("en-GB", {
   weekday: "short",
   day: "numeric",
@@ -66,8 +66,8 @@ export function calendarsPage(page) {
         list,
         calendars.length === 0
           ? empty(
-            "No calendar yet",
-            "A calendar holds dates, such as holidays, that schedules leave out.",
+            "No calendars yet",
+            "A calendar lists dates, such as holidays, that schedules skip.",
           )
           : table("Calendars", columns, calendars.map(row)),
       );
@@ -122,7 +122,7 @@ function editCalendar(calendar) {
   const dates = listField("Dates", "dates", {
     rows: 4,
     class: "mono",
-    hint: "Such as 2027-12-25, with commas or line breaks between them.",
+    hint: "Such as 2027-12-25, separated by commas or line breaks.",
   });
   const text = mustFind("textarea", dates);
   const eventsPlace = el("div", {});
@@ -165,7 +165,7 @@ function editCalendar(calendar) {
     async submit({ name, dates }) {
       const others = calendar === null ? (await get("/calendars")).calendars : [];
       if (others.some((one) => one.name === name)) {
-        throw new Error(`There is a calendar ${name} already.`);
+        throw new Error(`The calendar ${name} already exists.`);
       }
       const all = events === null ? dates : [...dates ?? [], ...await events.dates()];
       return await call("PUT", `/calendar/${part(name ?? "")}`, { body: { dates: all } });
@@ -176,7 +176,7 @@ function editCalendar(calendar) {
 /** @param {string} name */
 async function remove(name) {
   const agreed = await ask(`Delete ${name}?`, {
-    text: "Schedules that name it go on, and fire on these dates too.",
+    text: "Schedules that use this calendar keep running, and no longer skip its dates.",
     confirm: "Delete the calendar",
     kind: "danger",
   });

@@ -54,7 +54,7 @@ export function clusterPage(page) {
  */
 function draw(body, { nodes, shards, load }) {
   const orphans = shards.filter(({ owner }) => owner === null).length;
-  const note = orphans === 0 ? null : el("span", {}, `${count(orphans)} belong to nobody yet`);
+  const note = orphans === 0 ? null : el("span", {}, `${count(orphans)} without an owner`);
   const alive = nodes.filter(({ state }) => state === "alive").length;
   const told = el("span", {}, `${count(alive)} of ${count(nodes.length)} alive`);
   const rows = nodes.map((node) => nodeRow(node, { colour: colourOf(nodes)(node.id), load }));
@@ -73,13 +73,13 @@ function nodeRow(node, { colour, load }) {
   bar.style.width = `${slots === 0 ? 0 : Math.min(100, running / slots * 100)}%`;
   const drain = async () => {
     const agreed = await ask(`Drain ${node.id}?`, {
-      text:
-        "It finishes what it runs, gives its shards to others and ends. This can't be undone: it must be started again.",
+      text: "The node finishes its running jobs, hands its shards to other nodes and stops. To " +
+        "undo this, you must start it again.",
       confirm: "Drain the node",
       kind: "danger",
     });
     if (agreed === null) return;
-    await act(() => post(`/cluster/node/${part(node.id)}/drain`), `${node.id} drains`, load);
+    await act(() => post(`/cluster/node/${part(node.id)}/drain`), `${node.id} is draining`, load);
   };
   const use = [`${count(running)} of ${count(slots)}`, el("div", { class: "meter" }, bar)];
   const stays = !["alive", "suspect"].includes(node.state);

@@ -36,13 +36,13 @@ const NOTE_EVERY_MS = 30_000;
 const VIEWS = {
   open: [
     "Open",
-    "No failure waits for you",
+    "No open failures",
     "Jobs that have used up their attempts appear here, grouped by error.",
   ],
   silenced: [
     "Silenced",
     "Nothing is silenced",
-    "A silenced error raises no alerts, and waits here until its time is over.",
+    "A silenced error raises no alerts, and is listed here until the silence ends.",
   ],
   dismissed: [
     "Dismissed",
@@ -117,7 +117,7 @@ export function failuresPage(page) {
   const bar = el(
     "div",
     { class: "list-bar" },
-    el("nav", { class: "views", "aria-label": "Which failures" }, tabs),
+    el("nav", { class: "views", "aria-label": "Failure status" }, tabs),
     search,
   );
   const head = queue
@@ -141,7 +141,7 @@ export function failuresNote(page) {
     );
     const jobs = failures.reduce((sum, one) => sum + (one.silence ? 0 : one.count), unlisted);
     const there = link(queue ? `/failures?queue=${part(queue)}` : "/failures", "Open the inbox");
-    const text = `${many(jobs, "failed job")} ${jobs === 1 ? "waits" : "wait"} for someone`;
+    const text = `${many(jobs, "failed job")} ${jobs === 1 ? "needs" : "need"} attention`;
     refresh(node, jobs > 0 && el("div", { class: "note bad row" }, text, there));
   });
   return node;
@@ -183,7 +183,7 @@ function groupRow(group, after) {
     name,
     `queue ${queue}`,
     location,
-    silence && `silent until ${clock(silence.until)}`,
+    silence && `silenced until ${clock(silence.until)}`,
     silence?.note,
   ];
   return {
@@ -209,7 +209,7 @@ function groupRow(group, after) {
 function actions(groups, after, { suffix = "", search = "" } = {}) {
   const [{ dismissed, error, silence }] = groups;
   const which = groups.length > 1
-    ? `Those of ${groups.length} errors.`
+    ? `Jobs from ${groups.length} failure groups.`
     : errorText(error).slice(0, 300);
   /** @type {import("../parts/job_actions.js").Filter[]} */
   const filters = groups.map(({ id }) => ({
@@ -301,7 +301,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
         ["Queue", link(`/jobs?queue=${part(queue)}`, queue)],
         ["First", fullMoment(group.firstAt)],
         ["Last", fullMoment(group.lastAt)],
-        ["Silent until", silence && [clock(silence.until), el("small", {}, silence.note)]],
+        ["Silenced until", silence && [clock(silence.until), el("small", {}, silence.note)]],
       ]),
       error?.stack &&
         el(

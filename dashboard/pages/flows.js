@@ -70,7 +70,7 @@ export function flowsPage(page) {
       refresh(
         list,
         flows.length === 0
-          ? empty("No flow here", "A flow is a set of jobs that wait for one another.")
+          ? empty("No flows found", "A flow is a set of jobs with dependencies.")
           : flowsTable(flows),
       );
       refresh(pager, pagerOf(page, many(flows.length, "flow"), cursor));
@@ -175,7 +175,7 @@ function draw(page, flow, { timed, load, zoom }) {
     el(
       "div",
       { class: "stack" },
-      card("Details", { aside: link(`/jobs?flowId=${part(flow.id)}`, "Its jobs") }, details),
+      card("Details", { aside: link(`/jobs?flowId=${part(flow.id)}`, "Show jobs") }, details),
       graphCard(flow, zoom),
       jobsCard(flow, timed),
     );
@@ -204,7 +204,7 @@ function jobsCard(flow, timed) {
     { label: "Job", kind: "full" },
     { label: "After", kind: "wrap" },
     { label: "Timeline", kind: "full bare" },
-    { label: "Ran", kind: "num" },
+    { label: "Duration", kind: "num" },
   ];
   const rows = flow.jobs.map((job) => {
     const href = job.jobId === null ? null : `/jobs/${part(job.jobId)}`;
@@ -219,7 +219,7 @@ function jobsCard(flow, timed) {
     ];
     return { href, cells };
   });
-  const aside = rows.length > TIMED_MAX && el("span", {}, `Times of the latest ${TIMED_MAX}`);
+  const aside = rows.length > TIMED_MAX && el("span", {}, `Timings of the latest ${TIMED_MAX}`);
   return card("Jobs", { aside }, table("Jobs of the flow", columns, rows));
 }
 
@@ -231,7 +231,7 @@ function actions(flow, load) {
   const path = /** @type {const} */ (`/flow/${part(flow.id)}`);
   const cancel = async () => {
     const agreed = await ask("Cancel this flow?", {
-      text: "Running jobs are stopped, and nothing begins any more, compensations neither.",
+      text: "Running jobs are stopped and no further jobs start, including compensations.",
       confirm: "Cancel the flow",
       kind: "danger",
     });
@@ -239,7 +239,7 @@ function actions(flow, load) {
   };
   return [
     ["failed", "cancelled"].includes(flow.state)
-      ? button("Retry", () => act(() => post(`${path}/retry`), "It runs again", load), {
+      ? button("Retry", () => act(() => post(`${path}/retry`), "The job will run again", load), {
         kind: "primary",
         needs: "write",
       })

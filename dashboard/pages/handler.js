@@ -49,7 +49,7 @@ const WAITING_COLUMNS = [
   { label: "Job", kind: "lead mono" },
   { label: "State", kind: "bare" },
   { label: "Queue" },
-  { label: "Why it waits", kind: "wrap bare" },
+  { label: "Waiting reason", kind: "wrap bare" },
   { label: "Due" },
 ];
 
@@ -119,7 +119,7 @@ function aboutCards(name, loaded) {
   if (handler === undefined) {
     if (problems.length > 0 || name.startsWith("orrery.")) return problems;
     return note(
-      `Node ${loaded.node} has no handler of this name. Its jobs wait for a node that has.`,
+      `Node ${loaded.node} has no handler with this name. Its jobs wait until a node has it.`,
     );
   }
   const { file, isolation, timeout, warnings = [] } = handler;
@@ -167,7 +167,7 @@ async function runsCard(page, filter) {
     link(jobsPath({ ...filter, state: "failed" }), "Failed jobs"),
     link(jobsPath(filter), "All jobs"),
   ]);
-  const none = empty(more ? "No runs among the latest jobs" : "No runs are kept");
+  const none = empty(more ? "No runs among the latest jobs" : "No runs yet");
   return card(
     "Last runs",
     { aside },
@@ -191,7 +191,7 @@ async function waitingCard(page, filter) {
   const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
     rowOf(job, [
       job.waiting?.detail ??
-        (errorText(job) || (job.state === "scheduled" ? "its time has not come" : "")),
+        (errorText(job) || (job.state === "scheduled" ? "not due yet" : "")),
       moment(job.runAt),
     ])
   );
@@ -199,7 +199,7 @@ async function waitingCard(page, filter) {
     const state = WAITING[at];
     return link(jobsPath({ ...filter, state }), `${count(total)}${cursor ? "+" : ""} ${state}`);
   });
-  const none = empty(more ? "None among the oldest jobs that wait" : "Nothing waits for it");
+  const none = empty(more ? "None among the oldest waiting jobs" : "No waiting jobs");
   const list = rows.length === 0 ? none : table("Waiting jobs", WAITING_COLUMNS, rows);
   return card("Waiting", { aside: el("span", { class: "links" }, links) }, list);
 }

@@ -16,7 +16,10 @@ const ORDERS = {
   jobs: ["Most jobs first", ({ completed, failed }) => completed + failed],
   rate: ["Highest failure rate", ({ completed, failed }) => failed / (completed + failed || 1)],
   slow: ["Slowest first", ({ runTime }) => runTime?.p95 ?? 0],
-  time: ["Most time in all", ({ runTime }) => runTime === null ? 0 : runTime.mean * runTime.count],
+  time: [
+    "Most total run time",
+    ({ runTime }) => runTime === null ? 0 : runTime.mean * runTime.count,
+  ],
   name: ["By name", () => -1],
 };
 
@@ -137,6 +140,6 @@ export function problemNote({ file, problem, handler }, node) {
  */
 export function reloadButton(load) {
   const reload = () =>
-    act(() => post("/handlers/reload"), ({ node }) => `Node ${node} has read its handlers`, load);
+    act(() => post("/handlers/reload"), ({ node }) => `Node ${node} reloaded its handlers`, load);
   return button("Reload handlers", reload, { needs: "admin cluster" });
 }

@@ -141,7 +141,7 @@ function details(job) {
     ["Schedule", by("/schedules", job.scheduleId)],
     ["Flow", by("/flows", job.flowId)],
     ["Submitted by", by("/jobs", job.submittedBy)],
-    ["Kept", `${span(job.retention.completed)}, failed ${span(job.retention.failed)}`],
+    ["Retention", `${span(job.retention.completed)}, failed ${span(job.retention.failed)}`],
     ["Trace", job.traceId && trace(job.traceId)],
     ["Tags", tags.length === 0 ? null : tags],
     ...Object.entries(job).filter(([field]) => !PLACED.includes(field)).map(plainFact),

@@ -32,13 +32,13 @@ const EVERY_MS = 5_000;
 const SCOPES = [
   ["read", "jobs, schedules, flows, queues"],
   ["write", "submit, cancel, retry; schedules, flows"],
-  ["admin", "queues' limits, nodes, webhooks, keys"],
-  ["metrics", "nothing but GET /metrics"],
-  ["alerts", "nothing but alerts"],
+  ["admin", "queue limits, nodes, webhooks, keys"],
+  ["metrics", "only GET /metrics"],
+  ["alerts", "only alerts"],
 ];
 const COLUMNS = [
   { label: "Key", kind: "lead" },
-  { label: "Comes from", kind: "bare" },
+  { label: "Source", kind: "bare" },
   { label: "Scopes", kind: "wrap" },
   { label: "Namespaces", kind: "wrap" },
   { label: "Limits", kind: "wrap" },
@@ -54,13 +54,14 @@ export function keysPage(page) {
   const load = async () => {
     try {
       const { keys, usesSince } = await get("/keys", {}, page.signal);
-      show(since, keys.length === 0 ? "" : ["Uses are known since ", moment(usesSince), "."]);
+      show(since, keys.length === 0 ? "" : ["Usage tracked since ", moment(usesSince), "."]);
       const nobody = await isOpen()
         ? empty(
-          "Nobody is asked for a key",
-          "Whoever reaches this node may do everything. With the first key, everybody needs one.",
+          "Authentication is off",
+          "Anyone who can reach this node has full access. Once you create the first key, " +
+            "every request needs one.",
         )
-        : empty("No keys yet", "People sign in without one; programs need keys.");
+        : empty("No keys yet", "People use single sign-on; programs need API keys.");
       const rows = keys.map((key) => row(key, { keys, load }));
       refresh(list, keys.length === 0 ? nobody : table("API keys", COLUMNS, rows));
     } catch (error) {
@@ -137,7 +138,7 @@ function grantFields({ scopes, namespaces, handlers, expires }) {
     el("fieldset", {}, el("legend", {}, "Scopes"), SCOPES.map(box)),
     { label: "Namespaces (empty: all queues)", name: "namespaces", value: listed(namespaces) },
     {
-      label: "Handlers that it may have run (empty: any)",
+      label: "Allowed handlers (empty: any)",
       name: "handlers",
       value: listed(handlers),
     },
@@ -180,22 +181,24 @@ async function create(load) {
   const scopes = isFirst ? ["read", "write", "admin"] : ["read", "write"];
   const nothing = { namespaces: null, handlers: null, expires: null };
   const values = await ask(isFirst ? "The first key" : "New key", {
-    text: isFirst ? "From then on everybody needs a key. It is to make all others." : "",
+    text: isFirst
+      ? "After this, every request needs a key. You will use this key to create all others."
+      : "",
     fields: [
       { label: "Name", name: "name", required: true, maxlength: 100, placeholder: "ci" },
       ...grantFields({ scopes, ...nothing }),
     ],
-    confirm: "Make the key",
+    confirm: "Create the key",
   });
   if (values === null) return;
   try {
     const { name, key } = await post("/key", { name: values.name.trim(), ...grantOf(values) });
     if (isFirst) signIn(key);
     await ask(`The key ${name}`, {
-      text: "Copy it now: it is shown this once, and kept nowhere." +
+      text: "Copy it now: it is not stored and can't be shown again." +
         (isFirst ? " This tab uses it from now on." : ""),
       fields: [el("p", { class: "secret" }, copyable(key, "the key"))],
-      confirm: "I have it",
+      confirm: "I have copied it",
       cancel: null,
     });
     if (isFirst) return location.reload();
@@ -213,7 +216,7 @@ async function create(load) {
 async function change(key, load) {
   const { name } = key;
   const values = await ask(`Change ${name}`, {
-    text: "It holds on every node within a second.",
+    text: "The change applies on every node within a second.",
     fields: grantFields(key),
     confirm: "Change",
   });
@@ -224,7 +227,7 @@ async function change(key, load) {
     );
   if (changed.length === 0) return;
   const body = Object.fromEntries(changed);
-  await act(() => call("PUT", `/key/${part(name)}`, { body }), `${name} is changed`, load);
+  await act(() => call("PUT", `/key/${part(name)}`, { body }), `Saved ${name}`, load);
 }
 
 /**
@@ -237,9 +240,9 @@ async function revoke({ name }, { keys, load }) {
   const others = keys.filter((one) => one.name !== name && isAdmin(one));
   const isOwn = (await settings())?.key.name === name;
   const warnings = [
-    "Every node refuses it within a second, and what it has opened ends. It can't be undone.",
+    "Within a second every node rejects the key and closes its streams. This can't be undone.",
     isOwn ? "You are signed in with it." : "",
-    others.length === 0 ? "No other key can make keys." : "",
+    others.length === 0 ? "No other key can create keys." : "",
   ];
   const agreed = await ask(`Revoke ${name}?`, {
     text: warnings.filter((text) => text !== "").join(" "),

@@ -180,7 +180,10 @@ async function showFailed(page, node) {
   const { queue } = page.query;
   const { jobs } = await get("/jobs", { state: "failed", queue, limit: 5 }, page.signal);
   if (jobs.length === 0) {
-    return show(node, empty("Nothing has failed", "Jobs whose attempts are spent appear here."));
+    return show(
+      node,
+      empty("Nothing has failed", "Jobs that have used up their attempts appear here."),
+    );
   }
   const rows = jobs.map((job) => {
     const href = `/jobs/${part(job.id)}`;

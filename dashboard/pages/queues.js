@@ -68,7 +68,7 @@ export function queuesPage(page) {
       list,
       pauseNotes(paused, load),
       rows.length === 0
-        ? empty("No queue yet", "A queue appears with its first job or limit.")
+        ? empty("No queues yet", "A queue appears with its first job or limit.")
         : table("Queues", COLUMNS, rows),
       tenants.card(queues),
     );
@@ -155,7 +155,7 @@ function changes(settings, tenants, load) {
   const put = (body, said) => act(() => call("PUT", `/queue/${part(name)}`, { body }), said, load);
   const pause = async () => {
     const agreed = await ask(`Pause ${name}?`, {
-      text: "It starts no job until it is resumed. Running jobs go on.",
+      text: "The queue starts no jobs until it is resumed. Running jobs continue.",
       confirm: "Pause the queue",
     });
     if (agreed !== null) await put({ paused: true }, `${name} is paused`);

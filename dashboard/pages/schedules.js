@@ -43,12 +43,12 @@ const OVERLAPS = {
   skip: "skip the next run",
   "queue-one": "one run waits",
   "queue-all": "all runs wait",
-  allow: "run beside it",
-  "cancel-previous": "cancel it",
+  allow: "run both at once",
+  "cancel-previous": "cancel the previous run",
 };
 /** @type {Partial<Record<api.Schedule["dst"]["gap"], string>>} */
 const GAPS = {
-  "run-after": "a skipped time runs after the jump",
+  "run-after": "a skipped time runs after the change",
   skip: "a skipped time doesn't run",
 };
 /** @type {Partial<Record<api.Schedule["dst"]["overlap"], string>>} */
@@ -98,7 +98,7 @@ export function schedulesPage(page) {
       refresh(
         list,
         schedules.length === 0
-          ? empty("No schedule here", "A schedule runs a job or a flow again and again.")
+          ? empty("No schedules found", "A schedule runs a job or a flow at recurring times.")
           : schedulesTable(schedules, load),
       );
       refresh(pager, pagerOf(page, many(schedules.length, "schedule"), cursor));
@@ -145,7 +145,7 @@ function lastRun({ last }) {
 function triggerButton({ id }, load, kind = "") {
   const trigger = () => post(`/schedule/${part(id)}/trigger`);
   /** @param {api.ScheduleTriggered} answer */
-  const made = ({ jobId, flowId }) => `Made ${flowId ?? jobId}`;
+  const made = ({ jobId, flowId }) => `Created ${flowId ?? jobId}`;
   return button("Trigger now", () => act(trigger, made, load), { kind, needs: "write" });
 }
 
@@ -225,7 +225,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
   const head = page.head(schedule.id, switches(schedule, load));
   head.children[0].after(badge(schedule.state));
   head.prepend(crumb("/schedules", "Schedules"));
-  const jobs = link(`/jobs?scheduleId=${part(schedule.id)}`, "Its jobs");
+  const jobs = link(`/jobs?scheduleId=${part(schedule.id)}`, "Show jobs");
   const { error } =
     runs.find(({ id, state }) => id === schedule.last?.jobId && state === "failed") ?? {};
   refresh(
@@ -242,12 +242,12 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
       el(
         "div",
         { class: "columns" },
-        card("Next fires", { aside: el("span", {}, schedule.timezone) }, firesList(next)),
+        card("Next runs", { aside: el("span", {}, schedule.timezone) }, firesList(next)),
         schedule.job
           ? card("Last runs", {}, runsTable(runs, schedule))
           : card("Graph", {}, planGraph(schedule.flow ?? {})),
       ),
-      card("Ledger: what happened at each time", {}, ledgerTable(occurrences, schedule)),
+      card("Ledger: the outcome of each scheduled time", {}, ledgerTable(occurrences, schedule)),
       schedule.job
         ? card("Job", {}, code(schedule.job, "Job"))
         : card("Flow", {}, code(schedule.flow, "Flow")),
@@ -346,7 +346,7 @@ function runsTable(jobs, { timezone }) {
  */
 function ledgerTable(occurrences, { timezone }) {
   if (occurrences.length === 0) return empty("No entries yet");
-  const columns = [{ label: "Time" }, { label: "Decision" }, { label: "Due" }, { label: "Job" }, {
+  const columns = [{ label: "Time" }, { label: "Outcome" }, { label: "Due" }, { label: "Job" }, {
     label: "Node",
   }];
   return table(
@@ -382,7 +382,7 @@ function switches(schedule, load) {
   const path = /** @type {const} */ (`/schedule/${part(schedule.id)}`);
   const pause = async () => {
     const values = await ask("Pause this schedule?", {
-      text: "Times that come meanwhile are not made up for.",
+      text: "Runs that fall in the pause are not caught up.",
       fields: [{ label: "Why (optional)", name: "note", maxlength: 500 }],
       confirm: "Pause",
     });
@@ -393,7 +393,7 @@ function switches(schedule, load) {
   };
   const remove = async () => {
     const agreed = await ask("Delete this schedule?", {
-      text: `${schedule.id} and its ledger are gone for good. Jobs that it made stay.`,
+      text: `${schedule.id} and its ledger are permanently deleted. Jobs that it created are kept.`,
       confirm: "Delete the schedule",
       kind: "danger",
     });
@@ -446,7 +446,7 @@ async function backfill(path, load) {
       }
       return made;
     },
-    (made) => `Made ${many(made, "job")}`,
+    (made) => `Created ${many(made, "job")}`,
     load,
   );
 }

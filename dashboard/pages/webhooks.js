@@ -50,7 +50,7 @@ export function webhooksPage(page) {
         list,
         webhooks.length === 0
           ? empty(
-            "No webhook yet",
+            "No webhooks yet",
             "A webhook sends your service a signed request when a job changes.",
           )
           : webhooks.map((one) => webhookCard(one, load)),
@@ -98,7 +98,7 @@ function webhookCard(webhook, load) {
         ["Tags", webhook.tags.join(", ")],
         ["Events", count(webhook.sequence)],
         ["Waiting", count(webhook.waiting)],
-        ["Given up", webhook.lost > 0 ? count(webhook.lost) : null],
+        ["Dropped", webhook.lost > 0 ? count(webhook.lost) : null],
         ["Last delivery", moment(webhook.deliveredAt)],
         ["Next try", webhook.nextTryAt && moment(webhook.nextTryAt)],
         ["Secret", webhook.secret],
@@ -125,21 +125,21 @@ function commands(webhook, load) {
   };
   const edit = () =>
     formDialog(`Edit ${id}`, {
-      fields: settingFields("Empty: it stays as it is."),
+      fields: settingFields("Leave empty to keep the current one."),
       value: Object.fromEntries(SETTINGS.map((name) => [name, webhook[name]])),
       confirm: "Save",
       submit: (body) => call("PUT", path, { body }),
     }).then(done("Saved"));
   const replay = () =>
     formDialog(`Replay ${id}`, {
-      text:
-        "It goes on with the first kept event from that time on. Earlier ones that wait are skipped.",
+      text: "Delivery continues with the first retained event since that time. Earlier " +
+        "undelivered events are skipped.",
       fields: momentField("From", "from", { required: true }),
       confirm: "Replay",
       submit: (body) => post(`${path}/replay`, body),
     }).then(done("Replaying"));
   const remove = async () => {
-    const text = "Events that wait for it are not sent. This can't be undone.";
+    const text = "Its undelivered events are dropped. This can't be undone.";
     const agreed = await ask(`Delete ${id}?`, {
       text,
       confirm: "Delete the webhook",
@@ -151,8 +151,11 @@ function commands(webhook, load) {
     command("Test", () => act(test, "The test event was delivered", load)),
     command("Edit…", edit),
     status === "paused"
-      ? command("Resume", () => act(() => post(`${path}/resume`), "It goes on", load))
-      : command("Pause", () => act(() => post(`${path}/pause`), "Paused: events wait", load)),
+      ? command("Resume", () => act(() => post(`${path}/resume`), "Delivery resumed", load))
+      : command(
+        "Pause",
+        () => act(() => post(`${path}/pause`), "Paused: events are kept until you resume", load),
+      ),
     command("Replay…", replay),
     command("Delete…", remove, "danger"),
   ];
@@ -163,7 +166,10 @@ function settingFields(secretHint) {
   const patterns = { placeholder: "All", hint: "Such as mail, billing*" };
   return [
     textField("URL", "url", { required: true, placeholder: "https://" }),
-    choicesField("When a job becomes", "states", { choices: STATES, hint: "None ticked: all." }),
+    choicesField("When a job becomes", "states", {
+      choices: STATES,
+      hint: "If none is selected: all states.",
+    }),
     fieldRow(
       listField("Queues", "queues", patterns),
       listField("Handlers", "names", patterns),
@@ -178,9 +184,12 @@ function settingFields(secretHint) {
           autocomplete: "new-password",
           hint: secretHint,
         }),
-        numberField("Events per request", "batch", { min: 1, hint: "Above 1, they are an array." }),
+        numberField("Events per request", "batch", {
+          min: 1,
+          hint: "Above 1, events are sent as an array.",
+        }),
       ),
-      checkField("Progress", "progress", { hint: "is sent, too." }),
+      checkField("Progress", "progress", { hint: "Also send progress events." }),
     ),
   ];
 }
@@ -189,7 +198,7 @@ async function create() {
   const made = await formDialog("New webhook", {
     fields: [
       textField("Name", "id", { required: true }),
-      settingFields("Empty: one is generated."),
+      settingFields("Generated if left empty."),
     ],
     value: { states: ["completed", "failed"] },
     confirm: "Create the webhook",
@@ -197,9 +206,9 @@ async function create() {
   });
   if (!made?.signingSecret) return;
   await ask(`The signing secret of ${made.id}`, {
-    text: "Your receiver checks requests with it. Copy it now: it is shown this once.",
+    text: "Your receiver uses it to verify requests. Copy it now: it can't be shown again.",
     fields: [el("p", { class: "secret" }, copyable(made.signingSecret, "the secret"))],
-    confirm: "I have it",
+    confirm: "I have copied it",
     cancel: null,
   });
 }

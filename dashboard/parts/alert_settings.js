@@ -19,7 +19,7 @@ const CHANNEL_COLUMNS = [NAME, { label: "Type" }, { label: "Sends to", kind: "wr
 }, ACTIONS];
 const RULE_COLUMNS = [
   NAME,
-  ...["Events", "Only", "Channels"].map((label) => ({ label, kind: "wrap" })),
+  ...["Events", "Filter", "Channels"].map((label) => ({ label, kind: "wrap" })),
   ACTIONS,
 ];
 
@@ -54,7 +54,7 @@ export function settingsCards(settings, load) {
     cells: [
       nameOf(one),
       CHANNEL_TYPES[one.type].title,
-      [one.to?.join(", ") ?? one.host ?? muted("A secret address"), deliveryError(one)],
+      [one.to?.join(", ") ?? one.host ?? muted("Hidden address"), deliveryError(one)],
       rules.filter((rule) => rule.channels.includes(one.name)).map(({ name }) => name).join(", ") ||
       muted("None: it gets no alerts"),
       [
@@ -86,7 +86,7 @@ export function settingsCards(settings, load) {
       "Channels",
       add("channel", { kind: channels.length === 0 ? "primary" : "" }),
       channels.length === 0
-        ? empty("Nobody is notified yet", "Add Slack, PagerDuty, email, a webhook or Alertmanager.")
+        ? empty("No channels yet", "Add Slack, PagerDuty, email, a webhook or Alertmanager.")
         : table("Channels", CHANNEL_COLUMNS, channelRows),
     ),
     card(
@@ -116,8 +116,12 @@ function muted(text) {
 
 /** @param {api.AlertRule | api.AlertChannel} setting */
 function nameOf({ name, source }) {
-  const title = "It is in the node's configuration file, and is changed there.";
-  return [name, " ", source === "file" && el("span", { class: "tag", title }, "from the file")];
+  const title = "Defined in the node's configuration file, and can only be changed there.";
+  return [
+    name,
+    " ",
+    source === "file" && el("span", { class: "tag", title }, "configuration file"),
+  ];
 }
 
 /** @param {api.AlertRule} rule */

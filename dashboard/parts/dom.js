@@ -250,7 +250,7 @@ export async function act(work, said, load) {
 export function crumb(path, label, ...more) {
   return el(
     "nav",
-    { class: "crumb row", "aria-label": "Where this is" },
+    { class: "crumb row", "aria-label": "Breadcrumb" },
     link(path, label),
     "/",
     more,

@@ -26,9 +26,9 @@ const KEY_CHARS = 20;
 const LANE = 4;
 /** What a dependency's `onFailure` means. */
 export const WAYS = {
-  fail: "only if that completes",
-  ignore: "however that ends",
-  compensate: "only if that fails",
+  fail: "only if it completes",
+  ignore: "whatever the outcome",
+  compensate: "only if it fails",
 };
 
 /**
@@ -40,7 +40,7 @@ export function graph(jobs) {
     return empty("Too many jobs to draw", "They are all in the list below.");
   }
   const layers = layersOf(jobs);
-  if (layers === null) return empty("These jobs wait for one another in a circle");
+  if (layers === null) return empty("These jobs have a dependency cycle");
   const { width, height } = arrange(layers);
   const places = layers.flat();
   const edges = places.flatMap((to) =>

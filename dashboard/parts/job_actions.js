@@ -189,7 +189,7 @@ async function apply(command, { parts, total, at, status, dialog }) {
     }
     if (!dialog.open) trouble = ", then stopped";
     else if (done < total) {
-      trouble = `; ${count(total - done)} had changed meanwhile or did not answer`;
+      trouble = `; ${count(total - done)} had changed in the meantime or did not respond`;
     }
   } catch (error) {
     trouble = `, then: ${error.message}`;

@@ -51,17 +51,17 @@ export function jobCommands(job, load) {
   const command = job.failure?.endsWith("~dismissed") ? "restore" : "dismiss";
   const { verb, done } = COMMANDS[command];
   /** @param {api.JobActionAnswer} answer */
-  const said = (answer) => answer.done === 1 ? done : "It has changed meanwhile";
+  const said = (answer) => answer.done === 1 ? done : "The job has changed in the meantime";
   return [
     on(
       ["scheduled", "retrying"],
       "Run now",
-      () => act(() => post(`${path}/run`), "It runs now", load),
+      () => act(() => post(`${path}/run`), "The job is starting now", load),
     ),
     on(
       ["failed", "cancelled"],
       "Retry",
-      () => act(() => post(`${path}/retry`), "It runs again", load),
+      () => act(() => post(`${path}/retry`), "The job will run again", load),
     ),
     on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
     on(
@@ -100,7 +100,7 @@ async function cancel({ id, name, state }, load) {
  */
 async function change(job, load) {
   const changed = await formDialog("Change this job", {
-    text: "It is changed if it has not started by then.",
+    text: "The change applies only if the job has not started yet.",
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
       await payloadField(job, {
@@ -128,9 +128,9 @@ async function change(job, load) {
  * @param {() => unknown} load
  */
 async function purge({ id, name }, load) {
-  const agreed = await ask("Delete this job for good?", {
-    text: `${name} ${id} goes with its result, its log and its steps. This can't be undone.`,
-    confirm: "Delete it for good",
+  const agreed = await ask("Permanently delete this job?", {
+    text: `${name} ${id} is deleted with its result, log and steps. This can't be undone.`,
+    confirm: "Delete permanently",
     kind: "danger",
   });
   if (agreed === null) return;

@@ -15,7 +15,7 @@ import { el, facts } from "./dom.js";
 export function errorOf({ name, message, stack, code: known, details, cause, errors = [] }) {
   const below = [
     ...(cause ? [{ title: "Caused by", one: cause }] : []),
-    ...errors.map((one) => ({ title: "One of them", one })),
+    ...errors.map((one) => ({ title: "Inner error", one })),
   ];
   const fields = Object.entries({ code: known, ...details });
   return el(

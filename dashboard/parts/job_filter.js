@@ -192,7 +192,7 @@ function chips({ query, path }) {
     given.map(([key, [name, shown]]) => {
       const { [key]: _, cursor: __, before: ___, ...rest } = query;
       const without = link(`${path}?${new URLSearchParams(rest)}`, "×", {
-        "aria-label": `Without ${name}`,
+        "aria-label": `Remove the ${name} filter`,
       });
       return el("span", { class: "tag" }, `${name} ${shown(query[key])} `, without);
     }),
@@ -202,7 +202,7 @@ function chips({ query, path }) {
 /** @param {Record<string, string>} query */
 async function askTimes(query) {
   const values = await ask("Created between", {
-    text: "Your local time. What is left empty is open.",
+    text: "In your local time. Leave a field empty for no limit.",
     fields: [
       { label: "From", name: "from", type: "datetime-local", value: localText(query.from) },
       { label: "Before", name: "to", type: "datetime-local", value: localText(query.to) },

@@ -164,7 +164,7 @@ export class JobList {
       show(
         this.#rows,
         found.goesOn
-          ? empty("Nothing found yet", "There is more to search: go on with Next.")
+          ? empty("Nothing found yet", "There are more jobs to search: click Next.")
           : this.options.none(),
       );
     }
@@ -174,7 +174,7 @@ export class JobList {
     // Only where the store has the count at hand.
     if (Object.keys(filter).some((name) => !["state", "queue", "failure"].includes(name))) return;
     const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
-    if (counted !== null && counted.total > 0) told.append(` · ${count(counted.total)} in all`);
+    if (counted !== null && counted.total > 0) told.append(` · ${count(counted.total)} in total`);
   }
 }
 

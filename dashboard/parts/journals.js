@@ -58,7 +58,7 @@ export function stepsCard(id, signal) {
   const rest = el("p", {});
   const node = card(
     "Steps",
-    { aside: el("span", {}, "done once, whatever happens to attempts") },
+    { aside: el("span", {}, "completed steps are not repeated on a retry") },
     el("div", {}, list, rest),
   );
   node.hidden = true;

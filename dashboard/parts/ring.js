@@ -49,7 +49,7 @@ export function ring(shards, nodes) {
     {
       viewBox: "0 0 320 320",
       role: "img",
-      "aria-label": `${shards.length} shards on ${alive} nodes that are alive`,
+      "aria-label": `${shards.length} shards on ${alive} live nodes`,
     },
     arcs,
     shards.length <= 1_024 ? svg("path", { class: "seams", d: seams.join("") }) : null,

@@ -165,7 +165,7 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, reload)
     own !== undefined &&
       button(
         "Remove limits",
-        () => act(remove, `${key} has the queue's per-tenant limits`, reload),
+        () => act(remove, `${key} now uses the queue's per-tenant limits`, reload),
         named("Remove limits"),
       ),
   );

@@ -13,7 +13,7 @@ export class Ticks {
   bar = el("div", {
     class: "tick-bar row",
     role: "group",
-    "aria-label": "Ticked rows",
+    "aria-label": "Selected rows",
     hidden: true,
     "data-needs": "write",
   });
@@ -42,7 +42,7 @@ export class Ticks {
   table(caption, columns, rows) {
     /** @param {string} name @param {Attributes} more */
     const box = (name, more) =>
-      el("input", { type: "checkbox", "aria-label": `Tick ${name}`, tabindex: "0", ...more });
+      el("input", { type: "checkbox", "aria-label": `Select ${name}`, tabindex: "0", ...more });
     this.#all = box("all", { onclick: () => this.#set(this.#boxes, this.#all.checked) });
     this.#boxes = rows.map(({ key, name = key }, at) =>
       box(name, {
@@ -58,7 +58,7 @@ export class Ticks {
     );
     show(
       mustFind("th", node),
-      el("label", {}, this.#all, el("span", { class: "unseen" }, "Ticked")),
+      el("label", {}, this.#all, el("span", { class: "unseen" }, "Selected")),
     );
     for (const cell of findAll(".tick", node)) cell.dataset.needs = "write";
     this.#set([], false);
@@ -97,9 +97,9 @@ export class Ticks {
     show(
       this.bar,
       keys.length > 0 && [
-        el("b", { role: "status" }, `${many(keys.length, this.noun)} ticked`),
+        el("b", { role: "status" }, `${many(keys.length, this.noun)} selected`),
         this.actions(keys),
-        button("Untick", () => this.clear()),
+        button("Clear selection", () => this.clear()),
       ],
     );
   }

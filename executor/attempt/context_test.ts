@@ -114,7 +114,7 @@ Deno.test("a handler that takes numbers gets an error for values that would be r
   });
   await assert.rejects(
     ctx.step("s", () => ({ id: 1n })),
-    /step "s" holds a bigint.*`bigint: true`/,
+    /step "s" contains a bigint.*`bigint: true`/,
   );
   await assert.rejects(ctx.checkpoint(1n), /the checkpoint is a bigint/);
   assert.equal(ctx.parents["a"]?.result, 1970670598291982300);

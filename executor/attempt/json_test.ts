@@ -99,7 +99,7 @@ Deno.test("encodeJson() reports once what JSON does not keep", () => {
     [
       { a: [1 / 0, NaN] },
       '{"a":[null,null]}',
-      /^the result holds Infinity at `0`, which JSON writes as null$/,
+      /^the result contains Infinity at `0`, which JSON writes as null$/,
     ],
     [{ total: Promise.resolve(1) }, '{"total":{}}', /holds a promise at `total`.*await it$/],
     [

@@ -66,7 +66,7 @@ Deno.test("buildCatalog() gives a name to the first path, and never a built-in n
   assert.equal(modules.get("x")?.info.file, "a.ts");
   assert.deepEqual(problems.map(({ file, problem }) => `${file}: ${problem}`), [
     "n.ts: the name `noop` is built in",
-    "z.ts: the name `x` is taken by a.ts",
+    "z.ts: the name `x` is already used by a.ts",
   ]);
 });
 

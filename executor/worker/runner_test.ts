@@ -228,7 +228,7 @@ Deno.test("Runner logs what a result loses, and how retryAfter was taken", async
     return { rate: NaN };
   });
   start(0);
-  assert.match(JSON.stringify(await collect()), /the result holds NaN at `rate`/);
+  assert.match(JSON.stringify(await collect()), /the result contains NaN at `rate`/);
   start(1, { payload: '"fail"' });
   assert.match(JSON.stringify(await collect()), /read as 4 ms/);
 });

@@ -206,7 +206,7 @@ function backfillRoute(): Route {
     tag: "schedules",
     summary: "Create jobs for past run times that have none",
     description: "Covers the scheduled times from `from` to `to` that the schedule has already " +
-      "processed. Times that have a job, or had one according to the schedule's history, are " +
+      "processed. Times that have a job, or had one according to the schedule's ledger, are " +
       "skipped, so the call is safe to retry.",
     params: scheduleParams,
     body: { schema: backfillSchema },

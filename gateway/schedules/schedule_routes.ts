@@ -141,7 +141,7 @@ function pauseRoute(): Route {
     tag: "schedules",
     summary: "Pause a schedule",
     description:
-      "Runs that fall in the pause are recorded in the schedule's history and are not caught up.",
+      "Runs that fall in the pause are recorded in the schedule's ledger and are not caught up.",
     params: scheduleParams,
     body: { schema: pauseSchema, optional: true },
     responses: CHANGED,

@@ -49,5 +49,5 @@ Deno.test("jobTexts() prints each failure once, with the error as it was thrown,
   const done = jobIn("completed", { attempts: [...attempts, attempt(3, "ok")], result: '{"a":1}' });
   assert.deepEqual(jobTexts(done, NOW_MS + 2, PLAIN), ['completed in 7 ms  {"a":1}']);
   const expired = jobIn("failed", { error: { name: "Expired", message: "too late" } });
-  assert.deepEqual(jobTexts(expired, 0, PLAIN), ["failed for good  Expired: too late"]);
+  assert.deepEqual(jobTexts(expired, 0, PLAIN), ["failed with no retries left  Expired: too late"]);
 });

@@ -44,7 +44,7 @@ Deno.test("Signals ends the node at a signal a second after the first (node.G2)"
   await clock.pass(1_000);
   signals.stop("SIGTERM");
   assert.deepEqual(done, ["drain", "end now"]);
-  assert.match(said.at(-1) ?? "", /^SIGTERM: ending now/);
+  assert.match(said.at(-1) ?? "", /^SIGTERM: stopping now/);
 });
 
 Deno.test("Signals does not count a drain with another cause as a first signal (node.G2)", async () => {

@@ -88,7 +88,7 @@ Deno.test("invalid options are reported at once", async () => {
   const run = () => {};
   assert.throws(() => createTestNode({ handlers: [{ name: "a b", run }] }), /`name` must be/);
   assert.throws(() => createTestNode({ config: { queue: {} } }), /queue: unknown field/);
-  assert.throws(() => createTestNode({ now: "soon" }), /no moment: soon/);
+  assert.throws(() => createTestNode({ now: "soon" }), /not a valid time: soon/);
   assert.throws(() => createTestNode({ now: "2027-01-01T09:00" }), /no time zone/);
   const node = createTestNode();
   await assert.rejects(node.pass("a while"), /cannot advance time by a while/);

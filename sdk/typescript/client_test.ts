@@ -320,7 +320,7 @@ Deno.test("nothing that is printed shows the key", async () => {
   const error = await createClient({ ...asked, fetch: lost }).submit("mail", null).catch((e) => e);
   const broken = createClient({ ...asked, key: "orrery_0a1b2c\nx", fetch: lost });
   const refused = await broken.submit("mail", null).catch((e) => e);
-  assert.match(refused.message, /the key holds a character/);
+  assert.match(refused.message, /the key contains a character/);
   assert.match(error.message, /no answer from http:\/\/node:1: no way to http:\/\/node:1\/job/);
   for (
     const thing of [client, job, client.schedules, client.flows, client.queues, error, refused]
@@ -338,11 +338,11 @@ Deno.test("what cannot be sent fails at once, and nothing is sent", async () => 
   const { client, seen, waits } = scripted();
   const ring: unknown[] = [];
   ring.push(ring);
-  await assert.rejects(client.submit("mail", ring), /payload\[0\] holds itself/);
+  await assert.rejects(client.submit("mail", ring), /payload\[0\] contains a circular reference/);
   await assert.rejects(client.submit("mail", { on: () => 1 }), UnsendableError);
   const jobs = [{ name: "mail", payload: 1 }, { name: "mail", payload: { on: () => 1 } }];
   await assert.rejects(client.submitMany(jobs), /jobs\[1\]\.payload\.on is a function/);
-  await assert.rejects(client.schedules.put("s", { job: ring as never }), /job\[0\] holds itself/);
+  await assert.rejects(client.schedules.put("s", { job: ring as never }), /job\[0\] contains a circular reference/);
   await assert.rejects(client.submit("mail", 1, { idempotencyKey: "\u8ba2" }), /idempotency-key/);
   const nowhere = createClient({ url: "127.0.0.1:8080", wait: () => assert.fail("waited") });
   await assert.rejects(nowhere.submit("mail", null), /does not begin with http/);
@@ -391,7 +391,10 @@ Deno.test("result() says why a job is gone that there was", async () => {
   const job = await client.submit("mail", null, { retention: { completed: 0 } });
   await assert.rejects(job.result(), (error) => {
     assert.ok(error instanceof RefusedError && error.status === 404);
-    assert.match(error.message, /job j1 is over and was deleted: a longer `retention`/);
+    assert.match(
+      error.message,
+      /job j1 has finished and was already deleted: set a longer `retention`/,
+    );
     return true;
   });
   await assert.rejects(scripted(refusal(404)).client.job("j1").result(), /not now/);

@@ -10,7 +10,7 @@ async function acts({ page, url }: Visit): Promise<void> {
   await page.waitForSelector(".page-head .badge.completed");
   await page.getByRole("region", { name: "Result" }).getByText(LONG_NUMBER).waitFor();
   await page.getByRole("button", { name: "Delete…" }).click();
-  await page.getByRole("button", { name: "Delete it for good" }).click();
+  await page.getByRole("button", { name: "Delete permanently" }).click();
   await page.waitForSelector(".pager");
   await page.goto(`${url}/#/jobs/echo-7`);
   await page.getByRole("button", { name: "Run again…" }).click();
@@ -112,11 +112,11 @@ async function triages({ page, url }: Visit): Promise<void> {
   for (const key of ["j", "x", "a", "Tab", "Enter"]) await page.keyboard.press(key);
   await page.getByRole("heading", { name: "Dismiss 1 job?" }).waitFor();
   await page.keyboard.press("Enter");
-  await page.getByText("No failure waits for you").waitFor();
+  await page.getByText("No open failures").waitFor();
   assert.equal(await page.evaluate("document.activeElement.tagName"), "MAIN");
   await page.getByRole("link", { name: "Dismissed" }).click();
   await page.getByRole("link", { name: /^CarrierError/ }).click();
-  await page.getByLabel("Tick broken").press("x");
+  await page.getByLabel("Select broken").press("x");
   await page.getByText("Thrown at").waitFor();
   assert.deepEqual(await violations(page), []);
   await page.getByRole("button", { name: "Restore 1…" }).click();
@@ -311,11 +311,11 @@ async function makesFirstKey({ page, url }: Visit): Promise<void> {
   await page.reload();
   await page.getByRole("button", { name: "New key…" }).click();
   await page.getByLabel("Name", { exact: true }).fill("first");
-  await page.getByRole("button", { name: "Make the key" }).click();
+  await page.getByRole("button", { name: "Create the key" }).click();
   await page.getByText("This tab uses it from now on.").waitFor();
-  await page.getByRole("button", { name: "I have it" }).click();
+  await page.getByRole("button", { name: "I have copied it" }).click();
   await page.getByRole("button", { name: "Revoke first" }).click();
-  await page.getByText("You are signed in with it. No other key can make keys.").waitFor();
+  await page.getByText("You are signed in with it. No other key can create keys.").waitFor();
   await page.getByRole("button", { name: "Cancel" }).click();
   assert.equal((await fetch(`${url}/jobs`)).status, 401);
 }

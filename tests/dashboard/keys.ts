@@ -30,19 +30,19 @@ export async function managesKeys({ page, complaints, url }: Visit): Promise<voi
   await page.getByLabel("Namespaces").fill("billing, mail.eu");
   await page.getByLabel("Expires").fill("90d");
   await seen("key-new");
-  await page.getByRole("button", { name: "Make the key" }).click();
+  await page.getByRole("button", { name: "Create the key" }).click();
   const key = (await page.locator(".secret .mono").textContent())?.split(" ")[0] ?? "";
   await seen("key-made");
   for (let times = 0; times < 2; times++) await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Copy the key" }).waitFor();
   const listed = () => fetch(`${url}/jobs`, { headers: { authorization: `Bearer ${key}` } });
   assert.equal((await listed()).status, 200);
-  await page.getByRole("button", { name: "I have it" }).click();
+  await page.getByRole("button", { name: "I have copied it" }).click();
   await page.getByRole("button", { name: "Change shop" }).click();
   await page.getByRole("checkbox", { name: "write" }).uncheck();
   await page.getByLabel("Namespaces").fill("billing");
   await page.getByRole("button", { name: "Change", exact: true }).click();
-  await page.getByText("shop is changed").waitFor();
+  await page.getByText("Saved shop").waitFor();
   await page.getByText("mail.eu").waitFor({ state: "detached" });
   await seen("keys");
   await page.getByRole("button", { name: "Revoke shop" }).click();
@@ -87,7 +87,7 @@ export async function signsIn({ page, complaints, url }: Visit): Promise<void> {
   await page.getByLabel("API key").press("Escape");
   await page.getByRole("button", { name: "Sign in" }).click();
   await enter("wrong");
-  await page.getByText("did not take the key").waitFor();
+  await page.getByText("The API key was not accepted").waitFor();
   await enter("reader");
   await page.getByRole("link", { name: "mail", exact: true }).waitFor();
   await page.getByText("key reader").waitFor();
@@ -109,6 +109,6 @@ export async function missesNode({ page, complaints }: Visit): Promise<void> {
   page.removeAllListeners("console"); // Every request fails from now on.
   complaints.length = 0;
   await page.evaluate("location.hash = '#/queues'");
-  await page.getByText("The node does not answer").first().waitFor();
+  await page.getByText("The node is not responding").first().waitFor();
   await page.getByRole("button", { name: "Try again" }).first().waitFor();
 }

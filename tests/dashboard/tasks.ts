@@ -67,7 +67,7 @@ async function schedulesReport(user: User): Promise<void> {
   assert.equal(await user.field("Name").inputValue(), "nightly-report");
   await user.fill({ Name: "nightly", Handler: "bill", Payload: '{"customer": 1}', At: "02:30" });
   await user.fill({ "Time zone": "berlin", "Must have succeeded by": "06:00" });
-  await user.sees("The clocks go forward");
+  await user.sees("Daylight saving starts");
   await user.page.getByText("clock changes and failures").click();
   await user.fill({ "Alert after failures in a row": "3" });
   await picture(user.page, "task-schedule");
@@ -244,7 +244,7 @@ async function editsSchedule(user: User): Promise<void> {
   await user.fill({ "Cron expression": "*/5 * * * *" });
   await user.sees("Skipped: an excluded date");
   await user.fill({ "Cron expression": "30 2 * * *" });
-  await user.page.getByText("More options of the job").click();
+  await user.page.getByText("More job options").click();
   await user.fill({ Attempts: "1" });
   for (const name of ["JSON", "Form", "Save"]) await user.press(name);
   await user.sees("Ledger");
@@ -298,7 +298,7 @@ async function startsFlowWithWebhook(user: User): Promise<void> {
   await user.fill({ Name: "crm", URL: `${user.receiver.url}/crm`, Handlers: "noop" });
   await user.press("Create the webhook");
   await user.sees("whsec_");
-  await user.press("I have it");
+  await user.press("I have copied it");
   await user.follow("Flows", "New flow");
   await user.fill({ Id: "order", Handler: "echo" });
   await user.press("Add a job");

@@ -41,7 +41,7 @@ const KILLED: Readonly<Record<string, (context: SuiteContext) => Promise<SuiteSt
     return async (context) => {
       const failed = await context.client.reach(id, "failed");
       assert.deepEqual(failed.attempts.map(({ outcome }) => outcome), ["lost"]);
-      assert.match(failed.error?.message ?? "", /at most once/);
+      assert.match(failed.error?.message ?? "", /at-most-once/);
       assert.deepEqual(await notes(context, id), ["start"]);
     };
   },

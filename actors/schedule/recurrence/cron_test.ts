@@ -160,7 +160,7 @@ Deno.test("cronTimes() refuses texts that would mean other times in another dial
       ["0 0 9 ? * 2-6", "crontab", "2-6", '"dialect": "quartz"'],
       ["0 0 9 ? * MON-FRI 2027", "crontab", '"dialect": "quartz"'],
       ["0 0 9 ? * MON-FRI", "eventbridge", "month", '"dialect": "quartz"'],
-      ["0 0 9 1 * 2", "quartz", "must be"],
+      ["0 0 9 1 * 2", "quartz", "either day of month or day of week must be"],
       ["0 9 * * *", "quartz", "6 fields, or 7"],
     ] as const
   ) {

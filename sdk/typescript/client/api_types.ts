@@ -488,7 +488,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Pause a schedule
-         * @description Runs that fall in the pause are recorded in the schedule's history and are not caught up.
+         * @description Runs that fall in the pause are recorded in the schedule's ledger and are not caught up.
          */
         readonly post: operations["pauseSchedule"];
         readonly delete?: never;
@@ -608,7 +608,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Create jobs for past run times that have none
-         * @description Covers the scheduled times from `from` to `to` that the schedule has already processed. Times that have a job, or had one according to the schedule's history, are skipped, so the call is safe to retry.
+         * @description Covers the scheduled times from `from` to `to` that the schedule has already processed. Times that have a job, or had one according to the schedule's ledger, are skipped, so the call is safe to retry.
          */
         readonly post: operations["backfillSchedule"];
         readonly delete?: never;

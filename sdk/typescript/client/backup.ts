@@ -27,5 +27,8 @@ export async function openBackup(
   const time = response.headers.get("backup-time");
   if (time !== null && response.body !== null) return { time, content: response.body };
   await response.body?.cancel();
-  throw new UnreachableError(requester.url, new Error("what answers there is no node of Orrery"));
+  throw new UnreachableError(
+    requester.url,
+    new Error("the server at that address is not an Orrery node"),
+  );
 }

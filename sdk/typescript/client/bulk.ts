@@ -116,7 +116,7 @@ async function submitChunk(
 const UNTOLD: ItemProblem = {
   status: 422,
   title: "Refused",
-  detail: "this job is one of more refused jobs than the answer lists",
+  detail: "this job was rejected; the response lists too many rejected jobs to include its reason",
 };
 
 /** Tells whether the request may have been accepted despite this error. */

@@ -59,7 +59,7 @@ export async function* openEvents(
   { path, lastEventId, signal }: FollowOptions,
 ): AsyncGenerator<ServerEvent, void> {
   const silence = new AbortController();
-  const hush = () => silence.abort(new Error(`nothing was heard for ${SILENCE_MS_MAX} ms`));
+  const hush = () => silence.abort(new Error(`no data was received for ${SILENCE_MS_MAX} ms`));
   let timer = setTimeout(hush, SILENCE_MS_MAX);
   const bounds = signal === undefined ? [silence.signal] : [silence.signal, signal];
   let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;

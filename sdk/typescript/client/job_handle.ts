@@ -181,6 +181,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 /** A bare 404 for a job that there was says neither what became of it nor what to do. */
 function deletedOr(error: unknown, id: string): unknown {
   if (!(error instanceof RefusedError && error.status === 404)) return error;
-  const detail = `job ${id} is over and was deleted: a longer \`retention\` leaves time to read it`;
+  const detail =
+    `job ${id} has finished and was already deleted: set a longer \`retention\` to read its ` +
+    "result";
   return new RefusedError({ ...error.problem, detail }, error.doubtful);
 }

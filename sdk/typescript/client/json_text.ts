@@ -52,11 +52,11 @@ function writeMarked(value: unknown, name: string): string {
         return `${MARK}${part}`;
       case "function":
       case "symbol":
-        return refuse(key, `is a ${typeof part}, which JSON cannot hold`);
+        return refuse(key, `is a ${typeof part}, which JSON cannot represent`);
       case "object": {
         if (part === null) return null;
         if (levels.some(({ value }) => value === part)) {
-          refuse(key, "holds itself: JSON has no rings");
+          refuse(key, "contains a circular reference, which JSON cannot represent");
         }
         const plain = plainOf(part);
         levels.push({ value: part, plain, key });

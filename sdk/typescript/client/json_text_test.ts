@@ -19,8 +19,8 @@ Deno.test("writeJson() names the place of what JSON cannot hold", () => {
   const inSet = new Set<unknown>();
   inSet.add([inSet]);
   const cases: [unknown, RegExp][] = [
-    [{ payload: ring }, /^payload\.list\[1\]\["up there"\] holds itself/],
-    [{ payload: inSet }, /^payload\[0\]\[0\] holds itself/],
+    [{ payload: ring }, /^payload\.list\[1\]\["up there"\] contains a circular reference/],
+    [{ payload: inSet }, /^payload\[0\]\[0\] contains a circular reference/],
     [{ payload: { on: () => 1 } }, /^payload\.on is a function/],
     [{ payload: Symbol() }, /^payload is a symbol/],
   ];

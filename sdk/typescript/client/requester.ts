@@ -234,7 +234,9 @@ function checkHeaders(headers: Readonly<Record<string, string>>): void {
       new Headers([[name, value]]);
     } catch {
       const what = name === "authorization" ? "the key" : name;
-      throw new UnsendableError(`${what} holds a character that no HTTP header can carry`);
+      throw new UnsendableError(
+        `${what} contains a character that is not allowed in an HTTP header`,
+      );
     }
   }
 }

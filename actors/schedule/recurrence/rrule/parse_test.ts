@@ -83,10 +83,10 @@ Deno.test("parseParts() refuses parts that are missing, unknown, empty or repeat
     ["FREQ=DAILY;BYHOUR=", /BYHOUR has no value/],
     ["FREQ=DAILY;FREQ=DAILY", /FREQ is given twice/],
     ["FREQ=DAILY;BYHOUR=1;byhour=2", /BYHOUR is given twice/],
-    ["FREQ=DAILY; COUNT=3", /no part " COUNT"/],
-    ["FREQ=DAILY;X-COLOUR=RED", /no part "X-COLOUR"/],
-    ["FREQ=DAILY;BYEASTER=1", /no part "BYEASTER"/],
-    ["FREQ=DAILY;CONSTRUCTOR=1", /no part "CONSTRUCTOR"/],
+    ["FREQ=DAILY; COUNT=3", /unknown rule part " COUNT"/],
+    ["FREQ=DAILY;X-COLOUR=RED", /unknown rule part "X-COLOUR"/],
+    ["FREQ=DAILY;BYEASTER=1", /unknown rule part "BYEASTER"/],
+    ["FREQ=DAILY;CONSTRUCTOR=1", /unknown rule part "CONSTRUCTOR"/],
     ["FREQ=FORTNIGHTLY", /FREQ: "FORTNIGHTLY" is not one of/],
   ]);
 });

@@ -8,7 +8,7 @@ Deno.test("parseRedisUrl() takes the Sentinels' credentials in any order", () =>
     parse("sentinelPassword=own&sentinelUsername=watch"),
     parse("sentinelUsername=watch&sentinelPassword=own"),
   );
-  assert.throws(() => parse("sentinelPassword=one&sentinelPassword=two"), /can't be read/);
+  assert.throws(() => parse("sentinelPassword=one&sentinelPassword=two"), /address is invalid/);
 });
 
 Deno.test("parseRedisUrl() leaves one server's URL to the client", () => {
