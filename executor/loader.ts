@@ -200,14 +200,14 @@ export class Loader {
     const { problems } = this;
     for (const { info: { name, file, warnings = [] }, reduced } of modules.values()) {
       for (const warning of warnings) {
-        log("warn", "a handler file may mean something else", {
+        log("warn", "a handler file has a setting that may be a mistake", {
           event: "handlers.warning",
           file,
           warning,
         });
       }
       if (reduced.length === 0) continue;
-      log("warn", "the permissions cap takes from what a handler declares", {
+      log("warn", "the permissions cap removes permissions that a handler declares", {
         event: "handlers.capped",
         name,
         file,

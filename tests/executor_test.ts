@@ -219,7 +219,7 @@ Deno.test("bad files are problems and do not disturb the others; reload sees new
       assert.match(of("bad/fields.ts"), /`name`.*`run`.*`timeout`.*`moon`.*`x`/);
       assert.match(of("bad/reads.ts"), /NotCapable.*inside `run`/);
       assert.match(of("bad/memory.ts"), /memory/);
-      assert.match(of("bad/hang.ts"), /did not end/);
+      assert.match(of("bad/hang.ts"), /did not finish/);
       assert.equal(value(await run("a", null)), 1);
       assert.equal(value(await run("inl", null)), Deno.pid);
       await Deno.remove(`${dir}/bad`, { recursive: true });

@@ -101,11 +101,11 @@ Deno.test("encodeJson() reports once what JSON does not keep", () => {
       '{"a":[null,null]}',
       /^the result contains Infinity at `0`, which JSON writes as null$/,
     ],
-    [{ total: Promise.resolve(1) }, '{"total":{}}', /holds a promise at `total`.*await it$/],
+    [{ total: Promise.resolve(1) }, '{"total":{}}', /contains a promise at `total`.*await it$/],
     [
       { price: new Money() },
       '{"price":{}}',
-      /holds a Money at `price`, which JSON writes as \{\}$/,
+      /contains a Money at `price`, which JSON writes as \{\}$/,
     ],
   ];
   for (const [value, text, line] of cases) {

@@ -86,7 +86,7 @@ export function buildCatalog(
   for (const one of [...good.filter(holds), ...good.filter((one) => !holds(one))]) { // (executor.K1)
     const { name, file } = one.info;
     const other = modules.get(name);
-    if (other) problems.set(file, `the name \`${name}\` is taken by ${other.info.file}`);
+    if (other) problems.set(file, `the name \`${name}\` is already used by ${other.info.file}`);
     else modules.set(name, one);
   }
   const kept = new Map<string, string>();

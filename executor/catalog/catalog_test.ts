@@ -118,7 +118,7 @@ Deno.test("buildCatalog() follows handlers that are renamed, also when they swap
   assert.deepEqual(holders(of("y", "x")), ["y: a.ts", "x: b.ts"]);
   const taken = of("y", "y");
   assert.deepEqual(holders(taken), ["x: a.ts", "y: b.ts"]);
-  assert.match(taken.problems[0]?.problem ?? "", /`y` is taken by b\.ts/);
+  assert.match(taken.problems[0]?.problem ?? "", /`y` is already used by b\.ts/);
 });
 
 Deno.test("buildCatalog() treats a file without a handler as part of the one that imports it", () => {

@@ -101,7 +101,7 @@ class DescribeRun {
   }> {
     const { clock, heapMiB, cap, project, signal } = this.#options;
     if (signal.aborted) {
-      return Promise.resolve({ unread: files, suspects: files, why: "the node stops" });
+      return Promise.resolve({ unread: files, suspects: files, why: "the node is stopping" });
     }
     const unread = new Map(files.map((file) => [file.url, file]));
     const begun = new Set<HandlerFile>();

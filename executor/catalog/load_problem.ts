@@ -54,7 +54,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     /^npm package '([^']+)' does not exist/,
-    ([, name]) => `no package is called \`${name}\`: correct the name where it is imported`,
+    ([, name]) => `there is no package named \`${name}\`: correct the import`,
   ],
   [
     /^Could not find npm package '([^']+)' matching '([^']+)'/,
@@ -67,7 +67,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     /The requested module '([^']+)' does not provide an export named '([^']+)'/,
-    ([, module, name]) => `${module} exports nothing that is called \`${name}\``,
+    ([, module, name]) => `${module} has no export named \`${name}\``,
   ],
   [
     /^Requires (\w+) access(?: to "([^"]+)")?/,
@@ -125,12 +125,12 @@ function problemOf(
     case "failed":
       return loadProblem(result.error, file, install);
     case "lost":
-      return `importing it ended its sandbox: ${result.why}`;
+      return `importing it crashed its sandbox: ${result.why}`;
     case "late": {
       const seconds = Math.round(result.afterMs / 1_000);
       return result.what === "fetch"
-        ? `what it imports could not be fetched within ${seconds} s`
-        : `its top level did not end within ${seconds} s: move what takes long into \`run\``;
+        ? `its imports could not be fetched within ${seconds} s`
+        : `its top-level code did not finish within ${seconds} s: move slow work into \`run\``;
     }
   }
 }
@@ -156,7 +156,8 @@ function missingPermission(kind: string, what: string | undefined): string {
   const touched = kind === "env"
     ? `reads ${what === undefined ? "the environment" : `\`${what}\` from the environment`}`
     : `uses \`${kind}\`${what === undefined ? "" : ` on "${what}"`}`;
-  return `its top level ${touched} (NotCapable): add \`${kind}\` to its \`permissions\`; what only a job needs belongs inside \`run\``;
+  return `its top-level code ${touched} (NotCapable): add \`${kind}\` to its \`permissions\`, or ` +
+    "move the code into `run` if only jobs need it";
 }
 
 /** The first place in the error's texts outside of the code that imports handlers. */

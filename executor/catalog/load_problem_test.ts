@@ -35,7 +35,7 @@ const CASES: readonly (readonly [name: string, message: string, said: string])[]
   [
     "TypeError",
     `npm package 'dajs' does not exist.${AT}`,
-    "no package is called `dajs`: correct the name where it is imported (send.ts, line 3, column 8)",
+    "there is no package named `dajs`: correct the import (send.ts, line 3, column 8)",
   ],
   [
     "TypeError",
@@ -50,7 +50,7 @@ const CASES: readonly (readonly [name: string, message: string, said: string])[]
   [
     "SyntaxError",
     `The requested module './_lib.ts' does not provide an export named 'nope' at ${URL_OF}:1:10`,
-    "./_lib.ts exports nothing that is called `nope` (send.ts, line 1, column 10)",
+    "./_lib.ts has no export named `nope` (send.ts, line 1, column 10)",
   ],
   [
     "SyntaxError",
@@ -60,17 +60,20 @@ const CASES: readonly (readonly [name: string, message: string, said: string])[]
   [
     "NotCapable",
     'Requires env access to "API_KEY", run again with the --allow-env flag',
-    "its top level reads `API_KEY` from the environment (NotCapable): add `env` to its `permissions`; what only a job needs belongs inside `run`",
+    "its top-level code reads `API_KEY` from the environment (NotCapable): add `env` to its " +
+    "`permissions`, or move the code into `run` if only jobs need it",
   ],
   [
     "NotCapable",
     "Requires env access, run again with the --allow-env flag",
-    "its top level reads the environment (NotCapable): add `env` to its `permissions`; what only a job needs belongs inside `run`",
+    "its top-level code reads the environment (NotCapable): add `env` to its `permissions`, " +
+    "or move the code into `run` if only jobs need it",
   ],
   [
     "NotCapable",
     'Requires net access to "db:5432", run again with the --allow-net flag',
-    'its top level uses `net` on "db:5432" (NotCapable): add `net` to its `permissions`; what only a job needs belongs inside `run`',
+    'its top-level code uses `net` on "db:5432" (NotCapable): add `net` to its ' +
+    "`permissions`, or move the code into `run` if only jobs need it",
   ],
   ["RangeError", "no such plan", "importing it failed: RangeError: no such plan"],
 ];

@@ -70,7 +70,7 @@ export class WorkerLink {
       event.preventDefault();
       this.#fail(`its worker failed: ${event.message.slice(0, 2_000)}`);
     };
-    this.#worker.onmessageerror = () => this.#fail("its worker sent what cannot be read");
+    this.#worker.onmessageerror = () => this.#fail("unreadable message from the worker");
     const message: BootMessage = {
       port: port2,
       memory: worker.table.buffer,
@@ -108,7 +108,7 @@ export class WorkerLink {
   /** Handles one batch. */
   #hear(events: unknown): void {
     if (this.#over) return; // (executor.N1)
-    if (!isEvents(events)) return this.#fail("its worker said what no attempt says");
+    if (!isEvents(events)) return this.#fail("invalid message from the worker");
     this.#used++;
     this.#listener.reported(events);
     this.flush();
