@@ -217,7 +217,7 @@ Deno.test("bad files are problems and do not disturb the others; reload sees new
       ]);
       const of = (file: string) => problems.find((one) => one.file === file)?.problem ?? "";
       assert.match(of("bad/fields.ts"), /`name`.*`run`.*`timeout`.*`moon`.*`x`/);
-      assert.match(of("bad/reads.ts"), /NotCapable.*inside `run`/);
+      assert.match(of("bad/reads.ts"), /NotCapable.*move the code into `run`/);
       assert.match(of("bad/memory.ts"), /memory/);
       assert.match(of("bad/hang.ts"), /did not finish/);
       assert.equal(value(await run("a", null)), 1);

@@ -157,7 +157,10 @@ Deno.test(
           clock: systemClock,
           warn: (text) => void warnings.push(text),
         });
-      await assert.rejects(open(redis.url, SHARDS + 1), isFault("mismatch", /created with 8 shards/));
+      await assert.rejects(
+        open(redis.url, SHARDS + 1),
+        isFault("mismatch", /created with 8 shards/),
+      );
       const groups = openStore(redis.url, { shards: SHARDS }, { clock: systemClock, groups: 3 });
       await assert.rejects(
         groups,

@@ -342,7 +342,10 @@ Deno.test("what cannot be sent fails at once, and nothing is sent", async () => 
   await assert.rejects(client.submit("mail", { on: () => 1 }), UnsendableError);
   const jobs = [{ name: "mail", payload: 1 }, { name: "mail", payload: { on: () => 1 } }];
   await assert.rejects(client.submitMany(jobs), /jobs\[1\]\.payload\.on is a function/);
-  await assert.rejects(client.schedules.put("s", { job: ring as never }), /job\[0\] contains a circular reference/);
+  await assert.rejects(
+    client.schedules.put("s", { job: ring as never }),
+    /job\[0\] contains a circular reference/,
+  );
   await assert.rejects(client.submit("mail", 1, { idempotencyKey: "\u8ba2" }), /idempotency-key/);
   const nowhere = createClient({ url: "127.0.0.1:8080", wait: () => assert.fail("waited") });
   await assert.rejects(nowhere.submit("mail", null), /does not begin with http/);

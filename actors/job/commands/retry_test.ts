@@ -47,7 +47,9 @@ Deno.test("retry() with another payload commits it, and logs the previous one", 
     body: encodeSpec(state),
     lines: {
       stream: "log",
-      texts: ['2027-01-15T08:00:00.000Z payload edited for a retry; the previous payload was {"n":1}'],
+      texts: [
+        '2027-01-15T08:00:00.000Z payload edited for a retry; the previous payload was {"n":1}',
+      ],
     },
   });
   assert.equal(retry(failed, context, { payload: '{"n":1}' }).carries, undefined);

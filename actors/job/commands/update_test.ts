@@ -64,7 +64,10 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
   const stored = { kind: "job", version: 7, shard: 0 as never, head, index, id: context.id };
   const { createdAtMs } = job;
   assert.deepEqual(decodeJob({ ...stored, createdAtMs, body: carries!.body! }), state);
-  assert.match(carries?.lines?.texts[0] ?? "", /payload changed; the previous payload was {"n":1}$/);
+  assert.match(
+    carries?.lines?.texts[0] ?? "",
+    /payload changed; the previous payload was {"n":1}$/,
+  );
 });
 
 Deno.test("update() of a job that runs or has ended is refused, with the remedy", () => {
