@@ -115,7 +115,7 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     const { status, text } = await tryRequest(page, "submitJob");
     assert.equal(status, "202", text);
     assert.equal(await page.locator(".request-url pre").innerText(), `${url}/job`);
-    await page.getByText("needs the write scope").waitFor();
+    await page.getByText("Needs the scope write").waitFor();
   },
 
   async "a page of another origin can neither read nor write with somebody's session"(setting) {
