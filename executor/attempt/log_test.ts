@@ -8,11 +8,11 @@ Deno.test("boundedLog() keeps many lines at once, then some a second, and counts
   const log = boundedLog((line) => lines.push(line), () => nowMs);
   for (let at = 0; at < LOG_LINES_MAX + 500; at++) log("line", at);
   assert.equal(lines.length, LOG_LINES_MAX + 1);
-  assert.match(lines.at(-1) ?? "", /only 1000 lines .* then 10 a second/);
+  assert.match(lines.at(-1) ?? "", /only 1000 lines .* then 10 per second/);
   lines.length = 0;
   nowMs = 2_000;
   for (let at = 0; at < 100; at++) log("later", at);
-  assert.deepEqual([lines.length, lines[0], lines[1]], [21, "[500 lines left out]", "later 0"]);
+  assert.deepEqual([lines.length, lines[0], lines[1]], [21, "[500 lines dropped]", "later 0"]);
 });
 
 Deno.test("logLine() shows any value without throwing", () => {
@@ -23,7 +23,7 @@ Deno.test("logLine() shows any value without throwing", () => {
   assert.equal(logLine([ring]), '{"id":7,"ring":"[circular]"}');
   assert.equal(
     logLine([new Map([["a", NaN]])]),
-    '{"a":null} (it holds NaN at `a`, which JSON writes as null)',
+    '{"a":null} (it contains NaN at `a`, which JSON writes as null)',
   );
   assert.equal(logLine(["x".repeat(1_000_000), "y"]).length, LOG_LINE_CHARS_MAX);
   assert.equal(logLine([{ text: "x".repeat(1_000_000) }]).length, LOG_LINE_CHARS_MAX);

@@ -52,7 +52,7 @@ Deno.test("buildCatalog() gives each good file a handler, whatever the others' p
   });
   assert.deepEqual(modules.get("b")?.permissions.read, ["/srv/in"]);
   assert.deepEqual(problems, [
-    { file: "a.ts", problem: "`name` must be text", handler: null, names: [] },
+    { file: "a.ts", problem: "`name` must be a string", handler: null, names: [] },
     { file: "c.ts", problem: "broken", handler: null, names: ["c"] },
   ]);
 });
@@ -66,7 +66,7 @@ Deno.test("buildCatalog() gives a name to the first path, and never a built-in n
   assert.equal(modules.get("x")?.info.file, "a.ts");
   assert.deepEqual(problems.map(({ file, problem }) => `${file}: ${problem}`), [
     "n.ts: the name `noop` is built in",
-    "z.ts: the name `x` is taken by a.ts",
+    "z.ts: the name `x` is already used by a.ts",
   ]);
 });
 
@@ -118,7 +118,7 @@ Deno.test("buildCatalog() follows handlers that are renamed, also when they swap
   assert.deepEqual(holders(of("y", "x")), ["y: a.ts", "x: b.ts"]);
   const taken = of("y", "y");
   assert.deepEqual(holders(taken), ["x: a.ts", "y: b.ts"]);
-  assert.match(taken.problems[0]?.problem ?? "", /`y` is taken by b\.ts/);
+  assert.match(taken.problems[0]?.problem ?? "", /`y` is already used by b\.ts/);
 });
 
 Deno.test("buildCatalog() treats a file without a handler as part of the one that imports it", () => {

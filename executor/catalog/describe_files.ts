@@ -104,7 +104,7 @@ class DescribeRun {
   }> {
     const { clock, heapMiB, cap, project, code, signal } = this.#options;
     if (signal.aborted) {
-      return Promise.resolve({ unread: files, suspects: files, why: "the node stops" });
+      return Promise.resolve({ unread: files, suspects: files, why: "the node is stopping" });
     }
     const unread = new Map(files.map((file) => [file.url, file]));
     const begun = new Set<HandlerFile>();
