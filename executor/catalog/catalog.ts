@@ -158,7 +158,7 @@ function handlerOf(
   description: Description,
   rules: CatalogRules,
 ): ModuleHandler {
-  const { graceMs, retry, warnings } = description;
+  const { graceMs, retry, queue, schedule, warnings } = description;
   const declared = grantsOf(description.permissions, rules.workingDir);
   const permissions = description.isolation === "inline" // (executor.K3)
     ? ALL_PERMISSIONS
@@ -172,6 +172,8 @@ function handlerOf(
       file,
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),
+      ...(queue === undefined ? {} : { queue }),
+      ...(schedule === undefined ? {} : { schedule }),
       ...(warnings.length === 0 ? {} : { warnings }),
     },
     url,

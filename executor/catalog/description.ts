@@ -7,8 +7,13 @@
  * Not here: importing (worker/describe.ts), comparing files with one another (catalog.ts).
  * @module
  */
-import type { HandlerPermissions, HandlerRetry } from "../../actors/executor/define.ts";
+import type {
+  HandlerPermissions,
+  HandlerRetry,
+  HandlerSchedule,
+} from "../../actors/executor/define.ts";
 import { parseDuration, TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
+import { isSchema, SCHEMA_MARK } from "../attempt/payload_schema.ts";
 import { PERMISSION_KINDS } from "./permissions.ts";
 
 /** A default export as the sandbox copied it; the fields are untrusted. */
@@ -30,6 +35,9 @@ export interface Description {
   readonly permissions: HandlerPermissions;
   readonly isolation: "worker" | "inline";
   readonly retry: HandlerRetry | null;
+  readonly queue?: string;
+  /** Its fields are checked by the node, like those of any schedule. */
+  readonly schedule?: HandlerSchedule;
   /** Values that may be meant differently. */
   readonly warnings: readonly string[];
 }
@@ -37,6 +45,7 @@ export interface Description {
 /** Longest handler name. */
 const NAME_CHARS_MAX = 200;
 const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._:/-]*$/;
+const QUEUE_PATTERN = /^(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/;
 const FIELDS: ReadonlySet<string> = new Set([
   "name",
   "timeout",
@@ -46,6 +55,9 @@ const FIELDS: ReadonlySet<string> = new Set([
   "retry",
   "description",
   "bigint",
+  "queue",
+  "schema",
+  "schedule",
 ]);
 const RETRY_FIELDS: ReadonlySet<string> = new Set([
   "attempts",
@@ -69,7 +81,8 @@ export function describe(raw: RawDescription): Described {
   if (raw.exportType !== "object") {
     return rejected([`its default export is a ${raw.exportType}, not an object`]);
   }
-  const { name, timeout, grace, permissions, isolation, retry, bigint } = raw.fields;
+  const { name, timeout, grace, permissions, isolation, retry, bigint, queue, schedule } =
+    raw.fields;
   const problems = [
     ...nameProblems(name),
     ...(raw.runType === "function" ? [] : ["`run` must be a function"]),
@@ -87,6 +100,7 @@ export function describe(raw: RawDescription): Described {
     ...(bigint === undefined || typeof bigint === "boolean"
       ? []
       : ["`bigint` must be true or false"]),
+    ...declarationProblems(raw.fields),
     ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
   ];
   if (problems.length > 0) return rejected(problems);
@@ -99,6 +113,8 @@ export function describe(raw: RawDescription): Described {
       permissions: (permissions ?? {}) as HandlerPermissions,
       isolation: isolation === "inline" ? "inline" : "worker",
       retry: (retry ?? null) as HandlerRetry | null,
+      ...(typeof queue === "string" && { queue }),
+      ...(isRecord(schedule) && { schedule }),
       warnings: [
         ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
         ...unitWarnings("grace", grace, TIMEOUT_UNIT),
@@ -117,6 +133,23 @@ function nameProblems(name: unknown): string[] {
     return [`\`name\` must be 1 to ${NAME_CHARS_MAX} characters from A-Z a-z 0-9 . _ : / -`];
   }
   return [];
+}
+
+function declarationProblems({ queue, schema, schedule }: RawDescription["fields"]): string[] {
+  const problems: string[] = [];
+  if (queue !== undefined && !(typeof queue === "string" && QUEUE_PATTERN.test(queue))) {
+    problems.push(
+      "`queue` must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, start with a letter or " +
+        "digit, and not start with `orrery.`",
+    );
+  }
+  if (schema !== undefined && schema !== SCHEMA_MARK && !isSchema(schema)) {
+    problems.push("`schema` must be a Standard Schema, as from zod 3.24, valibot 1 or later");
+  }
+  if (schedule !== undefined && !isRecord(schedule)) {
+    problems.push('`schedule` must be an object of at most 16 KiB, such as { cron: "0 2 * * *" }');
+  }
+  return problems;
 }
 
 function isTimeout(timeout: unknown): boolean {

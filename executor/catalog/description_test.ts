@@ -110,3 +110,13 @@ Deno.test("describe() refuses exports that are no objects", () => {
   assert.deepEqual(of("none"), { kind: "problems", problems: ["it has no default export"] });
   assert.match(JSON.stringify(of("function")), /is a function, not an object/);
 });
+
+Deno.test("describe() checks a declared queue, schema and schedule", () => {
+  const schema = { "~standard": { version: 1, validate: () => ({ value: 1 }) } };
+  assert.deepEqual(problemsOf({ queue: "mail.eu", schema, schedule: { every: "1h" } }), []);
+  for (const queue of ["", "a b", "orrery.alerts", 7]) {
+    assert.match(problemsOf({ queue }).join(), /^`queue` must be/);
+  }
+  assert.match(problemsOf({ schema: { type: "object" } }).join(), /^`schema` must be a Standard/);
+  assert.match(problemsOf({ schedule: "0 2 * * *" }).join(), /^`schedule` must be an object/);
+});
