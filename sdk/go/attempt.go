@@ -1,0 +1,139 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync"
+	"time"
+)
+
+// shutdownGraceMax limits a handler's grace period when the worker shuts down.
+const shutdownGraceMax = 2500 * time.Millisecond
+
+// attempt is one run of a handler, from its start until the node has its end.
+type attempt struct {
+	*assignment
+	worker    *Worker
+	stop      context.CancelCauseFunc // ends the handler's context
+	forgotten chan struct{}           // closed when the worker no longer holds the attempt
+
+	// Guarded by the worker's mutex.
+	outbox
+	hasSlot bool
+
+	mu          sync.Mutex // guards what follows, and the assignment's Checkpoint
+	steps       stepLedger
+	submissions []*submission
+	callsOwn    int   // how many submissions were made outside of steps
+	doomed      error // fails the attempt, whatever the handler returns
+}
+
+// run calls the handler and reports how it ended. If the handler ignores its context, the attempt
+// ends without it after the grace period.
+func (a *attempt) run(ctx context.Context, handler Handler) {
+	if a.TimeoutMs > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(a.TimeoutMs)*time.Millisecond, ErrTimeout)
+		defer cancel()
+	}
+	returned := make(chan struct{})
+	defer close(returned)
+	unwatch := context.AfterFunc(ctx, func() {
+		cause, grace := context.Cause(ctx), handler.grace
+		if cause == ErrShutdown {
+			grace = min(grace, shutdownGraceMax)
+		}
+		select {
+		case <-time.After(grace):
+			a.worker.queueEnd(a, stoppedEnd(cause))
+		case <-returned:
+		}
+	})
+
+	var result string
+	err := errors.New("the handler called runtime.Goexit")
+	defer func() {
+		if value := recover(); value != nil {
+			err = panicError(value, debug.Stack())
+		}
+		end := a.end(ctx, result, err)
+		unwatch()
+		a.stop(ErrAttemptEnded)
+		a.worker.queueEnd(a, end)
+	}()
+	err = a.worker.middleware(context.WithValue(ctx, attemptKey{}, a), func(ctx context.Context) (err error) {
+		result, err = handler.run(ctx, a.Payload)
+		return err
+	})
+}
+
+// end decides how the attempt ends, now that the handler has returned.
+func (a *attempt) end(ctx context.Context, result string, err error) (end reportBody) {
+	defer func() {
+		if value := recover(); value != nil { // from a method of err
+			end = endOf(panicError(fmt.Sprint(value), debug.Stack()))
+		}
+	}()
+	if cause := context.Cause(ctx); cause != nil {
+		return stoppedEnd(cause)
+	}
+	// A connection with the same deadline may have failed just before the context's timer fired.
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+		return stoppedEnd(ErrTimeout)
+	}
+	a.mu.Lock()
+	submissions, doomed := a.submissions, a.doomed
+	a.mu.Unlock()
+	calls, refusal := a.acceptedCalls(submissions)
+	switch {
+	case doomed != nil:
+		return endOf(doomed)
+	case refusal != nil:
+		return endOf(refusal)
+	case err != nil:
+		return endOf(err)
+	}
+	return reportBody{Kind: "completed", Result: result, Submitted: append(a.restoredCalls(), calls...)}
+}
+
+func stoppedEnd(cause error) reportBody {
+	switch cause {
+	case ErrCancelled:
+		return reportBody{Kind: "cancelled"}
+	case ErrTimeout:
+		return reportBody{Kind: "timeout"}
+	default:
+		return reportBody{Kind: "interrupted"}
+	}
+}
+
+// doom makes the attempt fail with err, and returns it. The caller holds a.mu.
+func (a *attempt) doom(err error) error {
+	if a.doomed == nil {
+		a.doomed = err
+	}
+	return err
+}
+
+// store sends a step or a checkpoint, and waits until it is durable.
+func (a *attempt) store(body reportBody) error {
+	switch v := a.await(a.worker.queueAwaited(a, body)); v.Verdict {
+	case verdictOK:
+		return nil
+	case verdictRefused:
+		return fmt.Errorf("orrery: the %s was refused: %s", body.Kind, v.Message)
+	default:
+		return ErrAttemptEnded
+	}
+}
+
+func (a *attempt) await(r *report) verdict {
+	select {
+	case <-r.decided:
+		return r.verdict
+	case <-a.forgotten:
+		return verdict{Verdict: verdictStale}
+	}
+}

@@ -1,0 +1,242 @@
+package orrery
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+)
+
+const (
+	defaultAttempts = 6
+	backoffBase     = 200 * time.Millisecond
+	backoffMax      = 10 * time.Second
+	retryAfterMax   = time.Minute      // a call fails instead of waiting longer
+	responseTimeout = 30 * time.Second // longer than the API's own deadlines
+)
+
+// ClientOptions say where and how a [Client] sends its requests.
+type ClientOptions struct {
+	URL      string // of any node, or of a load balancer: http://127.0.0.1:8080
+	Key      string // the API key, if the nodes ask for one
+	Attempts int    // of one call, including the first; default: 6
+
+	// HTTPClient is for your own TLS settings or tracing. For a worker, it must allow several
+	// connections, and a Timeout of at least 30 s.
+	HTTPClient *http.Client
+}
+
+// Client calls Orrery's API. It is safe for concurrent use.
+//
+// After a 429 or 503 nothing was accepted, so every call is retried. After a lost connection, a 502
+// or a 504, only calls that are safe to repeat are.
+type Client struct {
+	url       *url.URL
+	authorize func(*http.Request) // a function, so that printing a client never shows the key
+	attempts  int
+	http      *http.Client
+	sleep     func(context.Context, time.Duration) error
+}
+
+// NewClient checks the options. It opens no connection.
+func NewClient(options ClientOptions) (*Client, error) {
+	address, err := url.Parse(strings.TrimRight(options.URL, "/"))
+	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+		return nil, errors.New("orrery: the URL must be like http://host:port or https://host")
+	}
+	if strings.ContainsFunc(options.Key, unicode.IsControl) {
+		return nil, errors.New("orrery: the key contains a line break or another control character")
+	}
+	return &Client{
+		url: address,
+		authorize: func(request *http.Request) {
+			if options.Key != "" {
+				request.Header.Set("Authorization", "Bearer "+options.Key)
+			}
+		},
+		attempts: cmp.Or(options.Attempts, defaultAttempts),
+		http:     cmp.Or(options.HTTPClient, newHTTPClient()),
+		sleep:    sleep,
+	}, nil
+}
+
+func newHTTPClient() *http.Client {
+	return &http.Client{
+		Transport: &http.Transport{
+			Proxy:               http.ProxyFromEnvironment,
+			DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+			TLSHandshakeTimeout: 10 * time.Second,
+			MaxIdleConnsPerHost: 100,
+			IdleConnTimeout:     30 * time.Second,
+			// Only HTTP/1.1 is used, so one dead connection can't hold up heartbeats and reports.
+			ForceAttemptHTTP2:  false,
+			DisableCompression: true,
+		},
+		// Following a redirect would turn a POST into a GET.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// Do sends any request of the API, such as Do(ctx, "PUT", "/queue/mail", limits, nil). It sends body
+// as JSON and decodes the response into out; both may be nil. GET, PUT and DELETE count as safe to
+// repeat.
+func (c *Client) Do(ctx context.Context, method, path string, body, out any) error {
+	req := request{method: method, path: path}
+	req.repeatable = method == http.MethodGet || method == http.MethodPut || method == http.MethodDelete
+	if body != nil {
+		var err error
+		if req.body, err = encode(body); err != nil {
+			return fmt.Errorf("orrery: the body of %s %s can't be sent as JSON: %w", method, path, err)
+		}
+	}
+	_, err := c.send(ctx, req, out)
+	return err
+}
+
+type request struct {
+	method, path   string
+	body           []byte
+	idempotencyKey string
+	minimal        bool // asks for the id instead of the whole job
+	repeatable     bool // may be sent again when its outcome is unknown
+}
+
+type response struct {
+	header  http.Header
+	body    []byte
+	inDoubt bool // an earlier attempt of this call may have been accepted
+}
+
+// send repeats a request until it is answered, as far as that is safe. The response's inDoubt is
+// also set with an error.
+func (c *Client) send(ctx context.Context, req request, out any) (response, error) {
+	if err := ctx.Err(); err != nil {
+		return response{}, err
+	}
+	inDoubt := false
+	for attempt := 1; ; attempt++ {
+		res, err := c.sendOnce(ctx, req, responseTimeout)
+		res.inDoubt = inDoubt
+		if err == nil {
+			return res, c.read(res, out)
+		}
+		status := statusOf(err)
+		untouched := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
+		unknown := status == 0 || status == http.StatusBadGateway || status == http.StatusGatewayTimeout
+		if !untouched && !unknown {
+			return res, err
+		}
+		inDoubt = inDoubt || unknown && req.method != http.MethodGet
+		wait := max(retryAfter(res.header), backoff(attempt))
+		if attempt < c.attempts && wait <= retryAfterMax && (untouched || req.repeatable) {
+			if err = c.sleep(ctx, wait); err == nil {
+				continue
+			}
+		}
+		if inDoubt {
+			err = &UnknownOutcomeError{IdempotencyKey: req.idempotencyKey, Err: withoutRefusal(err)}
+		}
+		return res, err
+	}
+}
+
+// withoutRefusal keeps callers from concluding from a last 429 or 503 that nothing was accepted.
+func withoutRefusal(err error) error {
+	if status := statusOf(err); status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {
+		detail := fmt.Sprintf("one attempt had an unknown outcome, and the last was refused with %d", status)
+		return &RefusedError{Status: http.StatusGatewayTimeout, Title: "Outcome unknown", Detail: detail}
+	}
+	return err
+}
+
+func (c *Client) read(res response, out any) error {
+	if out == nil || len(res.body) == 0 {
+		return nil
+	}
+	if err := json.Unmarshal(res.body, out); err != nil {
+		return fmt.Errorf("orrery: can't read the response from %s: %w", c.url.Redacted(), err)
+	}
+	return nil
+}
+
+func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duration) (response, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	res, err := c.open(ctx, req)
+	if err != nil {
+		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	if err != nil {
+		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
+	}
+	if res.StatusCode >= http.StatusMultipleChoices {
+		return response{header: res.Header}, refusalOf(res.StatusCode, body)
+	}
+	return response{header: res.Header, body: body}, nil
+}
+
+func (c *Client) open(ctx context.Context, req request) (*http.Response, error) {
+	out, err := http.NewRequestWithContext(ctx, req.method, c.url.String()+req.path, bytes.NewReader(req.body))
+	if err != nil {
+		return nil, errors.Unwrap(err) // without the URL, which may have a password
+	}
+	c.authorize(out)
+	out.Header.Set("User-Agent", "orrery-go/"+Version)
+	if req.body != nil {
+		out.Header.Set("Content-Type", "application/json")
+	}
+	if req.idempotencyKey != "" {
+		out.Header.Set("Idempotency-Key", req.idempotencyKey)
+	}
+	if req.minimal {
+		out.Header.Set("Prefer", "return=minimal")
+	}
+	return c.http.Do(out)
+}
+
+// pathOf addresses one job, flow or schedule. A slash in its id is sent as a comma, because proxies
+// decode or refuse %2F.
+func pathOf(collection, id string) (string, error) {
+	if id == "" || id == "." || id == ".." {
+		return "", fmt.Errorf("orrery: %q is not the id of a %s", id, collection)
+	}
+	return "/" + collection + "/" + strings.ReplaceAll(url.PathEscape(id), "%2F", ","), nil
+}
+
+// backoff is exponential, with full jitter.
+func backoff(attempt int) time.Duration {
+	return rand.N(min(backoffMax, backoffBase<<min(attempt-1, 10)))
+}
+
+func retryAfter(header http.Header) time.Duration {
+	text := header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if date, err := http.ParseTime(text); err == nil {
+		return time.Until(date)
+	}
+	return 0
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return ctx.Err()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,91 @@
+package orrery
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// RefusedError is an error response of the API.
+type RefusedError struct {
+	Status  int          `json:"status"`
+	Title   string       `json:"title"`
+	Detail  string       `json:"detail"`
+	Fields  []FieldError `json:"errors"`  // the invalid fields of the request
+	ID      string       `json:"id"`      // with a 409: the job that has the id or the unique key
+	TakenBy string       `json:"takenBy"` // with a 409: "others" if that job belongs to another team
+}
+
+// FieldError says what is wrong with one field of a request.
+type FieldError struct {
+	Path    string `json:"path"`
+	Message string `json:"message"`
+}
+
+func (e *RefusedError) Error() string {
+	text := fmt.Sprintf("orrery: %d %s", e.Status, cmp.Or(e.Detail, e.Title))
+	for _, field := range e.Fields {
+		if !strings.Contains(e.Detail, field.Message) {
+			text += fmt.Sprintf("; %s: %s", field.Path, field.Message)
+		}
+	}
+	return text
+}
+
+func refusalOf(status int, body []byte) *RefusedError {
+	var refusal RefusedError
+	_ = json.Unmarshal(body, &refusal) // a proxy's error page isn't JSON; its status says enough
+	refusal.Status = status
+	refusal.Title = cmp.Or(refusal.Title, http.StatusText(status))
+	return &refusal
+}
+
+// statusOf returns the HTTP status of an error, or 0 if there was no response.
+func statusOf(err error) int {
+	var refusal *RefusedError
+	if errors.As(err, &refusal) {
+		return refusal.Status
+	}
+	return 0
+}
+
+// UnreachableError means that a request got no response.
+type UnreachableError struct {
+	URL string
+	Err error
+}
+
+func (e *UnreachableError) Error() string {
+	return fmt.Sprintf("orrery: no response from %s: %v", e.URL, e.Err)
+}
+
+func (e *UnreachableError) Unwrap() error { return e.Err }
+
+// UnknownOutcomeError means that a change may or may not have been accepted.
+type UnknownOutcomeError struct {
+	// IdempotencyKey, if not empty, lets you submit the job again without getting a second one.
+	IdempotencyKey string
+	Err            error
+}
+
+func (e *UnknownOutcomeError) Error() string {
+	return fmt.Sprintf("%v (the request may have been accepted)", e.Err)
+}
+
+func (e *UnknownOutcomeError) Unwrap() error { return e.Err }
+
+// JobNotCompletedError means that a job has no result, because it failed or was cancelled.
+type JobNotCompletedError struct {
+	Job *Job
+}
+
+func (e *JobNotCompletedError) Error() string {
+	text := fmt.Sprintf("orrery: job %s ended as %s", e.Job.ID, e.Job.State)
+	if e.Job.Error != nil {
+		text += fmt.Sprintf(": %s: %s", e.Job.Error.Name, e.Job.Error.Message)
+	}
+	return text
+}

@@ -1,0 +1,124 @@
+package orrery
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"time"
+)
+
+// Attempt describes the attempt that a handler is running.
+type Attempt struct {
+	JobID          string
+	Name           string
+	Queue          string
+	Number         int       // 1 for the first attempt
+	IdempotencyKey string    // the same in every attempt, for services that deduplicate
+	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
+	ScheduledFor   time.Time // when the job was due
+	Traceparent    string    // the W3C trace context of the attempt's span, if the node traces
+}
+
+type attemptKey struct{}
+
+func attemptIn(ctx context.Context, function string) (*attempt, error) {
+	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok {
+		return a, nil
+	}
+	return nil, fmt.Errorf("orrery: %s needs the context of a handler", function)
+}
+
+// AttemptOf returns the attempt that ctx belongs to. Outside a handler it is the zero value.
+func AttemptOf(ctx context.Context) Attempt {
+	a, err := attemptIn(ctx, "AttemptOf")
+	if err != nil {
+		return Attempt{}
+	}
+	return Attempt{
+		JobID:          a.JobID,
+		Name:           a.Name,
+		Queue:          a.Queue,
+		Number:         a.Attempt,
+		IdempotencyKey: a.IdempotencyKey,
+		Fence:          a.Fence,
+		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),
+		Traceparent:    a.Traceparent,
+	}
+}
+
+// Logf adds a line to the job's log without waiting. Outside a handler it does nothing.
+func Logf(ctx context.Context, format string, args ...any) {
+	if a, err := attemptIn(ctx, "Logf"); err == nil {
+		a.worker.queueLogLine(a, fmt.Sprintf(format, args...))
+	}
+}
+
+// Progress reports 0 to 100 percent without waiting. Outside a handler it does nothing.
+func Progress(ctx context.Context, percent float64) {
+	if math.IsNaN(percent) || percent < 0 || percent > 100 {
+		Logf(ctx, "progress must be from 0 to 100, but was %v", percent)
+	} else if a, err := attemptIn(ctx, "Progress"); err == nil {
+		a.worker.queueProgress(a, percent)
+	}
+}
+
+// Checkpoint stores a value for later attempts, and returns once it is durable. It still works
+// during the grace period after ctx has ended.
+func Checkpoint(ctx context.Context, value any) error {
+	a, err := attemptIn(ctx, "Checkpoint")
+	if err != nil {
+		return err
+	}
+	text, err := storable("the checkpoint", value)
+	if err != nil {
+		return err
+	}
+	if err := a.store(reportBody{Kind: "checkpoint", Value: text}); err != nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.Checkpoint = text
+	return nil
+}
+
+// LastCheckpoint returns the last value that this attempt or an earlier one stored, and whether there
+// is one.
+func LastCheckpoint[T any](ctx context.Context) (value T, ok bool, err error) {
+	a, err := attemptIn(ctx, "LastCheckpoint")
+	if err != nil {
+		return value, false, err
+	}
+	a.mu.Lock()
+	text := a.Checkpoint
+	a.mu.Unlock()
+	if text == "" {
+		return value, false, nil
+	}
+	if value, err = decode[T]([]byte(text)); err != nil {
+		return value, false, fmt.Errorf("orrery: can't read the checkpoint: %w", err)
+	}
+	return value, true, nil
+}
+
+// Parent is how a job ended that the current job of a flow depends on.
+type Parent[R any] struct {
+	State  State        `json:"state"`
+	Result R            `json:"result"`
+	Error  *ErrorReport `json:"error"`
+}
+
+// Parents returns the jobs that this job of a flow depends on, by key. If their results differ in
+// type, use [json.RawMessage] for R.
+func Parents[R any](ctx context.Context) (map[string]Parent[R], error) {
+	a, err := attemptIn(ctx, "Parents")
+	if err != nil || a.Parents == "" {
+		return nil, err
+	}
+	parents, err := decode[map[string]Parent[R]](json.RawMessage(a.Parents))
+	if err != nil {
+		return nil, fmt.Errorf("orrery: can't read the results of the job's parents: %w", err)
+	}
+	return parents, nil
+}

@@ -1,0 +1,169 @@
+package orrery
+
+import (
+	"errors"
+	"fmt"
+	"go/token"
+	"reflect"
+	"strings"
+	"time"
+)
+
+// Why a handler's context has ended, as [context.Cause] returns it.
+var (
+	ErrCancelled    = errors.New("orrery: the job was cancelled")
+	ErrTimeout      = errors.New("orrery: the attempt timed out")
+	ErrShutdown     = errors.New("orrery: the worker is shutting down")
+	ErrAttemptEnded = errors.New("orrery: the attempt has ended, and the job may be running elsewhere")
+)
+
+// ErrorReport is an error as it is stored with a job.
+type ErrorReport struct {
+	Name    string         `json:"name"`
+	Message string         `json:"message"`
+	Stack   string         `json:"stack,omitempty"`
+	Code    any            `json:"code,omitempty"`
+	Details map[string]any `json:"details,omitempty"`
+	Cause   *ErrorReport   `json:"cause,omitempty"`
+	Errors  []*ErrorReport `json:"errors,omitempty"`
+}
+
+// markedError adds one instruction for Orrery to an error, without changing its text.
+type markedError struct {
+	error
+	name       string
+	permanent  bool
+	retryAfter *time.Duration
+	stack      string
+}
+
+func (e *markedError) Unwrap() error { return e.error }
+
+func mark(e markedError) error {
+	if e.error == nil {
+		return nil
+	}
+	return &e
+}
+
+// Permanent marks an error so that the job fails without further attempts. It returns nil for nil.
+func Permanent(err error) error {
+	return mark(markedError{error: err, permanent: true})
+}
+
+// RetryAfter marks an error so that the next attempt, if one is left, starts after d instead of the
+// backoff. It returns nil for nil.
+func RetryAfter(err error, d time.Duration) error {
+	return mark(markedError{error: err, retryAfter: &d})
+}
+
+// Named gives an error the name that [Retry].On and NotOn match. Without it, the name is that of the
+// first exported error type in the chain, such as "PathError", or else "Error". It returns nil for
+// nil.
+func Named(name string, err error) error {
+	return mark(markedError{error: err, name: name})
+}
+
+type postponement struct {
+	delayMs, untilMs *int64
+}
+
+func (*postponement) Error() string { return "orrery: the job is postponed" }
+
+// Postpone returns the error with which a handler has its job run again after d, but not within a
+// second. No attempt is used up.
+func Postpone(d time.Duration) error {
+	return &postponement{delayMs: pointer(max(0, millis(d)))}
+}
+
+// PostponeUntil is like [Postpone], for a point in time.
+func PostponeUntil(t time.Time) error {
+	return &postponement{untilMs: pointer(max(0, t.Add(time.Millisecond-1).UnixMilli()))}
+}
+
+func panicError(value any, stack []byte) error {
+	err, ok := value.(error)
+	if !ok {
+		err = fmt.Errorf("%v", value)
+	}
+	return &markedError{error: fmt.Errorf("panic: %w", err), name: "Panic", stack: string(stack)}
+}
+
+// Limits that keep the report of any error small. The node cuts it further.
+const (
+	errorTextMax    = 16 << 10
+	errorReportsMax = 16
+	errorChainMax   = 100
+)
+
+// endOf returns the report that ends an attempt with err.
+func endOf(err error) reportBody {
+	var postponed *postponement
+	if errors.As(err, &postponed) {
+		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs}
+	}
+	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax))}
+	var marked *markedError
+	for rest := err; errors.As(rest, &marked); rest = marked.error {
+		if marked.permanent {
+			end.Retryable = pointer(false)
+		}
+		if marked.retryAfter != nil && end.RetryAfterMs == nil {
+			end.RetryAfterMs = pointer(max(0, millis(*marked.retryAfter)))
+		}
+	}
+	return end
+}
+
+// reportOf describes err and what it wraps, with at most *budget further reports.
+func reportOf(err error, budget *int) *ErrorReport {
+	// fmt recovers if the method Error panics, as it does on a nil pointer.
+	report := &ErrorReport{Name: nameOf(err), Message: cut(fmt.Sprint(err), errorTextMax)}
+	for marked, ok := err.(*markedError); ok; marked, ok = err.(*markedError) {
+		report.Stack += cut(marked.stack, errorTextMax)
+		err = marked.error
+	}
+	if cause := errors.Unwrap(err); cause != nil && *budget > 0 {
+		*budget--
+		report.Cause = reportOf(cause, budget)
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, part := range joined.Unwrap() {
+			if part != nil && *budget > 0 {
+				*budget--
+				report.Errors = append(report.Errors, reportOf(part, budget))
+			}
+		}
+	}
+	return report
+}
+
+func nameOf(err error) string {
+	var marked *markedError
+	for rest := err; errors.As(rest, &marked); rest = marked.error {
+		if marked.name != "" {
+			return marked.name
+		}
+	}
+	for range errorChainMax {
+		if err == nil {
+			break
+		}
+		kind := reflect.TypeOf(err)
+		if kind.Kind() == reflect.Pointer {
+			kind = kind.Elem()
+		}
+		if token.IsExported(kind.Name()) {
+			return kind.Name()
+		}
+		err = errors.Unwrap(err)
+	}
+	return "Error"
+}
+
+func cut(text string, bytesMax int) string {
+	if len(text) <= bytesMax {
+		return text
+	}
+	return strings.ToValidUTF8(text[:bytesMax], "")
+}

@@ -1,0 +1,90 @@
+package orrery
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+)
+
+// heartbeatSlack is how much longer than their interval heartbeats may take.
+const heartbeatSlack = 2 * time.Second
+
+// heartbeatLoop renews the leases of held attempts, reports lost polls, and follows stop orders.
+func (w *Worker) heartbeatLoop(ctx context.Context) {
+	failures := 0
+	for timer := time.NewTimer(w.heartbeatInterval()); ; {
+		select {
+		case <-timer.C:
+		case <-w.heartbeatDue:
+		case <-ctx.Done():
+			return
+		}
+		timer.Reset(w.heartbeatInterval())
+		beat, needed := w.nextHeartbeat()
+		if !needed {
+			continue
+		}
+		if err := w.sendHeartbeat(ctx, beat); err != nil {
+			w.noteFailure(ctx, err)
+			failures++
+			timer.Reset(min(workBackoff(failures), w.heartbeatInterval()))
+		} else {
+			failures = 0
+		}
+	}
+}
+
+func (w *Worker) heartbeatInterval() time.Duration {
+	return time.Duration(w.heartbeatMs.Load()) * time.Millisecond
+}
+
+// nextHeartbeat reads the held attempts and the finished polls at the same moment.
+func (w *Worker) nextHeartbeat() (beat *heartbeat, needed bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	beat = &heartbeat{Held: slices.AppendSeq([]string{}, maps.Keys(w.held)), FinishedPoll: w.polls.finished()}
+	if w.state == workerStopping {
+		beat.State = "stopping"
+	}
+	return beat, len(beat.Held) > 0 || w.polls.lost > 0 || beat.State != ""
+}
+
+func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat) error {
+	answer, err := w.exchange(ctx, workRequest{Heartbeat: beat}, w.heartbeatInterval()+heartbeatSlack)
+	if err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.polls.lost <= beat.FinishedPoll {
+		w.polls.lost = 0
+	}
+	for _, order := range answer.Stop {
+		a := w.held[order.Token]
+		switch {
+		case a == nil:
+		case order.Reason == "cancelled":
+			a.stop(ErrCancelled)
+		case order.Reason == "timeout":
+			a.stop(ErrTimeout)
+		case order.Reason == "stale":
+			w.forget(a)
+		}
+	}
+	return nil
+}
+
+// sendLastHeartbeat takes the worker off the list of connected workers. If that fails, it disappears
+// after its lease.
+func (w *Worker) sendLastHeartbeat() {
+	ctx, cancel := context.WithTimeout(w.base, heartbeatSlack)
+	defer cancel()
+	beat, _ := w.nextHeartbeat()
+	beat.State = "stopped"
+	for failures := 1; w.sendHeartbeat(ctx, beat) != nil; failures++ {
+		if failures == 3 || sleep(ctx, workBackoff(failures)) != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+
+	"orrery"
+)
+
+type anyJob = orrery.JobType[json.RawMessage, json.RawMessage]
+
+type call struct {
+	Call, Name, ID, Queue, UniqueKey string
+	Payload                          json.RawMessage
+	Priority                         int
+	DelayMs                          milliseconds
+	Jobs                             []call
+}
+
+func (c call) options() *orrery.SubmitOptions {
+	options := &orrery.SubmitOptions{ID: c.ID, Queue: c.Queue, Priority: c.Priority, Delay: c.DelayMs.duration()}
+	if c.UniqueKey != "" {
+		options.Unique = &orrery.Unique{Key: c.UniqueKey}
+	}
+	return options
+}
+
+func runClient(client *orrery.Client) error {
+	for input := json.NewDecoder(os.Stdin); ; {
+		var c call
+		if err := input.Decode(&c); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		printLine(answerOf(perform(context.Background(), client, c)))
+	}
+}
+
+func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
+	job := anyJob{}.Job(client, c.ID)
+	switch c.Call {
+	case "submit":
+		job, err := anyJob{Name: c.Name}.Submit(ctx, client, c.Payload, c.options())
+		if err != nil {
+			return nil, err
+		}
+		return job.ID, nil
+	case "submitMany":
+		return submitMany(ctx, client, c.Jobs)
+	case "get":
+		return job.Get(ctx)
+	case "result":
+		return job.Result(ctx)
+	case "cancel":
+		_, err := job.Cancel(ctx)
+		return nil, err
+	case "retry":
+		_, err := job.Retry(ctx)
+		return nil, err
+	case "logs":
+		return job.Logs(ctx)
+	}
+	return nil, fmt.Errorf("unknown call %q", c.Call)
+}
+
+func submitMany(ctx context.Context, client *orrery.Client, calls []call) (any, error) {
+	var jobs []orrery.JobRequest
+	for _, c := range calls {
+		jobs = append(jobs, anyJob{Name: c.Name}.Request(c.Payload, c.options()))
+	}
+	outcomes, err := client.SubmitMany(ctx, jobs)
+	if outcomes == nil {
+		return nil, err
+	}
+	kinds := []string{}
+	for _, outcome := range outcomes {
+		var unknown *orrery.UnknownOutcomeError
+		var refused *orrery.RefusedError
+		switch {
+		case outcome.Err == nil:
+			kinds = append(kinds, "accepted")
+		case errors.As(outcome.Err, &unknown):
+			kinds = append(kinds, "unknown")
+		case errors.As(outcome.Err, &refused) && refused.Status == http.StatusConflict && refused.TakenBy == "":
+			kinds = append(kinds, "exists")
+		default:
+			kinds = append(kinds, "refused")
+		}
+	}
+	return kinds, nil
+}
+
+func answerOf(value any, err error) map[string]any {
+	var refused *orrery.RefusedError
+	var unreachable *orrery.UnreachableError
+	var notCompleted *orrery.JobNotCompletedError
+	switch {
+	case err == nil:
+		return map[string]any{"ok": value}
+	case errors.As(err, &refused):
+		return map[string]any{"error": "refused", "status": refused.Status}
+	case errors.As(err, &unreachable):
+		return map[string]any{"error": "unreachable"}
+	case errors.As(err, &notCompleted):
+		return map[string]any{"error": "not-completed", "state": notCompleted.Job.State}
+	}
+	return map[string]any{"error": err.Error()}
+}

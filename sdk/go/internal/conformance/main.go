@@ -1,0 +1,93 @@
+// Command conformance is the Go program that tests/conformance/README.md describes.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"log"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"orrery"
+)
+
+type settings struct {
+	URL, Key, Prefix string
+	Queues           []string
+	Concurrency      int
+	LeaseMs, StopMs  milliseconds
+}
+
+type milliseconds int64
+
+func (ms milliseconds) duration() time.Duration { return time.Duration(ms) * time.Millisecond }
+
+func main() {
+	var s settings
+	if len(os.Args) != 3 || json.Unmarshal([]byte(os.Args[2]), &s) != nil {
+		log.Fatal("usage: conformance worker|client JSON")
+	}
+	client, err := orrery.NewClient(orrery.ClientOptions{URL: s.URL, Key: s.Key})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if os.Args[1] == "worker" {
+		err = runWorker(client, s)
+	} else {
+		err = runClient(client)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+var output sync.Mutex
+
+func printLine(line map[string]any) {
+	output.Lock()
+	defer output.Unlock()
+	if err := json.NewEncoder(os.Stdout).Encode(line); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func echo(_ context.Context, payload json.RawMessage) (json.RawMessage, error) {
+	return payload, nil
+}
+
+func runWorker(client *orrery.Client, s settings) error {
+	type echoJob = orrery.JobType[json.RawMessage, json.RawMessage]
+	type scriptJob = orrery.JobType[script, []any]
+	var queue string
+	if len(s.Queues) > 0 {
+		queue = s.Queues[0]
+	}
+	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
+		Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(),
+		Handlers: []orrery.Handler{
+			echoJob{Name: s.Prefix + "echo"}.Handle(echo),
+			scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
+			scriptJob{
+				Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second,
+				Retry: &orrery.Retry{Attempts: 2, Backoff: "fixed", Base: 100 * time.Millisecond},
+			}.Handle(runScript),
+			echoJob{Name: s.Prefix + "scheduled", Queue: queue, Schedule: &orrery.Schedule{Cron: "0 3 1 1 *"}}.Handle(echo),
+		},
+	})
+	if err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	if err := worker.Start(ctx); err != nil {
+		return err
+	}
+	printLine(map[string]any{"event": "ready"})
+	<-ctx.Done()
+	ctx, cancel := context.WithTimeout(context.Background(), s.StopMs.duration())
+	defer cancel()
+	return worker.Stop(ctx)
+}

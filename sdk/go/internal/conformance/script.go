@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"orrery"
+)
+
+type script struct {
+	Do []action
+}
+
+type action struct {
+	Op, Text, Name, Message, Queue, Key string
+	Attempt, Times                      int
+	Fresh                               bool
+	Value, Payload                      json.RawMessage
+	Percent                             float64
+	Ms, DelayMs                         milliseconds
+	RetryAfterMs                        *milliseconds
+	Retryable                           *bool
+	Do                                  []action
+}
+
+// interpreter performs the actions of one attempt.
+type interpreter struct {
+	attempt orrery.Attempt
+	resumed bool // it began with a checkpoint
+}
+
+func runScript(ctx context.Context, s script) ([]any, error) {
+	_, resumed, err := orrery.LastCheckpoint[any](ctx)
+	if err != nil {
+		return nil, err
+	}
+	return interpreter{attempt: orrery.AttemptOf(ctx), resumed: resumed}.run(ctx, s.Do)
+}
+
+func (in interpreter) run(ctx context.Context, actions []action) ([]any, error) {
+	values := []any{}
+	for _, a := range actions {
+		if a.Attempt != 0 && a.Attempt != in.attempt.Number || a.Fresh && in.resumed {
+			continue
+		}
+		value, err := in.perform(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		if value != nil {
+			values = append(values, value)
+		}
+	}
+	return values, nil
+}
+
+// perform returns nil for actions that give no value.
+func (in interpreter) perform(ctx context.Context, a action) (any, error) {
+	switch a.Op {
+	case "value":
+		return a.Value, nil
+	case "repeat":
+		return strings.Repeat(a.Text, a.Times), nil
+	case "context":
+		return in.describe(ctx)
+	case "say":
+		in.say(a.Text)
+	case "log":
+		orrery.Logf(ctx, "%s", a.Text)
+	case "progress":
+		orrery.Progress(ctx, a.Percent)
+	case "checkpoint":
+		return nil, orrery.Checkpoint(ctx, a.Value)
+	case "sleep":
+		select {
+		case <-time.After(a.Ms.duration()):
+		case <-ctx.Done():
+			in.say("stopped")
+			return nil, ctx.Err()
+		}
+	case "ignore":
+		time.Sleep(a.Ms.duration())
+	case "compute":
+		for start := time.Now(); time.Since(start) < a.Ms.duration(); {
+			continue
+		}
+	case "fail":
+		return nil, failure(a)
+	case "postpone":
+		return nil, orrery.Postpone(a.Ms.duration())
+	case "submit":
+		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration()}
+		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
+	case "step":
+		return orrery.Step(ctx, a.Name, func(ctx context.Context) ([]any, error) { return in.run(ctx, a.Do) })
+	case "try":
+		if values, err := in.run(ctx, a.Do); err == nil {
+			return values, nil
+		}
+		return "caught", nil
+	default:
+		return nil, fmt.Errorf("unknown op %q", a.Op)
+	}
+	return nil, nil
+}
+
+func (in interpreter) say(text string) {
+	printLine(map[string]any{
+		"event": "say", "text": text, "jobId": in.attempt.JobID, "attempt": in.attempt.Number, "fence": in.attempt.Fence,
+	})
+}
+
+func (in interpreter) describe(ctx context.Context) (any, error) {
+	checkpoint, _, checkpointErr := orrery.LastCheckpoint[any](ctx)
+	parents, parentsErr := orrery.Parents[any](ctx)
+	if parents == nil {
+		parents = map[string]orrery.Parent[any]{}
+	}
+	return map[string]any{
+		"jobId":          in.attempt.JobID,
+		"attempt":        in.attempt.Number,
+		"idempotencyKey": in.attempt.IdempotencyKey,
+		"fence":          in.attempt.Fence,
+		"scheduledForMs": in.attempt.ScheduledFor.UnixMilli(),
+		"lastCheckpoint": checkpoint,
+		"parents":        parents,
+	}, errors.Join(checkpointErr, parentsErr)
+}
+
+func failure(a action) error {
+	err := orrery.Named(a.Name, errors.New(a.Message))
+	if a.Retryable != nil && !*a.Retryable {
+		err = orrery.Permanent(err)
+	}
+	if a.RetryAfterMs != nil {
+		err = orrery.RetryAfter(err, a.RetryAfterMs.duration())
+	}
+	return err
+}

@@ -1,0 +1,223 @@
+package orrery
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// State is the state of a job.
+type State string
+
+// The states of a job.
+const (
+	StateScheduled State = "scheduled"
+	StatePending   State = "pending"
+	StateRunning   State = "running"
+	StateRetrying  State = "retrying"
+	StateCompleted State = "completed"
+	StateFailed    State = "failed"
+	StateCancelled State = "cancelled"
+)
+
+// Finished tells whether a job in this state has ended.
+func (s State) Finished() bool {
+	return s == StateCompleted || s == StateFailed || s == StateCancelled
+}
+
+// Job is a job as a node shows it. Times are zero if they haven't come yet.
+type Job struct {
+	ID          string          `json:"id"`
+	Name        string          `json:"name"`
+	Queue       string          `json:"queue"`
+	State       State           `json:"state"`
+	Priority    int             `json:"priority"`
+	Payload     json.RawMessage `json:"payload"`
+	Result      json.RawMessage `json:"result"`
+	Error       *ErrorReport    `json:"error"`
+	Progress    float64         `json:"progress"`
+	Attempt     int             `json:"attempt"`
+	MaxAttempts int             `json:"maxAttempts"`
+	Tags        []string        `json:"tags"`
+	Submitted   []string        `json:"submitted"` // the ids of the jobs that its handler submitted
+	CreatedAt   time.Time       `json:"createdAt"`
+	RunAt       time.Time       `json:"runAt"`
+	StartedAt   time.Time       `json:"startedAt"`
+	FinishedAt  time.Time       `json:"finishedAt"`
+	Waiting     *Waiting        `json:"waiting"`
+}
+
+// Waiting says why a job that is due hasn't started.
+type Waiting struct {
+	Reason string `json:"reason"`
+	Detail string `json:"detail"`
+}
+
+// Jobs lists all jobs that match a filter of GET /jobs, such as url.Values{"state": {"failed"}}. It
+// reads them page by page, and ends after the first error.
+func (c *Client) Jobs(ctx context.Context, filter url.Values) iter.Seq2[*Job, error] {
+	return func(yield func(*Job, error) bool) {
+		query := url.Values{}
+		maps.Copy(query, filter)
+		for {
+			var page struct {
+				Jobs   []*Job `json:"jobs"`
+				Cursor string `json:"cursor"`
+			}
+			if err := c.Do(ctx, http.MethodGet, "/jobs?"+query.Encode(), nil, &page); err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, job := range page.Jobs {
+				if !yield(job, nil) {
+					return
+				}
+			}
+			if page.Cursor == "" {
+				return
+			}
+			query.Set("cursor", page.Cursor)
+		}
+	}
+}
+
+// JobHandle reads, changes and waits for one job, whose result is an R.
+type JobHandle[R any] struct {
+	Accepted
+	client *Client
+}
+
+// Get returns the job as it is now.
+func (h *JobHandle[R]) Get(ctx context.Context) (*Job, error) {
+	job, _, err := h.call(ctx, request{method: http.MethodGet, repeatable: true})
+	return job, err
+}
+
+// Result waits until the job has ended. If it failed or was cancelled, the error is a
+// [JobNotCompletedError].
+func (h *JobHandle[R]) Result(ctx context.Context) (R, error) {
+	var result R
+	job, err := h.Wait(ctx)
+	if err != nil {
+		return result, err
+	}
+	if job.State != StateCompleted {
+		return result, &JobNotCompletedError{Job: job}
+	}
+	if result, err = decode[R](job.Result); err != nil {
+		return result, fmt.Errorf("orrery: can't read the result of job %s: %w", h.ID, err)
+	}
+	return result, nil
+}
+
+// Wait returns the job once it has ended, in whatever way. It follows the job's events, and polls
+// once a second if it can't. The job's retention must leave time to read it.
+func (h *JobHandle[R]) Wait(ctx context.Context) (*Job, error) {
+	for {
+		job, err := h.Get(ctx)
+		if err != nil || job.State.Finished() {
+			return job, err
+		}
+		if !h.awaitEndEvent(ctx) {
+			if err := h.client.sleep(ctx, time.Second); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// awaitEndEvent returns false if the event stream ended before the job.
+func (h *JobHandle[R]) awaitEndEvent(ctx context.Context) bool {
+	// The limit is for streams that a proxy buffers, or that die silently.
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	path, _ := pathOf("job", h.ID) // Get has checked the id
+	res, err := h.client.open(ctx, request{method: http.MethodGet, path: path + "/events"})
+	if err != nil {
+		return false
+	}
+	defer res.Body.Close()
+	for lines := bufio.NewScanner(res.Body); lines.Scan(); {
+		var event struct {
+			State State `json:"state"`
+		}
+		data, isData := bytes.CutPrefix(lines.Bytes(), []byte("data:"))
+		if isData && json.Unmarshal(data, &event) == nil && event.State.Finished() {
+			return true
+		}
+	}
+	return false
+}
+
+// Cancel cancels the job. A running attempt is stopped after it returns.
+func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
+	job, res, err := h.call(ctx, request{method: http.MethodDelete, repeatable: true})
+	if res.inDoubt && statusOf(err) == http.StatusConflict {
+		// The request whose response was lost may have cancelled it.
+		if job, getErr := h.Get(ctx); getErr == nil && job.State == StateCancelled {
+			return job, nil
+		}
+	}
+	return job, err
+}
+
+// Retry continues a failed or cancelled job, with its stored steps and its checkpoint.
+func (h *JobHandle[R]) Retry(ctx context.Context) (*Job, error) {
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry"})
+	return job, err
+}
+
+// RunNow runs a scheduled or retrying job now.
+func (h *JobHandle[R]) RunNow(ctx context.Context) (*Job, error) {
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/run"})
+	return job, err
+}
+
+// Logs returns the lines of the job's log, oldest first.
+func (h *JobHandle[R]) Logs(ctx context.Context) ([]string, error) {
+	path, err := pathOf("job", h.ID)
+	if err != nil {
+		return nil, err
+	}
+	lines := []string{}
+	for after := 0; ; {
+		var page struct {
+			Lines []struct {
+				Text string `json:"text"`
+			} `json:"lines"`
+			Next int `json:"next"`
+		}
+		if err := h.client.Do(ctx, http.MethodGet, fmt.Sprintf("%s/logs?after=%d", path, after), nil, &page); err != nil {
+			return nil, err
+		}
+		for _, line := range page.Lines {
+			lines = append(lines, line.Text)
+		}
+		if len(page.Lines) == 0 || page.Next <= after {
+			return lines, nil
+		}
+		after = page.Next
+	}
+}
+
+// call sends a request whose path is relative to the job's.
+func (h *JobHandle[R]) call(ctx context.Context, req request) (*Job, response, error) {
+	path, err := pathOf("job", h.ID)
+	if err != nil {
+		return nil, response{}, err
+	}
+	req.path = path + req.path
+	var job Job
+	res, err := h.client.send(ctx, req, &job)
+	if err != nil {
+		return nil, res, err
+	}
+	return &job, res, nil
+}

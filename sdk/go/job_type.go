@@ -1,0 +1,124 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+)
+
+// JobType declares a kind of job with the payload P and the result R, which travel as JSON. Share it
+// between the code that submits such jobs and the code that runs them. Only Name is required.
+type JobType[P, R any] struct {
+	Name     string
+	Queue    string        // the queue of jobs that don't name one
+	Retry    *Retry        // for jobs without their own
+	Timeout  time.Duration // the longest that one attempt may run, for jobs without their own
+	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
+	Schedule *Schedule     // created when a worker with this handler starts
+}
+
+// Handler runs the jobs of one name. Make one with [JobType.Handle].
+type Handler struct {
+	name        string
+	grace       time.Duration
+	declaration object
+	run         func(ctx context.Context, payload string) (result string, err error)
+}
+
+const defaultGrace = 5 * time.Second
+
+// Handle makes the handler that calls run for each attempt of such a job.
+//
+// A payload that doesn't fit P fails the job at once. So does an error from the method
+// `Validate() error`, if P has one. A panic in run fails the attempt like an error.
+func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error)) Handler {
+	declaration := object{"name": t.Name}
+	set(declaration, "queue", t.Queue)
+	set(declaration, "timeout", millis(t.Timeout))
+	set(declaration, "grace", millis(t.Grace))
+	if t.Retry != nil {
+		declaration["retry"] = t.Retry.fields()
+	}
+	if t.Schedule != nil {
+		declaration["schedule"] = t.Schedule.fields()
+	}
+	return Handler{
+		name:        t.Name,
+		grace:       cmp.Or(t.Grace, defaultGrace),
+		declaration: declaration,
+		run: func(ctx context.Context, text string) (string, error) {
+			payload, err := readPayload[P](text)
+			if err != nil {
+				return "", Permanent(Named("InvalidPayloadError", fmt.Errorf("invalid payload: %w", err)))
+			}
+			result, err := run(ctx, payload)
+			if err != nil {
+				return "", err
+			}
+			return storable("the result", result)
+		},
+	}
+}
+
+func readPayload[P any](text string) (P, error) {
+	type validator interface{ Validate() error }
+	payload, err := decode[P]([]byte(text))
+	if err != nil {
+		return payload, err
+	}
+	if v, ok := any(&payload).(validator); ok {
+		return payload, v.Validate()
+	}
+	if v, ok := any(payload).(validator); ok { // P is a pointer
+		if text == "null" {
+			return payload, fmt.Errorf("expected %T, but the job has no payload", payload)
+		}
+		return payload, v.Validate()
+	}
+	return payload, nil
+}
+
+// storable returns a handler's value as JSON text. Another attempt wouldn't mend an error.
+func storable(what string, value any) (string, error) {
+	text, err := encode(value)
+	if err != nil {
+		return "", Permanent(fmt.Errorf("%s can't be stored as JSON: %w", what, err))
+	}
+	return string(text), nil
+}
+
+// Request describes a job for [Client.SubmitMany] or [Client.SubmitFlow]. options may be nil.
+func (t JobType[P, R]) Request(payload P, options *SubmitOptions) JobRequest {
+	job := JobRequest{Name: t.Name, Payload: payload}
+	if options != nil {
+		job.Options = *options
+	}
+	job.Options.Queue = cmp.Or(job.Options.Queue, t.Queue)
+	return job
+}
+
+// Submit submits a job, and returns once it is stored. options may be nil.
+func (t JobType[P, R]) Submit(ctx context.Context, client *Client, payload P, options *SubmitOptions) (*JobHandle[R], error) {
+	accepted, err := client.submit(ctx, t.Request(payload, options))
+	if err != nil {
+		return nil, err
+	}
+	return &JobHandle[R]{Accepted: accepted, client: client}, nil
+}
+
+// SubmitOnCompletion, called in a handler, submits a job that is created in the same commit that
+// completes the current one: exactly once, or not at all. It returns the id that the job will have.
+// If the job is invalid, the attempt fails, whatever the handler returns. options may be nil.
+func (t JobType[P, R]) SubmitOnCompletion(ctx context.Context, payload P, options *SubmitOptions) (string, error) {
+	a, err := attemptIn(ctx, "SubmitOnCompletion")
+	if err != nil {
+		return "", err
+	}
+	return a.submit(stepIn(ctx), t.Request(payload, options))
+}
+
+// Job returns the handle of an existing job.
+func (t JobType[P, R]) Job(client *Client, id string) *JobHandle[R] {
+	return &JobHandle[R]{Accepted: Accepted{ID: id}, client: client}
+}

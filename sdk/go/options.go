@@ -1,0 +1,163 @@
+package orrery
+
+import (
+	"maps"
+	"time"
+)
+
+// SubmitOptions are the optional fields of a job. A zero value means the default.
+type SubmitOptions struct {
+	ID             string        // your own id for the job
+	Queue          string        // default: the JobType's queue
+	Priority       int           // 0 to 9; 9 runs first
+	RunAt          time.Time     // when the job is due; excludes Delay
+	Delay          time.Duration // how long from now the job is due
+	Retry          *Retry        // default: the handler's
+	Timeout        time.Duration // the longest that one attempt may run; default: the handler's
+	Expires        time.Duration // cancels the job if it hasn't started this long after it was due
+	AtMostOnce     bool          // an attempt that was lost is not repeated
+	Tags           []string      // for finding the job
+	ConcurrencyKey string        // a tenant, for example: the keys of a queue take turns
+	Unique         *Unique
+	Debounce       *Debounce
+	Throttle       *Throttle
+
+	// IdempotencyKey lets you repeat JobType.Submit without getting a second job. Default: a random
+	// key, which covers the client's own retries.
+	IdempotencyKey string
+
+	// Key names a call of JobType.SubmitOnCompletion, so that the job's id doesn't depend on the
+	// order of the calls.
+	Key string
+
+	// Extra has further fields of POST /job, such as "sla" and "retention".
+	Extra map[string]any
+}
+
+// Retry says how often and when a failed job runs again. A zero value means the default.
+type Retry struct {
+	Attempts int           // including the first
+	Backoff  string        // "exponential" or "fixed"
+	Base     time.Duration // the first wait
+	Factor   float64       // by which each wait grows
+	Max      time.Duration // the longest wait
+	Jitter   *float64      // the random share of a wait, from 0 to 1
+	On       []string      // retries only errors of these names
+	NotOn    []string      // never retries errors of these names
+}
+
+// Unique allows one job per key at a time.
+type Unique struct {
+	Key        string
+	Window     time.Duration // keeps the key for this long instead of until the job finishes
+	OnConflict string        // "reject" (default), "keep", "replace" or "queue-one"
+}
+
+// Debounce runs the last submission of a key once none has come for Wait.
+type Debounce struct {
+	Key     string
+	Wait    time.Duration
+	MaxWait time.Duration
+}
+
+// Throttle starts at most one job of a key per period.
+type Throttle struct {
+	Key   string
+	Every time.Duration
+}
+
+// Schedule submits a job at every time that its rule names. Set one of Cron, Every and RRule.
+type Schedule struct {
+	ID       string // default: the job's name
+	Cron     string
+	Every    time.Duration
+	RRule    string
+	Timezone string         // default: UTC
+	Overlap  string         // "skip" (default), "queue-one", "queue-all", "allow" or "cancel-previous"
+	Payload  any            // the payload of its jobs
+	Extra    map[string]any // further fields of a schedule, such as "misfire" and "exclude"
+}
+
+func (o SubmitOptions) fields() object {
+	fields := object{}
+	maps.Copy(fields, o.Extra)
+	set(fields, "id", o.ID)
+	set(fields, "queue", o.Queue)
+	set(fields, "priority", o.Priority)
+	setTime(fields, "runAt", o.RunAt)
+	set(fields, "delay", millis(o.Delay))
+	set(fields, "timeout", millis(o.Timeout))
+	set(fields, "expires", millis(o.Expires))
+	set(fields, "concurrencyKey", o.ConcurrencyKey)
+	set(fields, "key", o.Key)
+	if o.Retry != nil {
+		fields["retry"] = o.Retry.fields()
+	}
+	if o.AtMostOnce {
+		fields["delivery"] = "at-most-once"
+	}
+	if len(o.Tags) > 0 {
+		fields["tags"] = o.Tags
+	}
+	if o.Unique != nil {
+		unique := object{"key": o.Unique.Key}
+		set(unique, "window", millis(o.Unique.Window))
+		set(unique, "onConflict", o.Unique.OnConflict)
+		fields["unique"] = unique
+	}
+	if o.Debounce != nil {
+		debounce := object{"key": o.Debounce.Key, "wait": millis(o.Debounce.Wait)}
+		set(debounce, "maxWait", millis(o.Debounce.MaxWait))
+		fields["debounce"] = debounce
+	}
+	if o.Throttle != nil {
+		fields["throttle"] = object{"key": o.Throttle.Key, "every": millis(o.Throttle.Every)}
+	}
+	return fields
+}
+
+// sharesKey tells whether the job is deduplicated by a key, which excludes an id of its own.
+func (o SubmitOptions) sharesKey() bool {
+	return o.Unique != nil || o.Debounce != nil || o.Throttle != nil
+}
+
+// isRepeatable tells whether a second submission can't replace a later one or add a job.
+func (o SubmitOptions) isRepeatable() bool {
+	if o.Unique != nil {
+		conflict := o.Unique.OnConflict
+		return conflict == "" || conflict == "reject" || conflict == "keep"
+	}
+	return !o.sharesKey()
+}
+
+func (r *Retry) fields() object {
+	fields := object{}
+	set(fields, "attempts", r.Attempts)
+	set(fields, "backoff", r.Backoff)
+	set(fields, "base", millis(r.Base))
+	set(fields, "factor", r.Factor)
+	set(fields, "max", millis(r.Max))
+	set(fields, "jitter", r.Jitter)
+	if len(r.On) > 0 {
+		fields["on"] = r.On
+	}
+	if len(r.NotOn) > 0 {
+		fields["notOn"] = r.NotOn
+	}
+	return fields
+}
+
+func (s *Schedule) fields() object {
+	fields := object{}
+	maps.Copy(fields, s.Extra)
+	set(fields, "id", s.ID)
+	set(fields, "cron", s.Cron)
+	set(fields, "every", millis(s.Every))
+	set(fields, "rrule", s.RRule)
+	set(fields, "timezone", s.Timezone)
+	set(fields, "overlap", s.Overlap)
+	if s.Payload != nil {
+		fields["payload"] = s.Payload
+	}
+	return fields
+}

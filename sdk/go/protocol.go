@@ -1,0 +1,124 @@
+package orrery
+
+import "encoding/json"
+
+// The messages of POST /work, as docs/worker-protocol.md describes them. Users' values are JSON text
+// inside strings.
+
+type workRequest struct {
+	Poll      *poll             `json:"poll,omitempty"`
+	Heartbeat *heartbeat        `json:"heartbeat,omitempty"`
+	Reports   []json.RawMessage `json:"reports,omitempty"`
+	Worker    json.RawMessage   `json:"worker"`
+}
+
+type poll struct {
+	Number int64 `json:"number"`
+	Free   int   `json:"free"`
+	WaitMs int64 `json:"waitMs,omitempty"`
+}
+
+type heartbeat struct {
+	Held         []string `json:"held"`
+	FinishedPoll int64    `json:"finishedPoll"`
+	State        string   `json:"state,omitempty"`
+}
+
+type workAnswer struct {
+	Attempts    []*assignment `json:"attempts"`
+	Verdicts    []verdict     `json:"verdicts"`
+	Stop        []stopOrder   `json:"stop"`
+	HeartbeatMs int64         `json:"heartbeatMs"`
+	WaitedMs    float64       `json:"waitedMs"`
+}
+
+// assignment is an attempt as a node hands it out.
+type assignment struct {
+	Token          string       `json:"token"`
+	JobID          string       `json:"jobId"`
+	Name           string       `json:"name"`
+	Queue          string       `json:"queue"`
+	Payload        string       `json:"payload"`
+	Attempt        int          `json:"attempt"`
+	IdempotencyKey string       `json:"idempotencyKey"`
+	Fence          int64        `json:"fence"`
+	ScheduledForMs int64        `json:"scheduledForMs"`
+	TimeoutMs      int64        `json:"timeoutMs"`
+	Checkpoint     string       `json:"checkpoint"`
+	Steps          []storedStep `json:"steps"`
+	Parents        string       `json:"parents"`
+	Traceparent    string       `json:"traceparent"`
+}
+
+type storedStep struct {
+	Name      string            `json:"name"`
+	Turn      int               `json:"turn"`
+	Result    string            `json:"result"`
+	Submitted []json.RawMessage `json:"submitted"`
+	Inner     []stepKey         `json:"inner"`
+}
+
+// stepKey is the nth use of a step's name. In JSON it is [name, turn].
+type stepKey struct {
+	name string
+	turn int
+}
+
+func (k stepKey) MarshalJSON() ([]byte, error) {
+	return encode([]any{k.name, k.turn})
+}
+
+func (k *stepKey) UnmarshalJSON(text []byte) error {
+	return json.Unmarshal(text, &[]any{&k.name, &k.turn})
+}
+
+// call is one SubmitOnCompletion.
+type call struct {
+	Request string `json:"request"`
+	Payload string `json:"payload"`
+	Step    []any  `json:"step,omitempty"`
+	Number  int    `json:"number,omitempty"`
+}
+
+// reportBody has the fields of all kinds of reports.
+type reportBody struct {
+	Token        string       `json:"token"`
+	Kind         string       `json:"kind"`
+	Seq          int64        `json:"seq"`
+	Percent      *float64     `json:"percent,omitempty"`
+	Lines        []string     `json:"lines,omitempty"`
+	Value        string       `json:"value,omitempty"`
+	Name         string       `json:"name,omitempty"`
+	Turn         int          `json:"turn,omitempty"`
+	Result       string       `json:"result,omitempty"`
+	Submitted    []any        `json:"submitted,omitempty"`
+	Inner        []stepKey    `json:"inner,omitempty"`
+	Call         *call        `json:"call,omitempty"`
+	Error        *ErrorReport `json:"error,omitempty"`
+	Retryable    *bool        `json:"retryable,omitempty"`
+	RetryAfterMs *int64       `json:"retryAfterMs,omitempty"`
+	DelayMs      *int64       `json:"delayMs,omitempty"`
+	UntilMs      *int64       `json:"untilMs,omitempty"`
+	Begun        *bool        `json:"begun,omitempty"`
+}
+
+type verdict struct {
+	Verdict   string `json:"verdict"`
+	Message   string `json:"message"`
+	ID        string `json:"id"`
+	Retryable bool   `json:"retryable"`
+}
+
+const (
+	verdictOK      = "ok"
+	verdictRetry   = "retry"
+	verdictStale   = "stale"
+	verdictRefused = "refused"
+)
+
+type stopOrder struct {
+	Token  string `json:"token"`
+	Reason string `json:"reason"`
+}
+
+func pointer[T any](value T) *T { return &value }

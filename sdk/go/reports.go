@@ -1,0 +1,279 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"runtime"
+	"time"
+)
+
+const (
+	batchReportsMax  = 1000
+	batchBytesMax    = 900 << 10 // nginx allows 1 MiB by default
+	requestBytesMax  = 3 << 20   // a node's limit
+	reportRetryDelay = 250 * time.Millisecond
+
+	logLineBytesMax   = 16 << 10 // the node keeps 4,096 characters
+	logReportLinesMax = 1000
+	logReportBytesMax = 100 << 10
+	logBytesQueuedMax = 8 << 20 // of one attempt; further lines are dropped and counted
+)
+
+// report is something to tell the node about an attempt. The worker's mutex guards it.
+type report struct {
+	attempt  *attempt
+	body     reportBody
+	text     []byte // the body as it was first sent; from then on it doesn't change
+	isEnd    bool
+	logBytes int
+	decided  chan struct{} // closed when verdict is set; nil if nobody waits for it
+	verdict  verdict
+}
+
+// outbox is the state of an attempt's reports.
+type outbox struct {
+	ended        bool      // its end is queued, and nothing may follow
+	endReplaced  bool      // its own end was refused
+	retryAt      time.Time // its reports wait until then
+	lastLog      *report
+	lastProgress *report
+	logBytes     int
+	linesDropped int
+}
+
+// queue adds a report. It returns nil if the attempt is over. The caller holds w.mu.
+func (w *Worker) queue(a *attempt, body reportBody) *report {
+	if a.ended || w.held[a.Token] != a {
+		return nil
+	}
+	body.Token = a.Token
+	r := &report{attempt: a, body: body}
+	w.reports = append(w.reports, r)
+	w.reportsQueued.notify()
+	return r
+}
+
+// queueAwaited adds a report whose verdict the handler waits for.
+func (w *Worker) queueAwaited(a *attempt, body reportBody) *report {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	decided := make(chan struct{})
+	r := w.queue(a, body)
+	if r == nil {
+		r = &report{verdict: verdict{Verdict: verdictStale}}
+		close(decided)
+	}
+	r.decided = decided
+	return r
+}
+
+// queueEnd ends an attempt. Only its first end counts.
+func (w *Worker) queueEnd(a *attempt, body reportBody) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if a.ended {
+		return
+	}
+	w.noteDroppedLines(a)
+	if r := w.queue(a, body); r != nil {
+		r.isEnd = true
+	} else {
+		w.releaseSlot(a)
+		w.slotsFreed.notify()
+	}
+	a.ended = true
+}
+
+func (w *Worker) queueProgress(a *attempt, percent float64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if last := a.lastProgress; last != nil && last.text == nil && !a.ended {
+		last.body.Percent = &percent
+	} else {
+		a.lastProgress = w.queue(a, reportBody{Kind: "progress", Percent: &percent})
+	}
+}
+
+func (w *Worker) queueLogLine(a *attempt, line string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if a.logBytes > logBytesQueuedMax {
+		a.linesDropped++
+		return
+	}
+	w.noteDroppedLines(a)
+	w.appendLogLine(a, cut(line, logLineBytesMax))
+}
+
+func (w *Worker) noteDroppedLines(a *attempt) {
+	if a.linesDropped > 0 {
+		w.appendLogLine(a, fmt.Sprintf("%d log lines were dropped, because they could not be sent fast enough", a.linesDropped))
+		a.linesDropped = 0
+	}
+}
+
+func (w *Worker) appendLogLine(a *attempt, line string) {
+	r := a.lastLog
+	if r == nil || r.text != nil || a.ended || len(r.body.Lines) == logReportLinesMax || r.logBytes > logReportBytesMax {
+		if r = w.queue(a, reportBody{Kind: "log"}); r == nil {
+			return
+		}
+		a.lastLog = r
+	}
+	size := len(line) + 16 // with the string's header, so that empty lines count too
+	r.body.Lines = append(r.body.Lines, line)
+	r.logBytes += size
+	a.logBytes += size
+}
+
+// reportLoop sends one batch at a time. What handlers report meanwhile makes up the next.
+func (w *Worker) reportLoop(ctx context.Context) {
+	lengthMax, failures := batchReportsMax, 0
+	for ctx.Err() == nil {
+		runtime.Gosched() // lets handlers that are about to end join this batch
+		batch, p := w.takeBatch(lengthMax)
+		if len(batch) == 0 {
+			select {
+			case <-w.reportsQueued:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		switch err := w.sendBatch(ctx, batch, p); {
+		case err == nil:
+			lengthMax, failures = min(2*lengthMax, batchReportsMax), 0
+		case statusOf(err) == http.StatusRequestEntityTooLarge:
+			lengthMax = max(1, len(batch)/2)
+		default:
+			w.noteFailure(ctx, err)
+			failures++
+			_ = sleep(ctx, workBackoff(failures))
+		}
+	}
+}
+
+// takeBatch returns the next reports to send, and a poll for the slots that their ends free.
+func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now, size, full, hasEnd := time.Now(), len(w.declaration), false, false
+	queued := w.reports
+	w.reports = nil
+	for _, r := range queued {
+		a := r.attempt
+		if w.held[a.Token] != a {
+			continue
+		}
+		if full || a.retryAt.After(now) {
+			w.reports = append(w.reports, r)
+			continue
+		}
+		if err := w.seal(r); err != nil {
+			w.decide(r, verdict{Verdict: verdictRefused, Message: err.Error()})
+			continue
+		}
+		size += len(r.text) + 1
+		if full = len(batch) == lengthMax || len(batch) > 0 && size > batchBytesMax; full {
+			w.reports = append(w.reports, r)
+			continue
+		}
+		batch = append(batch, r)
+		if r.isEnd && a.hasSlot {
+			w.releaseSlot(a)
+			hasEnd = true
+		}
+	}
+	if hasEnd {
+		p = w.openPoll()
+		if w.free > 0 {
+			w.slotsFreed.notify()
+		}
+	}
+	return batch, p
+}
+
+// seal numbers and encodes a report before it is first sent.
+func (w *Worker) seal(r *report) (err error) {
+	if r.text == nil {
+		w.seq++
+		r.body.Seq = w.seq
+		r.text, err = encode(&r.body)
+	}
+	// A node may close the connection instead of answering a request that is far too large.
+	if len(r.text) > requestBytesMax {
+		return errors.New(tooLarge(r))
+	}
+	return err
+}
+
+func tooLarge(r *report) string {
+	return fmt.Sprintf("the %q report is too large to send (%d bytes)", r.body.Kind, len(r.text))
+}
+
+func (w *Worker) sendBatch(ctx context.Context, batch []*report, p *poll) error {
+	work := workRequest{Poll: p}
+	for _, r := range batch {
+		work.Reports = append(work.Reports, r.text)
+	}
+	sentAt := time.Now()
+	answer, err := w.exchange(ctx, work, requestTimeout)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case err == nil:
+		w.applyVerdicts(batch, answer.Verdicts)
+	case statusOf(err) == http.StatusRequestEntityTooLarge && len(batch) == 1:
+		w.decide(batch[0], verdict{Verdict: verdictRefused, Message: tooLarge(batch[0])})
+	default:
+		w.reports = append(batch, w.reports...)
+	}
+	if p != nil {
+		w.closePoll(p, answer, sentAt)
+	}
+	return err
+}
+
+func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
+	var again []*report
+	retryAt := time.Now().Add(reportRetryDelay)
+	for i, r := range batch {
+		if verdicts[i].Verdict == verdictRetry {
+			r.attempt.retryAt = retryAt
+			again = append(again, r)
+		} else {
+			w.decide(r, verdicts[i])
+		}
+	}
+	if len(again) > 0 {
+		w.reports = append(again, w.reports...)
+		time.AfterFunc(reportRetryDelay, w.reportsQueued.notify)
+	}
+}
+
+// decide acts on a report's final verdict. The caller holds w.mu.
+func (w *Worker) decide(r *report, v verdict) {
+	a := r.attempt
+	a.logBytes -= r.logBytes
+	if r.decided != nil {
+		r.verdict = v
+		close(r.decided)
+	}
+	switch {
+	case v.Verdict == verdictRefused && r.isEnd && !a.endReplaced:
+		a.endReplaced, a.ended = true, false
+		if failed := w.queue(a, endOf(Permanent(errors.New(v.Message)))); failed != nil {
+			failed.isEnd = true
+		}
+		a.ended = true
+	case v.Verdict == verdictRefused && r.decided == nil:
+		w.log.Warn("orrery: a report was refused", "job", a.JobID, "kind", r.body.Kind, "reason", v.Message)
+		if r.isEnd {
+			w.forget(a)
+		}
+	case v.Verdict == verdictStale || r.isEnd:
+		w.forget(a)
+	}
+}

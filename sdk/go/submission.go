@@ -1,0 +1,77 @@
+package orrery
+
+import "errors"
+
+// submission is a job that a handler has submitted. The node only checks it; the job is created with
+// the attempt's completed end, which lists all calls again.
+type submission struct {
+	call   *call
+	report *report
+}
+
+func (a *attempt) submit(step *runningStep, job JobRequest) (string, error) {
+	s, err := a.addSubmission(step, job)
+	if err != nil {
+		return "", err
+	}
+	return a.jobIDOf(s)
+}
+
+func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission, error) {
+	fields := job.Options.fields()
+	fields["name"] = job.Name
+	set(fields, "idempotencyKey", job.Options.IdempotencyKey) // for the node to refuse
+	request, requestErr := storable("the options of a submitted job", fields)
+	payload, payloadErr := storable("the payload of a submitted job", job.Payload)
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err := errors.Join(requestErr, payloadErr); err != nil {
+		return nil, a.doom(Named("SubmissionRefused", err))
+	}
+	s := &submission{call: &call{Request: request, Payload: payload}}
+	if step == nil {
+		a.callsOwn++
+		s.call.Number = a.callsOwn
+	} else {
+		step.callsOwn++
+		s.call.Step = []any{step.name, step.turn, step.callsOwn}
+		step.submissions = append(step.submissions, s)
+	}
+	s.report = a.worker.queueAwaited(a, reportBody{Kind: "submit", Call: s.call})
+	a.submissions = append(a.submissions, s)
+	return s, nil
+}
+
+// jobIDOf waits for the node's verdict on a submission.
+func (a *attempt) jobIDOf(s *submission) (string, error) {
+	switch v := a.await(s.report); v.Verdict {
+	case verdictOK:
+		return v.ID, nil
+	case verdictRefused:
+		return "", &markedError{error: errors.New(v.Message), name: "SubmissionRefused", permanent: !v.Retryable}
+	default:
+		return "", ErrAttemptEnded
+	}
+}
+
+// acceptedCalls waits for the verdicts on submissions, and fails if one was refused.
+func (a *attempt) acceptedCalls(submissions []*submission) (calls []any, err error) {
+	for _, s := range submissions {
+		if _, err := a.jobIDOf(s); err != nil {
+			return nil, err
+		}
+		calls = append(calls, s.call)
+	}
+	return calls, nil
+}
+
+// restoredCalls returns the submissions that earlier attempts stored with their steps.
+func (a *attempt) restoredCalls() (calls []any) {
+	for _, step := range a.Steps {
+		for _, call := range step.Submitted {
+			calls = append(calls, call)
+		}
+	}
+	return calls
+}

@@ -1,0 +1,144 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"reflect"
+)
+
+// JobRequest is a job to submit. [JobType.Request] makes one with a checked payload type.
+type JobRequest struct {
+	Name    string
+	Payload any
+	Options SubmitOptions
+}
+
+// Accepted describes a job that was submitted.
+type Accepted struct {
+	ID       string   `json:"id"`
+	Warnings []string `json:"warnings"` // possible mistakes in the submission
+
+	// Deduplicated is "kept", "replaced", "debounced" or "throttled" if ID is an earlier job's.
+	Deduplicated string `json:"-"`
+}
+
+// MarshalJSON returns the body of POST /job.
+func (j JobRequest) MarshalJSON() ([]byte, error) {
+	fields := j.Options.fields()
+	fields["name"] = j.Name
+	fields["payload"] = j.Payload
+	text, err := encode(fields)
+	if err != nil {
+		return nil, fmt.Errorf("orrery: the job %q can't be sent as JSON: %w", j.Name, err)
+	}
+	return text, nil
+}
+
+func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
+	body, err := job.MarshalJSON()
+	if err != nil {
+		return Accepted{}, err
+	}
+	options := job.Options
+	key := options.IdempotencyKey
+	if key == "" && options.ID == "" && !options.sharesKey() {
+		key = rand.Text()
+	}
+	var accepted Accepted
+	res, err := c.send(ctx, request{
+		method: http.MethodPost, path: "/job", body: body,
+		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(),
+	}, &accepted)
+	if res.inDoubt && isOwnConflict(err) {
+		var conflict *RefusedError
+		errors.As(err, &conflict)
+		id := cmp.Or(options.ID, conflict.ID)
+		return Accepted{ID: id}, c.checkSame(ctx, id, job, err)
+	}
+	accepted.Deduplicated = res.header.Get("Deduplicated")
+	return accepted, err
+}
+
+// isOwnConflict tells whether err says that one of this team's jobs has the id or the unique key.
+func isOwnConflict(err error) bool {
+	var refusal *RefusedError
+	return errors.As(err, &refusal) && refusal.Status == http.StatusConflict && refusal.TakenBy == ""
+}
+
+// checkSame decides about a conflict that follows a lost response. It returns nil if the existing job
+// is the one that was submitted.
+func (c *Client) checkSame(ctx context.Context, id string, job JobRequest, conflict error) error {
+	if id == "" {
+		return conflict
+	}
+	existing, err := JobType[any, any]{}.Job(c, id).Get(ctx)
+	if err != nil {
+		return &UnknownOutcomeError{Err: withoutRefusal(err)}
+	}
+	// Both have been read or written as JSON before, so there are no errors.
+	text, _ := encode(job.Payload)
+	submitted, _ := decode[any](text)
+	stored, _ := decode[any](existing.Payload)
+	if existing.Name != job.Name || !reflect.DeepEqual(submitted, stored) {
+		return conflict
+	}
+	return nil
+}
+
+// FlowJob is one job of a flow.
+type FlowJob struct {
+	Key       string     `json:"key,omitempty"` // default: the job's name
+	Job       JobRequest `json:"job"`
+	DependsOn []string   `json:"dependsOn,omitempty"` // the keys of the jobs that must finish first
+}
+
+// Flow is a set of jobs that depend on one another.
+type Flow struct {
+	ID        string      `json:"id,omitempty"`
+	Jobs      []FlowJob   `json:"jobs"`
+	OnFailure string      `json:"onFailure,omitempty"` // "fail" (default), "ignore" or "compensate"
+	Callback  *JobRequest `json:"callback,omitempty"`  // runs when all others have finished
+
+	// IdempotencyKey is as in SubmitOptions. It excludes ID.
+	IdempotencyKey string `json:"-"`
+}
+
+// SubmitFlow submits a flow and returns its id. Each of its jobs gets the id "flow/key". A flow with
+// your own ID isn't sent again after a lost response.
+func (c *Client) SubmitFlow(ctx context.Context, flow Flow) (string, error) {
+	body, err := encode(flow)
+	if err != nil {
+		return "", err
+	}
+	key := flow.IdempotencyKey
+	if key == "" && flow.ID == "" {
+		key = rand.Text()
+	}
+	var accepted Accepted
+	_, err = c.send(ctx, request{
+		method: http.MethodPost, path: "/flow", body: body, idempotencyKey: key, repeatable: key != "",
+	}, &accepted)
+	return accepted.ID, err
+}
+
+// PutSchedule creates or replaces a schedule that submits job, with the schedule's Payload if it has
+// one. It returns warnings about possible mistakes.
+func (c *Client) PutSchedule(ctx context.Context, schedule Schedule, job JobRequest) ([]string, error) {
+	path, err := pathOf("schedule", cmp.Or(schedule.ID, job.Name))
+	if err != nil {
+		return nil, err
+	}
+	if schedule.Payload != nil {
+		job.Payload = schedule.Payload
+	}
+	schedule.ID, schedule.Payload = "", nil
+	fields := schedule.fields()
+	fields["job"] = job
+	var accepted Accepted
+	err = c.Do(ctx, http.MethodPut, path, fields, &accepted)
+	return accepted.Warnings, err
+}

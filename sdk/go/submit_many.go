@@ -1,0 +1,186 @@
+package orrery
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+// The size of one request of SubmitMany.
+const (
+	chunkJobsMax  = 1000
+	chunkBytesMax = 4 << 20
+)
+
+// Outcome is what became of one job of [Client.SubmitMany].
+type Outcome struct {
+	Accepted
+
+	// Err is nil if the job was accepted. After an [UnknownOutcomeError], submit the job again with
+	// this ID. After any other error, it wasn't accepted.
+	Err error
+}
+
+// bulkItem is a job that has an id, so that sending it twice can't create two.
+type bulkItem struct {
+	job     JobRequest
+	text    []byte
+	outcome *Outcome
+	inDoubt bool // an earlier request may have created it
+}
+
+// SubmitMany submits jobs with few requests, and returns an outcome for each, in their order. The
+// error is nil if all were accepted. If a job can't be written as JSON, nothing is sent and there are
+// no outcomes.
+func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, error) {
+	outcomes := make([]Outcome, len(jobs))
+	items := make([]*bulkItem, len(jobs))
+	for i, job := range jobs {
+		if job.Options.IdempotencyKey != "" {
+			return nil, fmt.Errorf("orrery: jobs[%d] has an IdempotencyKey; in SubmitMany, use an ID instead", i)
+		}
+		if job.Options.ID == "" && !job.Options.sharesKey() {
+			job.Options.ID = newJobID()
+		}
+		text, err := job.MarshalJSON()
+		if err != nil {
+			return nil, fmt.Errorf("jobs[%d]: %w", i, err)
+		}
+		outcomes[i].ID = job.Options.ID
+		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i]}
+	}
+	for len(items) > 0 {
+		if first := items[0]; first.job.Options.sharesKey() {
+			first.outcome.Accepted, first.outcome.Err = c.submit(ctx, first.job)
+			items = items[1:]
+			continue
+		}
+		length := chunkLength(items)
+		c.submitChunk(ctx, items[:length])
+		items = items[length:]
+	}
+	for i, outcome := range outcomes {
+		if outcome.Err != nil {
+			return outcomes, fmt.Errorf("jobs[%d]: %w", i, outcome.Err)
+		}
+	}
+	return outcomes, nil
+}
+
+// chunkLength stops before a job with a shared key, so that later jobs don't overtake it.
+func chunkLength(items []*bulkItem) int {
+	size := 0
+	for i, item := range items {
+		size += len(item.text)
+		if i > 0 && (i == chunkJobsMax || size > chunkBytesMax || item.job.Options.sharesKey()) {
+			return i
+		}
+	}
+	return len(items)
+}
+
+func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
+	open := c.sendChunk(ctx, chunk)
+	for attempt := 1; len(open) > 0 && attempt < c.attempts; attempt++ {
+		if c.sleep(ctx, backoff(attempt)) != nil {
+			break
+		}
+		open = c.sendChunk(ctx, open)
+	}
+	for _, item := range chunk {
+		item.outcome.Err = c.settle(ctx, item)
+	}
+}
+
+// sendChunk notes the node's answer for each item, and returns those that are worth another try.
+func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bulkItem) {
+	texts := make([][]byte, len(items))
+	for i, item := range items {
+		texts[i] = item.text
+	}
+	var answer struct {
+		Jobs []struct {
+			Index    int      `json:"index"`
+			Warnings []string `json:"warnings"`
+		} `json:"jobs"`
+		Errors []struct {
+			Index int `json:"index"`
+			RefusedError
+		} `json:"errors"`
+	}
+	body := fmt.Appendf(nil, "[%s]", bytes.Join(texts, []byte(",")))
+	res, err := c.send(ctx, request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true}, &answer)
+	if err == nil {
+		err = errors.New("orrery: the response says nothing about this job")
+	}
+	for _, item := range items {
+		item.inDoubt = item.inDoubt || res.inDoubt
+		item.outcome.Err = err
+	}
+	for _, job := range answer.Jobs {
+		if job.Index >= 0 && job.Index < len(items) {
+			items[job.Index].outcome.Err = nil
+			items[job.Index].outcome.Warnings = job.Warnings
+		}
+	}
+	for _, refusal := range answer.Errors {
+		if refusal.Index < 0 || refusal.Index >= len(items) {
+			continue
+		}
+		item := items[refusal.Index]
+		item.outcome.Err = &refusal.RefusedError
+		switch refusal.Status {
+		case http.StatusGatewayTimeout:
+			item.inDoubt = true
+			again = append(again, item)
+		case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+			again = append(again, item)
+		}
+	}
+	return again
+}
+
+// settle reads an item's last error in the light of earlier requests whose outcome is unknown.
+func (c *Client) settle(ctx context.Context, item *bulkItem) error {
+	err := item.outcome.Err
+	var unknown *UnknownOutcomeError
+	switch {
+	case isOwnConflict(err) && item.job.Options.ID == "":
+		return nil // nobody else knows the id
+	case err == nil || !item.inDoubt || errors.As(err, &unknown):
+		return err
+	case isOwnConflict(err):
+		return c.checkSame(ctx, item.outcome.ID, item.job, err)
+	}
+	switch statusOf(err) {
+	case http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return err // every earlier request was refused alike
+	}
+	return &UnknownOutcomeError{Err: withoutRefusal(err)}
+}
+
+var lastJobID struct {
+	sync.Mutex
+	order uint64 // milliseconds since 1970, and a counter in the low 20 bits
+}
+
+// newJobID returns an id like a node's own that sorts after all earlier ones of this process. Nodes
+// start jobs that are due in the same millisecond in the order of their ids.
+func newJobID() string {
+	lastJobID.Lock()
+	lastJobID.order = max(lastJobID.order+1, uint64(time.Now().UnixMilli())<<20)
+	order := lastJobID.order
+	lastJobID.Unlock()
+	var digits [13]byte
+	for i := len(digits) - 1; i >= 0; i-- {
+		digits[i] = "0123456789abcdefghjkmnpqrstvwxyz"[order%32]
+		order /= 32
+	}
+	return string(digits[:]) + strings.ToLower(rand.Text()[:19])
+}

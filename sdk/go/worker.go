@@ -1,0 +1,365 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	defaultConcurrency = 10
+	concurrencyMax     = 5000 // a heartbeat lists at most 10,000 attempts, running or ended
+	defaultLease       = 15 * time.Second
+	requestTimeout     = 10 * time.Second // in addition to a poll's wait
+	lastReportsTimeout = 5 * time.Second  // for the ends that are left when Stop's time is up
+)
+
+// WorkerOptions configure a [Worker]. Only Handlers is required.
+type WorkerOptions struct {
+	Handlers    []Handler
+	Concurrency int           // how many jobs run at once: up to 5,000; default: 10
+	Queues      []string      // takes jobs only from these; default: from all that the key allows
+	Lease       time.Duration // a job runs elsewhere after this long without a heartbeat; default: 15 s
+	Name        string        // shown in the dashboard; default: the program's name
+	Logger      *slog.Logger  // for problems with the connection; default: slog.Default()
+
+	// Middleware runs around every handler, for example to start a span. It must call next.
+	Middleware func(ctx context.Context, next func(context.Context) error) error
+}
+
+// Worker asks Orrery for jobs and runs each in a goroutine.
+//
+// Three loops talk to the nodes, each with one request at a time: polls.go waits for jobs, reports.go
+// sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
+// the leases.
+type Worker struct {
+	client      *Client
+	declaration json.RawMessage
+	handlers    map[string]Handler
+	middleware  func(context.Context, func(context.Context) error) error
+	lease       time.Duration
+	log         *slog.Logger
+
+	base          context.Context // the parent of handlers' contexts
+	endLoops      context.CancelFunc
+	loops         sync.WaitGroup
+	heartbeatMs   atomic.Int64
+	failing       atomic.Bool // the last request failed
+	slotsFreed    signal
+	reportsQueued signal
+	heartbeatDue  signal
+	mayBeIdle     signal
+	stopOnce      sync.Once
+	stopErr       error
+
+	mu      sync.Mutex
+	state   workerState
+	free    int                 // slots that neither an attempt nor a poll has
+	held    map[string]*attempt // by token, until the node has their end
+	polls   pollLedger
+	reports []*report
+	seq     int64
+}
+
+type workerState int
+
+const (
+	workerNew workerState = iota
+	workerStarting
+	workerRunning
+	workerStopping
+)
+
+// signal wakes one goroutine, now or when it next waits.
+type signal chan struct{}
+
+func (s signal) notify() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+// NewWorker checks the options. The client's key needs the scope "work".
+func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
+	if options.Concurrency < 0 || options.Concurrency > concurrencyMax {
+		return nil, fmt.Errorf("orrery: Concurrency must be from 1 to %d, but is %d", concurrencyMax, options.Concurrency)
+	}
+	if len(options.Handlers) == 0 {
+		return nil, errors.New("orrery: a worker needs at least one handler")
+	}
+	w := &Worker{
+		client:        client,
+		handlers:      map[string]Handler{},
+		middleware:    options.Middleware,
+		lease:         cmp.Or(options.Lease, defaultLease),
+		log:           cmp.Or(options.Logger, slog.Default()),
+		slotsFreed:    make(signal, 1),
+		reportsQueued: make(signal, 1),
+		heartbeatDue:  make(signal, 1),
+		mayBeIdle:     make(signal, 1),
+		free:          cmp.Or(options.Concurrency, defaultConcurrency),
+		held:          map[string]*attempt{},
+	}
+	if w.middleware == nil {
+		w.middleware = func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }
+	}
+	for _, handler := range options.Handlers {
+		if handler.name == "" {
+			return nil, errors.New("orrery: a handler has no name; set Name in its JobType")
+		}
+		if _, taken := w.handlers[handler.name]; taken {
+			return nil, fmt.Errorf("orrery: two handlers have the name %q", handler.name)
+		}
+		w.handlers[handler.name] = handler
+	}
+	var err error
+	if w.declaration, err = encode(w.declare(options)); err != nil {
+		return nil, fmt.Errorf("orrery: a handler's declaration can't be sent as JSON: %w", err)
+	}
+	return w, nil
+}
+
+func (w *Worker) declare(options WorkerOptions) object {
+	var handlers []object
+	for _, handler := range options.Handlers {
+		handlers = append(handlers, handler.declaration)
+	}
+	worker := object{
+		"id":          rand.Text(),
+		"handlers":    handlers,
+		"leaseMs":     millis(w.lease),
+		"concurrency": w.free,
+		"name":        cmp.Or(options.Name, filepath.Base(os.Args[0])),
+		"sdk":         "orrery-go/" + Version,
+		"pid":         os.Getpid(),
+	}
+	if host, err := os.Hostname(); err == nil {
+		set(worker, "host", cut(host, 200))
+	}
+	if len(options.Queues) > 0 {
+		worker["queues"] = options.Queues
+	}
+	return worker
+}
+
+// Start returns once a node has accepted the worker, which then runs until [Worker.Stop]. A wrong key
+// or declaration is a [RefusedError]. While no node answers, Start keeps trying until ctx ends.
+//
+// Handlers get the values of ctx, but they don't end with it.
+func (w *Worker) Start(ctx context.Context) error {
+	if !w.advance(workerNew, workerStarting) {
+		return errors.New("orrery: the worker was already started or stopped; make a new one")
+	}
+	if err := w.announce(ctx); err != nil {
+		w.advance(workerStarting, workerNew)
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state != workerStarting {
+		return errStoppedWhileStarting
+	}
+	w.state = workerRunning
+	w.base = context.WithoutCancel(ctx)
+	ctx, w.endLoops = context.WithCancel(w.base)
+	for _, loop := range []func(context.Context){w.pollLoop, w.reportLoop, w.heartbeatLoop} {
+		w.loops.Add(1)
+		go func() {
+			defer w.loops.Done()
+			loop(ctx)
+		}()
+	}
+	return nil
+}
+
+var errStoppedWhileStarting = errors.New("orrery: the worker was stopped before it had started")
+
+// advance changes the state if it is from.
+func (w *Worker) advance(from, to workerState) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state != from {
+		return false
+	}
+	w.state = to
+	return true
+}
+
+func (w *Worker) announce(ctx context.Context) error {
+	for failures := 1; w.advance(workerStarting, workerStarting); failures++ {
+		_, err := w.exchange(ctx, workRequest{}, requestTimeout)
+		if err == nil || !isTransient(err) {
+			return err
+		}
+		w.noteFailure(ctx, err)
+		if sleep(ctx, workBackoff(failures)) != nil {
+			return errors.Join(ctx.Err(), err)
+		}
+	}
+	return errStoppedWhileStarting
+}
+
+// Stop takes no more jobs and waits until the running ones have finished and are reported. If ctx
+// ends first, it cancels their contexts with [ErrShutdown], and the jobs run again elsewhere without
+// using up an attempt. That takes up to 10 s more.
+//
+// The error says if no node could be told how some jobs ended. They run again after their lease.
+func (w *Worker) Stop(ctx context.Context) error {
+	w.stopOnce.Do(func() { w.stopErr = w.shutDown(ctx) })
+	return w.stopErr
+}
+
+func (w *Worker) shutDown(ctx context.Context) error {
+	w.mu.Lock()
+	wasRunning := w.state == workerRunning
+	w.state = workerStopping
+	w.polls.giveUpWaiting()
+	w.mu.Unlock()
+	if !wasRunning {
+		return nil
+	}
+	w.heartbeatDue.notify()
+	if !w.awaitIdle(ctx) {
+		for _, a := range w.heldAttempts() {
+			a.stop(ErrShutdown)
+		}
+		last, cancel := context.WithTimeout(w.base, shutdownGraceMax+lastReportsTimeout)
+		defer cancel()
+		w.awaitIdle(last)
+	}
+	w.endLoops()
+	w.loops.Wait()
+	w.sendLastHeartbeat()
+
+	unreported := w.heldAttempts()
+	if len(unreported) == 0 {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, a := range unreported {
+		w.forget(a)
+	}
+	return fmt.Errorf("orrery: the end of %d attempts could not be reported; their jobs will run again", len(unreported))
+}
+
+// awaitIdle waits until no attempt is held and no poll can bring one. It returns false if ctx ends first.
+func (w *Worker) awaitIdle(ctx context.Context) bool {
+	for {
+		w.mu.Lock()
+		idle := len(w.held) == 0 && len(w.polls.open) == 0
+		w.mu.Unlock()
+		if idle {
+			return true
+		}
+		select {
+		case <-w.mayBeIdle:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+func (w *Worker) heldAttempts() (attempts []*attempt) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, a := range w.held {
+		attempts = append(attempts, a)
+	}
+	return attempts
+}
+
+// begin starts an attempt in a free slot. The caller holds w.mu.
+func (w *Worker) begin(assigned *assignment) {
+	if w.held[assigned.Token] != nil {
+		return
+	}
+	ctx, stop := context.WithCancelCause(w.base)
+	a := &attempt{assignment: assigned, worker: w, stop: stop, forgotten: make(chan struct{}), hasSlot: true}
+	w.held[a.Token] = a
+	w.free--
+	if handler, known := w.handlers[a.Name]; known && w.state == workerRunning {
+		go a.run(ctx, handler)
+	} else {
+		go w.queueEnd(a, reportBody{Kind: "interrupted", Begun: pointer(false)})
+	}
+}
+
+// releaseSlot makes an attempt's slot available. The caller holds w.mu.
+func (w *Worker) releaseSlot(a *attempt) {
+	if a.hasSlot {
+		a.hasSlot = false
+		w.free++
+	}
+}
+
+// forget drops an attempt and its reports, and tells its handler to stop. A handler that is still
+// running keeps its slot until it returns or its grace period ends. The caller holds w.mu.
+func (w *Worker) forget(a *attempt) {
+	if w.held[a.Token] != a {
+		return
+	}
+	delete(w.held, a.Token)
+	a.stop(ErrAttemptEnded)
+	close(a.forgotten)
+	if a.ended && a.hasSlot {
+		w.releaseSlot(a)
+		w.slotsFreed.notify()
+	}
+	w.mayBeIdle.notify()
+}
+
+// exchange sends one request to POST /work.
+func (w *Worker) exchange(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
+	work.Worker = w.declaration
+	body, err := encode(work)
+	if err != nil {
+		return nil, err
+	}
+	res, err := w.client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body}, timeout)
+	if err != nil {
+		return nil, err
+	}
+	var answer workAnswer
+	if err := w.client.read(res, &answer); err != nil {
+		return nil, err
+	}
+	if answer.HeartbeatMs <= 0 || len(answer.Verdicts) != len(work.Reports) {
+		return nil, fmt.Errorf("orrery: the response from %s is not that of an Orrery node", w.client.url.Redacted())
+	}
+	w.heartbeatMs.Store(answer.HeartbeatMs)
+	if w.failing.Swap(false) {
+		w.log.Info("orrery: the worker is connected again")
+	}
+	return &answer, nil
+}
+
+// noteFailure logs the first of a series of failed requests, unless it was given up on purpose.
+func (w *Worker) noteFailure(ctx context.Context, err error) {
+	if ctx.Err() == nil && !w.failing.Swap(true) {
+		w.log.Warn("orrery: a request of the worker failed; it keeps trying", "error", err)
+	}
+}
+
+func isTransient(err error) bool {
+	var unreachable *UnreachableError
+	status := statusOf(err)
+	return errors.As(err, &unreachable) || status >= http.StatusInternalServerError ||
+		status == http.StatusRequestTimeout || status == http.StatusConflict || status == http.StatusTooManyRequests
+}
+
+// workBackoff is the wait after a number of failed requests in a row.
+func workBackoff(failures int) time.Duration {
+	return min(time.Second, 100*time.Millisecond<<min(failures-1, 4))
+}
