@@ -11,6 +11,8 @@
 import { builtinModule } from "../runtime/builtin_module_driver.ts";
 import { checkedRun } from "./attempt/payload_schema.ts";
 import type { ModuleHandler } from "./catalog/catalog.ts";
+import { definitionOf, fileExports } from "./catalog/file_exports.ts";
+import type { HookedFile } from "./file_hooks.ts";
 import type { HandlerCode } from "./catalog/handler_code.ts";
 import type { InlineRun } from "./inline.ts";
 import { forgetChangedFiles } from "./require_cache.ts";
@@ -23,6 +25,8 @@ export interface InlineModule {
   readonly run: InlineRun;
   /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
   readonly bigint: boolean | undefined;
+  /** Its file's hooks. */
+  readonly file: HookedFile;
 }
 
 /** Imported code by the names of its handlers. */
@@ -46,11 +50,13 @@ export async function importInline(
     if (old?.code === code) modules.set(name, old);
     else {
       try {
-        const { default: definition } = await importAsRead(url, code) as { default: Definition };
+        const exported = fileExports(await importAsRead(url, code));
+        const definition = definitionOf<Definition>(exported, name);
         const { bigint } = definition;
         modules.set(name, {
           code,
           bigint,
+          file: { ...exported, url },
           run: checkedRun(definition),
         });
       } catch (error) {

@@ -26,6 +26,7 @@ import { type FolderState, HandlerFolder } from "./catalog/handler_folder.ts";
 import { loadProblem, readProblem } from "./catalog/load_problem.ts";
 import { grantsOf } from "./catalog/permissions.ts";
 import { placeHandlers, type Placement } from "./catalog/profiles.ts";
+import { InlineHooks } from "./inline_hooks.ts";
 import { importInline, type InlineModules } from "./inline_modules.ts";
 import type { ExecutorEnv, ExecutorOptions } from "./options.ts";
 import type { Pools } from "./pool/pools.ts";
@@ -45,6 +46,7 @@ export class Loader {
   readonly #parts: LoaderParts;
   readonly #rules: CatalogRules;
   readonly #folder: HandlerFolder;
+  readonly #inlineHooks: InlineHooks;
   #catalog: Catalog = EMPTY_CATALOG;
   #placement: Placement = new Map();
   #inline: InlineModules = new Map();
@@ -56,6 +58,7 @@ export class Loader {
 
   constructor(parts: LoaderParts) {
     this.#parts = parts;
+    this.#inlineHooks = new InlineHooks(parts.env);
     const { handlersDir, permissionsCap, inlineAllowed, heapMiB } = parts.options;
     const workingDir = Deno.cwd();
     this.#rules = {
@@ -118,9 +121,10 @@ export class Loader {
     });
   }
 
-  /** Stops reading and starting code. */
-  close(): void {
+  /** Stops reading and starting code; resolves after the `onStop` of inline handlers. */
+  close(): Promise<void> {
     this.#ending.abort();
+    return this.#inlineHooks.close();
   }
 
   /** Puts files into use that were read late; several at the same time are one change. */
@@ -157,6 +161,7 @@ export class Loader {
     if (this.#ending.signal.aborted) return;
     this.#catalog = catalog; // (executor.U1)
     this.#inline = started.inline;
+    this.#inlineHooks.retain(started.inline);
     this.#placement = started.placement;
     this.#parts.pool.retain(profilesOf(started.placement));
     this.#log();
@@ -189,8 +194,12 @@ export class Loader {
       fresh,
       nextId: () => String(++this.#profiles),
     });
-    if (refused.size === 0) await pool.prepare(profilesOf(placement), { fresh });
-    return { inline, placement, refused };
+    if (refused.size > 0 || this.#ending.signal.aborted) return { inline, placement, refused };
+    const [started] = await Promise.all([
+      this.#inlineHooks.start(inline),
+      pool.prepare(profilesOf(placement), { fresh }),
+    ]);
+    return { inline: started, placement, refused };
   }
 
   /** Logs what an operator has to know about a change. */

@@ -30,6 +30,8 @@ export interface Harness {
   readonly logs: string[];
   /** What the hosts printed, as the node's log gets it. */
   readonly printed: string[];
+  /** The file, the hook and the error of each failure of a hook. */
+  readonly failedHooks: string[];
   readonly progress: number[];
   /** Outcomes for tokens that had ended or were never ordered: must stay empty (executor.E1). */
   readonly strays: string[];
@@ -56,6 +58,7 @@ export async function withExecutor(
     checkpoints: [] as string[],
     logs: [] as string[],
     printed: [] as string[],
+    failedHooks: [] as string[],
     progress: [] as number[],
     strays: [] as string[],
   };
@@ -94,7 +97,8 @@ export async function withExecutor(
     reports,
     {
       clock: systemClock,
-      log: (_level, message, { event }) => {
+      log: (_level, message, { event, file, hook, problem }) => {
+        if (event === "handlers.hook-failed") seen.failedHooks.push(`${file} ${hook} ${problem}`);
         if (event === "handlers.output") seen.printed.push(message);
       },
     },

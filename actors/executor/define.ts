@@ -1,5 +1,5 @@
 /**
- * Define: the types of a handler file, and `defineJob`, which checks a definition and changes nothing.
+ * Define: the types of a handler file, and `defineJob`, which marks a definition as a handler.
  *
  * Intuition: a handler is a plain object. In plain JavaScript that is `export default {…}`; {@link defineJob} around it
  * gives editors the type of `ctx`. This file imports only types, so that a handler that uses it stays as small as one that
@@ -209,7 +209,15 @@ type RequiredPayload<Input> = undefined extends Input ? unknown
   : null extends Input ? unknown
   : { readonly payload: unknown };
 
-/** Returns `definition` unchanged; it exists for its types. */
+/** Marks what `defineJob` returns. It is the same symbol in every copy of this module. */
+const DEFINED = Symbol.for("orrery.job");
+
+/** Tells whether `value` was made with {@link defineJob}. */
+export function isDefinedJob(value: unknown): boolean {
+  return typeof value === "object" && value !== null && Object.hasOwn(value, DEFINED);
+}
+
+/** Returns `definition`, with types for `ctx`, and marked so that it is a handler also as a named export. */
 export function defineJob<
   Payload = unknown,
   Result = unknown,
@@ -218,5 +226,6 @@ export function defineJob<
 >(
   definition: DefinedJob<Payload, Result, Name, Input>,
 ): DefinedJob<Payload, Result, Name, Input> {
+  Reflect.defineProperty(definition, DEFINED, { value: true });
   return definition;
 }

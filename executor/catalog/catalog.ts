@@ -13,6 +13,7 @@
  * @module
  */
 import type { HandlerInfo, HandlerProblem } from "../../actors/executor/port.ts";
+import type { ExportedHandler } from "./file_exports.ts";
 import type { HandlerCode } from "./handler_code.ts";
 import { describe, type Description, type RawDescription } from "./description.ts";
 import {
@@ -24,13 +25,16 @@ import {
   reducedKinds,
 } from "./permissions.ts";
 
+/** One of a file's handlers, as the sandbox copied it. */
+export type RawHandler = RawDescription & Pick<ExportedHandler, "exportedAs">;
+
 /** A handler file with its description, or the reason why there is none. */
 export interface FoundModule {
   /** Relative to the handlers folder. */
   readonly file: string;
   readonly url: string;
   readonly outcome:
-    | { readonly kind: "described"; readonly raw: RawDescription; readonly code: HandlerCode }
+    | { readonly kind: "described"; readonly raw: readonly RawHandler[]; readonly code: HandlerCode }
     | {
       readonly kind: "failed";
       readonly problem: string;
@@ -75,12 +79,16 @@ export function buildCatalog(
   before: Catalog = EMPTY_CATALOG,
 ): Catalog {
   const problems = new Map<string, string>();
-  const good: ModuleHandler[] = [];
+  const all: Candidate[] = [];
   for (const module of found.toSorted(byPath)) {
     const judged = validate(module, rules);
-    if (typeof judged !== "string") good.push(judged);
+    if (typeof judged !== "string") all.push(...judged);
     else if (!isPartOfAnother(module, found, before)) problems.set(module.file, judged);
   }
+  const alike = Map.groupBy(all, ({ handler }) => handler.info.name);
+  const good = all
+    .filter((one) => !alike.get(one.handler.info.name)?.some((other) => yieldsTo(one, other)))
+    .map(({ handler }) => handler);
   const modules = new Map<string, ModuleHandler>();
   const holds = ({ info }: ModuleHandler) => before.modules.get(info.name)?.info.file === info.file;
   for (const one of [...good.filter(holds), ...good.filter((one) => !holds(one))]) { // (executor.K1)
@@ -94,7 +102,7 @@ export function buildCatalog(
     const { name, file } = old.info;
     if (!problems.has(file) || modules.has(name)) continue;
     modules.set(name, old);
-    kept.set(file, name);
+    if (!kept.has(file)) kept.set(file, name);
   }
   return {
     modules: new Map([...modules].sort(([, a], [, b]) => byPath(a.info, b.info))),
@@ -121,8 +129,25 @@ function byPath(a: { readonly file: string }, b: { readonly file: string }): num
 
 function namesOf({ outcome }: FoundModule): readonly string[] {
   if (outcome.kind === "failed") return outcome.names;
-  const { name } = outcome.raw.fields;
-  return typeof name === "string" ? [name] : [];
+  return outcome.raw.flatMap(({ fields: { name } }) => typeof name === "string" ? [name] : []);
+}
+
+/** A valid handler of a file. */
+interface Candidate {
+  readonly handler: ModuleHandler;
+  readonly isDefault: boolean;
+}
+
+/**
+ * Of two files with the same handler, one may only pass on the other's, as an index file does. Then a default export
+ * counts, or else the file that is imported.
+ */
+function yieldsTo(one: Candidate, other: Candidate): boolean {
+  const imports = ({ handler }: Candidate, imported: Candidate) =>
+    imported.handler.url in handler.code.texts;
+  if (one === other || one.isDefault) return false;
+  if (other.isDefault) return imports(one, other) || imports(other, one);
+  return imports(one, other) && !imports(other, one);
 }
 
 /** Tells whether a file that exports no handler, and never did, is imported by a handler's file. */
@@ -131,26 +156,48 @@ function isPartOfAnother(
   found: readonly FoundModule[],
   before: Catalog,
 ): boolean {
-  if (outcome.kind !== "described" || outcome.raw.exportType !== "none") return false;
+  if (outcome.kind !== "described") return false;
+  const isHandler = ({ runType, fields }: RawHandler) => runType !== "undefined" || "name" in fields;
+  if (outcome.raw.some(isHandler)) return false;
   if ([...before.modules.values()].some(({ info }) => info.file === file)) return false;
   return found.some((other) =>
     other.url !== url && other.outcome.kind === "described" && url in other.outcome.code.texts
   );
 }
 
-function validate(
-  { file, url, outcome }: FoundModule,
+/** All handlers of a file, or its problems: it is used whole or not at all. */
+function validate({ file, url, outcome }: FoundModule, rules: CatalogRules): Candidate[] | string {
+  if (outcome.kind === "failed") return outcome.problem;
+  if (outcome.raw.length === 0) {
+    return "it has no default export with a handler, and no named export made with `defineJob`";
+  }
+  const problems: string[] = [];
+  const candidates: Candidate[] = [];
+  for (const { exportedAs, ...raw } of outcome.raw) {
+    const handler = validateOne(raw, { file, url, code: outcome.code }, rules);
+    if (typeof handler === "string") {
+      const place = exportedAs?.startsWith("[") ? `default${exportedAs}` : exportedAs;
+      problems.push(place ? `export \`${place}\`: ${handler.replace("its default export", "it")}` : handler);
+    } else if (candidates.some((other) => other.handler.info.name === handler.info.name)) {
+      problems.push(`two of its handlers are called \`${handler.info.name}\``);
+    } else candidates.push({ handler, isDefault: exportedAs === undefined });
+  }
+  return problems.length > 0 ? problems.join("; ") : candidates;
+}
+
+function validateOne(
+  raw: RawDescription,
+  source: { readonly file: string; readonly url: string; readonly code: HandlerCode },
   rules: CatalogRules,
 ): ModuleHandler | string {
-  if (outcome.kind === "failed") return outcome.problem;
-  const described = describe(outcome.raw);
+  const described = describe(raw);
   if (described.kind === "problems") return described.problems.join("; ");
   const { name, isolation } = described.description;
   if (rules.builtinNames.has(name)) return `the name \`${name}\` is built in`; // (executor.K2)
   if (isolation === "inline" && rules.cap !== null && !rules.inlineAllowed.has(name)) { // (executor.K3)
     return `\`isolation: "inline"\` is refused while handlers.permissionsCap is set, unless handlers.inline names \`${name}\``;
   }
-  return handlerOf({ file, url, code: outcome.code }, described.description, rules);
+  return handlerOf(source, described.description, rules);
 }
 
 function handlerOf(

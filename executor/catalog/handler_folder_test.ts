@@ -34,7 +34,7 @@ function setup() {
         if (readMs > LATE_MS) clock.after(LATE_MS, () => listener.late(file));
         await after(readMs);
         const code = { texts: { [file.url]: text }, imports: [] };
-        const raw = { exportType: "object", runType: "function", fields: {} };
+        const raw = [{ exportType: "object", runType: "function", fields: {} }];
         const error = { name: "E", message: text };
         listener.read(
           file,

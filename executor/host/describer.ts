@@ -75,8 +75,10 @@ export async function describeAll(
       const left = new Set(group.urls);
       const settle = (url: string, result: DescribeResult) => {
         left.delete(url);
-        const declared = declaredOf(result);
-        const needed = declared && !repeated.has(url) && grant(declared);
+        const declared = declaredOf(result).map(grant);
+        // The top level runs in the workers of all its handlers.
+        const needed = declared.length > 0 && !repeated.has(url) &&
+          declared.reduce((common, one) => intersect(common, one));
         if (needed && profileKey(needed) !== profileKey(permissions)) {
           repeated.add(url);
           groups.push({ urls: [url], permissions: needed, packages });
@@ -119,11 +121,13 @@ async function groupsOf(
   }));
 }
 
-function declaredOf(result: DescribeResult): HandlerPermissions | undefined {
-  const described = result.kind === "described" ? describe(result.raw) : undefined;
-  if (described?.kind !== "handler") return undefined;
-  const { isolation, permissions } = described.description;
-  return isolation === "inline" ? ALL_PERMISSIONS : permissions;
+/** The permissions of each handler of a file. */
+function declaredOf(result: DescribeResult): HandlerPermissions[] {
+  return (result.kind === "described" ? result.raw.map(describe) : []).flatMap((described) => {
+    if (described.kind !== "handler") return [];
+    const { isolation, permissions } = described.description;
+    return [isolation === "inline" ? ALL_PERMISSIONS : permissions];
+  });
 }
 
 /** Runs the top levels of a group's files in one worker. */

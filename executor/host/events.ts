@@ -30,7 +30,8 @@ export type SchedulerEvent =
 /** Effects, in order. */
 export type SchedulerEffect =
   | { readonly kind: "spawn"; readonly worker: WorkerRecord }
-  | { readonly kind: "terminate"; readonly worker: number }
+  /** `idle`: it runs no attempt's code, so there is time for its `onStop`. */
+  | { readonly kind: "terminate"; readonly worker: number; readonly idle: boolean }
   | { readonly kind: "post"; readonly worker: number; readonly command: WorkerCommand }
   | { readonly kind: "tell"; readonly event: HostEvent }
   /** Memory outside of V8's bound runs out: notify the node, then end the process. */

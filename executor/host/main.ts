@@ -39,6 +39,7 @@ class Host {
   #timer: ReturnType<typeof setInterval> | undefined;
   #timerMs = 0;
   #ordered = 0;
+  #exiting = false;
 
   constructor(settings: HostSettings, channel: Channel<HostEvent, HostCommand>) {
     this.#scheduler = new HostScheduler(settings.limits);
@@ -61,7 +62,7 @@ class Host {
       case "ping":
         return this.#channel.send({ kind: "pong" });
       case "exit":
-        return Deno.exit(0);
+        return void this.#exit();
       case "describe":
         return void describeAll(command, (event) => this.#channel.send(event));
       case "run": {
@@ -77,6 +78,7 @@ class Host {
 
   /** Passes one event to the scheduler; messages to workers are sent together at the end of the turn by `#flush`. */
   #step(event: SchedulerEvent): void {
+    if (this.#exiting) return;
     for (const effect of this.#scheduler.step(event, performance.now())) this.#perform(effect);
     if (event.kind !== "tick") this.#watch(CHECK_MS);
   }
@@ -85,10 +87,12 @@ class Host {
     switch (effect.kind) {
       case "spawn":
         return this.#spawn(effect.worker);
-      case "terminate":
-        this.#links.get(effect.worker)?.terminate();
-        this.#links.delete(effect.worker);
+      case "terminate": {
+        const link = this.#links.get(effect.worker);
+        if (!effect.idle) link?.terminate();
+        void link?.stop().then(() => this.#links.delete(effect.worker));
         return;
+      }
       case "post": {
         const link = this.#links.get(effect.worker);
         if (!link) return;
@@ -107,6 +111,17 @@ class Host {
     }
   }
 
+  /** Ends the process after the `onStop` of its workers. At-most-once attempts get no more time. */
+  async #exit(): Promise<void> {
+    this.#exiting = true;
+    for (const { id, attempts, profile } of this.#scheduler.workers.values()) {
+      if (profile.exclusive && attempts.size > 0) this.#links.get(id)?.terminate();
+    }
+    await Promise.all(Array.from(this.#links.values(), (link) => link.stop()));
+    // Time for the last messages to be sent.
+    setTimeout(() => Deno.exit(0), CHECK_MS);
+  }
+
   /** Starts a worker, whose reports become events. */
   #spawn(worker: Extract<SchedulerEffect, { kind: "spawn" }>["worker"]): void {
     const on = (event: SchedulerEvent) => {
@@ -116,6 +131,7 @@ class Host {
     const listener = {
       up: () => on({ kind: "seat-up", worker: worker.id }),
       down: (problem: string) => on({ kind: "seat-down", worker: worker.id, problem }),
+      told: (event: HostEvent) => this.#channel.send(event),
       stuck: () => this.#channel.send({ kind: "stuck" }),
       reported: (events: readonly WorkerEvent[]) =>
         on({ kind: "worker-said", worker: worker.id, events }),

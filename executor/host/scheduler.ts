@@ -223,7 +223,8 @@ export class HostScheduler {
     }
     const group = this.groups.get(worker.profile.id);
     group?.workers.splice(group.workers.indexOf(worker), 1);
-    this.emit({ kind: "terminate", worker: worker.id });
+    const idle = worker.attempts.size + worker.abandoned.size === 0;
+    this.emit({ kind: "terminate", worker: worker.id, idle });
     this.#reportGone([...worker.abandoned.values()]);
   }
 

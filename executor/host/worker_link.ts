@@ -8,13 +8,15 @@
  * called at most once.
  * @module
  */
+import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import {
+  type HostEvent,
   isAttemptReport,
   type ToWorker,
   type WorkerCommand,
   type WorkerEvent,
 } from "../pool/protocol.ts";
-import type { BootMessage } from "../worker/boot.ts";
+import type { BootMessage, LifeEvent } from "../worker/boot.ts";
 import { handlerEntry } from "./entry.ts";
 import type { WorkerRecord } from "./worker_record.ts";
 import { MODULES } from "./host_environment.ts";
@@ -26,6 +28,9 @@ const CREDITS = 2;
 /** A terminated worker that still computes after this long is taken to be in an endless loop, ms. */
 const END_MS_MAX = 2_000;
 
+/** Time for a worker to report that its `onStop` is late, ms. */
+const STOP_REPORT_MS = 500;
+
 /** The callbacks of a link. */
 export interface LinkListener {
   up(): void;
@@ -33,6 +38,8 @@ export interface LinkListener {
   /** Its thread runs on after `terminate`. */
   stuck(): void;
   reported(events: readonly WorkerEvent[]): void;
+  /** News about its hooks, for the node. */
+  told(event: HostEvent): void;
 }
 
 export class WorkerLink {
@@ -44,6 +51,10 @@ export class WorkerLink {
   /** Credits that the worker has used, and not got back yet. */
   #used = CREDITS;
   #over = false;
+  #terminated = false;
+  /** The first of its files that has an `onStop`. */
+  #stopUrl: string | undefined;
+  readonly #ended = Promise.withResolvers<void>();
 
   constructor(
     worker: WorkerRecord,
@@ -60,12 +71,7 @@ export class WorkerLink {
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
     port1.onmessage = ({ data }) => this.#hear(data);
-    this.#worker.onmessage = () => {
-      this.#worker.onmessage = null;
-      if (this.#over) return;
-      listener.up();
-      this.flush();
-    };
+    this.#worker.onmessage = ({ data }: MessageEvent<LifeEvent>) => this.#hearLife(data);
     this.#worker.onerror = (event) => {
       event.preventDefault();
       this.#fail(`its worker failed: ${event.message.slice(0, 2_000)}`);
@@ -99,11 +105,44 @@ export class WorkerLink {
 
   /** Ends the worker at the next turn of its event loop. Idempotent. */
   terminate(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#terminated) return;
+    this.#over = this.#terminated = true;
     this.#worker.terminate();
     this.#port.close();
+    this.#ended.resolve();
     setTimeout(() => isComputing(this.#id) && this.#listener.stuck(), END_MS_MAX);
+  }
+
+  /** Ends the worker after the `onStop` of its files; resolves when it is terminated. Idempotent. */
+  stop(): Promise<void> {
+    const url = this.#stopUrl;
+    if (url === undefined) this.terminate();
+    else if (!this.#over) {
+      this.#over = true;
+      this.#worker.postMessage("stop");
+      // The worker keeps the limit itself and reports it, unless a hook blocks its thread.
+      setTimeout(() => this.#stopIsLate(url), STOP_HOOK_MS_MAX + STOP_REPORT_MS);
+    }
+    return this.#ended.promise;
+  }
+
+  #stopIsLate(url: string): void {
+    if (this.#terminated) return;
+    const error = { name: "HookTimeout", message: "the worker was blocked, and was terminated" };
+    this.#listener.told({ kind: "hook-failed", url, hook: "onStop", error });
+    this.terminate();
+  }
+
+  #hearLife(event: LifeEvent): void {
+    if (event.kind === "hook-failed") this.#listener.told(event);
+    else if (event.kind === "stopped") this.terminate();
+    else if (event.kind === "has-stop-hook") {
+      this.#stopUrl ??= event.url;
+      this.#listener.told({ kind: "has-stop-hook" });
+    } else if (!this.#over) {
+      this.#listener.up();
+      this.flush();
+    }
   }
 
   /** Handles one batch. */

@@ -11,7 +11,8 @@
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import type { RawDescription } from "../catalog/description.ts";
+import type { RawHandler } from "../catalog/catalog.ts";
+import type { HookName } from "../file_hooks.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
 import { isErrorReport } from "../attempt/error_report.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
@@ -117,7 +118,7 @@ export type HostCommand =
     readonly code: HandlerCode;
   }
   | { readonly kind: "ping" }
-  /** Exit now. Deno exports the remaining spans when it exits, but not when it is killed. */
+  /** Exit after the workers' `onStop`. Deno exports the remaining spans when it exits, but not when it is killed. */
   | { readonly kind: "exit" };
 
 /** Host → node. */
@@ -147,11 +148,22 @@ export type HostEvent =
   | { readonly kind: "describing"; readonly url: string; readonly atMs: number }
   | { readonly kind: "described"; readonly url: string; readonly result: DescribeResult }
   | { readonly kind: "describe-ended" }
+  /** A worker has an `onStop`, so the host must be given time to end. */
+  | { readonly kind: "has-stop-hook" }
+  | HookFailure
   | { readonly kind: "pong" };
+
+/** A hook of the handler file at `url` has thrown, or has not ended in time. */
+export interface HookFailure {
+  readonly kind: "hook-failed";
+  readonly url: string;
+  readonly hook: HookName;
+  readonly error: ErrorReport;
+}
 
 /** The result of importing a file in the sandbox. */
 export type DescribeResult =
-  | { readonly kind: "described"; readonly raw: RawDescription; readonly code: HandlerCode }
+  | { readonly kind: "described"; readonly raw: readonly RawHandler[]; readonly code: HandlerCode }
   /** `code`: the part that had been read by then. */
   | { readonly kind: "failed"; readonly error: ErrorReport; readonly code: HandlerCode }
   /** It took too long to load its imports or to run its top level. */

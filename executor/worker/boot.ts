@@ -12,6 +12,8 @@ import { Map } from "../attempt/primordials.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
+import { definitionOf, fileExports } from "../catalog/file_exports.ts";
+import type { HookedFile, Starter } from "../file_hooks.ts";
 import type { Profile } from "../pool/protocol.ts";
 import { type FileImport, importFile, useCompiled } from "./compiled_modules.ts";
 import { softenEnvironment } from "./environment.ts";
@@ -23,6 +25,7 @@ import { type LoadedHandler, Runner } from "./runner.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./sandbox.ts";
 import { codeSpans } from "./spans.ts";
+import { type HookEvent, WorkerHooks } from "./worker_hooks.ts";
 
 const MIB = 1024 * 1024;
 
@@ -39,26 +42,30 @@ export interface BootMessage {
   readonly variables: readonly string[];
 }
 
-/** Serves the handlers of `files`. Posts one message, `up`, when it is ready. */
+/** What a worker tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
+export type LifeEvent = { readonly kind: "up" } | { readonly kind: "stopped" } | HookEvent;
+
+/** Serves the handlers of `files`. */
 export function boot(files: readonly FileImport[]): void {
   const scope = globalThis as unknown as DedicatedScope;
   const post = scope.postMessage.bind(scope);
-  scope.addEventListener("message", (event: MessageEvent<BootMessage>) => {
-    void start(event.data, files).then(() => post("up"));
-  }, { once: true });
+  const hooks = new WorkerHooks(post);
+  scope.addEventListener("message", ({ data }) => {
+    if (data === "stop") void hooks.stop().then(() => post({ kind: "stopped" }));
+    else void start(data, { files, hooks }).then(() => post({ kind: "up" }));
+  });
 }
 
 /** The used part of a worker's global scope. */
 interface DedicatedScope {
-  postMessage(message: string): void;
-  addEventListener(
-    type: "message",
-    listener: (event: MessageEvent<BootMessage>) => void,
-    options: { once: boolean },
-  ): void;
+  postMessage(message: LifeEvent): void;
+  addEventListener(type: "message", listener: (event: MessageEvent<BootMessage | "stop">) => void): void;
 }
 
-async function start(message: BootMessage, files: readonly FileImport[]) {
+async function start(
+  message: BootMessage,
+  { files, hooks }: { readonly files: readonly FileImport[]; readonly hooks: WorkerHooks },
+) {
   const { port, memory, lastLines, code, modules, variables } = message;
   const { setImmediate } = globalThis;
   const handlers = new Map<string, LoadedHandler>();
@@ -68,8 +75,8 @@ async function start(message: BootMessage, files: readonly FileImport[]) {
   const isBusy = () => runner.load > 0;
   const serve = hostPort(port, { runner, outbox, wake: heartbeat(table, isBusy) });
   redirectOutput({
-    line: (parts) => runner.consoleLine(parts),
-    text: (text) => runner.printed(text),
+    line: (parts) => hooks.running && !isBusy() ? hooks.printLine(parts) : runner.consoleLine(parts),
+    text: (text) => hooks.running && !isBusy() ? hooks.print(text) : runner.printed(text),
   });
   returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
   lockDown();
@@ -86,8 +93,8 @@ async function start(message: BootMessage, files: readonly FileImport[]) {
   await useCompiled(code);
   // Together, because each waits only for its own top level.
   await Promise.all(files.map(async (file) => {
-    const handler = await loaded(() => importFile(file));
-    for (const { name, url } of message.handlers) if (url === file[0]) handlers.set(name, handler);
+    const handlerOf = await loadFile(file, (hooked) => hooks.start(hooked));
+    for (const { name, url } of message.handlers) if (url === file[0]) handlers.set(name, handlerOf(name));
   }));
   serve();
 }
@@ -118,14 +125,25 @@ function heartbeat(table: ClaimTable, isBusy: () => boolean): () => void {
   };
 }
 
-async function loaded(load: () => Promise<unknown>): Promise<LoadedHandler> {
+/** Imports a file and runs its `onStart`; the result gives its handlers by name. */
+async function loadFile(
+  file: FileImport,
+  start: (file: HookedFile) => Promise<Starter>,
+): Promise<(name: string) => LoadedHandler> {
   try {
-    const { default: definition } = await load() as { default: Omit<Loaded, "kind"> };
-    if (typeof definition.run !== "function") throw new TypeError("it has no function `run`");
-    const { bigint } = definition;
-    return { kind: "loaded", bigint, run: checkedRun(definition) };
+    const exported = fileExports(await importFile(file));
+    const afterStart = await start({ ...exported, url: file[0] });
+    return (name) => {
+      try {
+        const definition = definitionOf<Loaded>(exported, name);
+        const run = afterStart(checkedRun(definition));
+        return { kind: "loaded", bigint: definition.bigint, run };
+      } catch (error) {
+        return { kind: "failed", error };
+      }
+    };
   } catch (error) {
-    return { kind: "failed", error };
+    return () => ({ kind: "failed", error });
   }
 }
 

@@ -12,6 +12,7 @@ import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { isSchema, SCHEMA_MARK } from "../attempt/payload_schema.ts";
 import type { RawDescription } from "../catalog/description.ts";
+import { fileExports } from "../catalog/file_exports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { DescribeResult } from "../pool/protocol.ts";
 import { type FileImport, importFile, useCompiled } from "./compiled_modules.ts";
@@ -74,17 +75,18 @@ async function describe(
 ): Promise<DescribeResult> {
   const [url] = file;
   try {
-    const raw = rawDescription(await importFile(file));
+    const raw = fileExports(await importFile(file)).handlers.map(({ definition, exportedAs }) => ({
+      ...rawDescription(definition),
+      ...(exportedAs !== undefined && { exportedAs }),
+    }));
     return { kind: "described", raw, code: codeOf(url) };
   } catch (error) {
     return { kind: "failed", error: reportOf(error), code: codeOf(url) };
   }
 }
 
-/** The default export's plain fields, and the type of `run`. Getters may throw: the caller catches. */
-function rawDescription(module: unknown): RawDescription {
-  const definition = (module as { default?: unknown }).default;
-  if (definition === undefined) return { exportType: "none", runType: "undefined", fields: {} };
+/** A definition's plain fields, and the type of `run`. Getters may throw: the caller catches. */
+function rawDescription(definition: unknown): RawDescription {
   if (typeof definition !== "object" || definition === null) {
     const exportType = definition === null ? "null" : typeof definition;
     return { exportType, runType: "undefined", fields: {} };

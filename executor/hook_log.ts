@@ -1,0 +1,16 @@
+/**
+ * HookLog: writes the failure of a handler file's hook into the node's log.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import type { HookFailure } from "./pool/protocol.ts";
+import type { LogLine } from "./options.ts";
+
+export function logHookFailure(log: LogLine, { url, hook, error }: HookFailure): void {
+  log("error", "a hook of a handler file failed", {
+    event: "handlers.hook-failed",
+    file: fileURLToPath(url),
+    hook,
+    problem: error.stack ?? `${error.name}: ${error.message}`,
+  });
+}
