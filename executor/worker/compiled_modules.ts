@@ -11,10 +11,11 @@
  * Not here: packages, and files that were not compiled (module_hooks.ts).
  * @module
  */
-import Module, { createRequire, registerHooks } from "node:module";
+import Module, { createRequire, isBuiltin } from "node:module";
 import { dirname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { CompiledModule, HandlerCode } from "../catalog/handler_code.ts";
+import { addHooks, type Registration, withoutHooks } from "./hook_registry.ts";
 import { type CommonJsLoader, type CommonJsModule, isPackage, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";
 
@@ -47,7 +48,7 @@ const latest = new Map<string, Instance>();
 /** All instances by their names; the thread keeps their code anyway. */
 const named = new Map<string, Instance>();
 let orrery: unknown;
-let hooks: { deregister(): void } | undefined;
+let hooks: Registration | undefined;
 
 /** Puts the compiled modules of `code` into use. Call it after other hooks are registered, and not twice at once. */
 export async function useCompiled({ texts, compiled = {} }: HandlerCode): Promise<void> {
@@ -136,9 +137,9 @@ function refuseIfMissing(specifier: string, by = ""): void {
   throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
 }
 
-function hookImports(): { deregister(): void } {
+function hookImports(): Registration {
   const instanceAt = (url = "") => named.get(url.replace(/&(wrapper|json)$/, ""));
-  return registerHooks({
+  return addHooks({
     resolve(specifier, context, next) {
       if (specifier === "orrery") return { url: ORRERY_URL, shortCircuit: true };
       if (context.conditions.includes("require")) return next(specifier, context);
@@ -200,7 +201,9 @@ function hookRequire(): void {
     const one = latest.get(target ?? "");
     if (one !== undefined && one.format !== "module") return run(one);
     if (target === undefined) refuseIfMissing(specifier, urlOf(parent));
-    return load.call(this, target ? fileURLToPath(target) : specifier, parent, ...rest);
+    const native = () => load.call(this, target ? fileURLToPath(target) : specifier, parent, ...rest);
+    const isInstalled = target ? target.includes("/node_modules/") : isPackage(specifier);
+    return isInstalled && !isBuiltin(specifier) ? withoutHooks(native) : native();
   };
 }
 

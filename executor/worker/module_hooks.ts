@@ -7,8 +7,9 @@
  * their own names.
  * @module
  */
-import Module, { registerHooks } from "node:module";
+import Module, { isBuiltin } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { addHooks } from "./hook_registry.ts";
 import { type CommonJsLoader, isPackage, type Loaded, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";
 
@@ -53,7 +54,7 @@ export function hookModules({ load, uses }: ModuleHooks, options: ModuleOptions)
   if (uses) {
     watchRequires((by, specifier, url) => isOwn(by) && uses(files.get(by) ?? by, specifier, url));
   }
-  registerHooks({
+  addHooks({
     resolve(specifier, context, next) {
       if (specifier === "orrery") return { url: ORRERY_URL, shortCircuit: true };
       const resolved = next(specifier, context);
@@ -95,7 +96,8 @@ function watchRequires(used: NonNullable<ModuleHooks["uses"]>): void {
   const load = loader._load;
   loader._load = function (specifier, parent, ...rest) {
     const exports = load.call(this, specifier, parent, ...rest);
-    if (!parent?.filename || isPackage(specifier) || specifier.startsWith("node:")) return exports;
+    if (!parent?.filename || parent.filename.includes("/node_modules/")) return exports;
+    if (isBuiltin(specifier) || specifier === "orrery") return exports;
     const file = loader._resolveFilename(specifier, parent);
     used(pathToFileURL(parent.filename).href, specifier, pathToFileURL(file).href);
     return exports;
