@@ -42,6 +42,10 @@ export async function describeInProjects(
   );
 }
 
+const ORRERY_IMPORT = /\bimport\s[\w\s{},]*from\s*["']orrery["']/g;
+/** Imports, CommonJS, and classes, whose fields and decorators depend on `tsconfig.json`. */
+const WAYS_DIFFER = /\b(import|require|module|exports|__dirname|__filename|class)\b|\bfrom\s*["']|\bexport\s*=/;
+
 /** One way to load files. */
 interface Way {
   readonly project: Project;
@@ -55,7 +59,8 @@ async function describeProject(
   options: Options,
 ): Promise<void> {
   const ways: Way[] = [{ project, compiled: true }, { project, compiled: false }];
-  if (await isDenoProject(project)) ways.reverse();
+  const isPlain = (await Promise.all(files.map(isPlainFile))).every(Boolean);
+  if (isPlain || await isDenoProject(project)) ways.reverse();
   if (project !== NO_PROJECT) ways.push({ project: NO_PROJECT, compiled: false });
   /** The files that no way has loaded so far, with their first errors. */
   const failed = new Map<HandlerFile, ReadResult>();
@@ -82,6 +87,12 @@ async function describeProject(
       code: NO_CODE,
     });
   }
+}
+
+/** Tells whether both ways give the same for `file`; then the compiler need not be started. */
+async function isPlainFile({ url }: HandlerFile): Promise<boolean> {
+  const text = await Deno.readTextFile(new URL(url)).catch(() => "");
+  return /\.m?[jt]s$/.test(url) && !WAYS_DIFFER.test(text.replace(ORRERY_IMPORT, ""));
 }
 
 async function describeCompiled(
