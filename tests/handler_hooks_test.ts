@@ -10,7 +10,9 @@ import { eventually } from "./support/eventually.ts";
 const hooked = (isolation: string, notes: string, version: number) =>
   `import { defineJob } from "orrery";
    const id = crypto.randomUUID();
-   const note = (what) => Deno.writeTextFile(${JSON.stringify(notes)}, \`${isolation}${version} \${what} \${id}\\n\`, { append: true });
+   const note = (what) => Deno.writeTextFile(${
+    JSON.stringify(notes)
+  }, \`${isolation}${version} \${what} \${id}\\n\`, { append: true });
    let state = "loaded";
    export async function onStart() { await note("start"); state = "started"; }
    export async function onStop() { await note("stop"); }
@@ -20,7 +22,8 @@ const hooked = (isolation: string, notes: string, version: number) =>
    export const unmarked = { name: "unmarked", run() {} };`;
 
 const OTHERS = {
-  "list.ts": `export default ["a", "b"].map((name) => ({ name, permissions: { write: true }, run: () => name }));`,
+  "list.ts":
+    `export default ["a", "b"].map((name) => ({ name, permissions: { write: true }, run: () => name }));`,
   "failing.ts": `let tries = 0;
     export function onStart() { console.log("connecting"); if (++tries < 3) throw new Error("no database"); }
     export function onStop() { throw new Error("not flushed"); }
@@ -49,33 +52,43 @@ Deno.test("a file has several handlers, and hooks that run when its workers star
   save(1);
   for (const [file, text] of Object.entries(OTHERS)) Deno.writeTextFileSync(`${dir}/${file}`, text);
   let failures: readonly string[] = [];
-  await withExecutor({ handlersDir: dir }, async ({ executor, run, problems, printed, failedHooks }) => {
-    failures = failedHooks;
-    const resultsOf = (...names: string[]) =>
-      Promise.all(names.map(async (name) => {
-        const outcome = await run(name, null);
-        return outcome.kind === "ok" ? JSON.parse(outcome.result) : outcome.kind;
-      }));
-    assert.deepEqual(problems, []);
-    assert.deepEqual(await resultsOf("a", "b", "unmarked"), ["a", "b", "unknown-handler"]);
-    const names = ["worker.one", "worker.two", "inline.one", "inline.two"];
-    assert.deepEqual(await resultsOf(...names), names.map(() => "started1"));
-    assert.deepEqual(open(), ["inline1", "worker1"]);
+  await withExecutor(
+    { handlersDir: dir },
+    async ({ executor, run, problems, printed, failedHooks }) => {
+      failures = failedHooks;
+      const resultsOf = (...names: string[]) =>
+        Promise.all(names.map(async (name) => {
+          const outcome = await run(name, null);
+          return outcome.kind === "ok" ? JSON.parse(outcome.result) : outcome.kind;
+        }));
+      assert.deepEqual(problems, []);
+      assert.deepEqual(await resultsOf("a", "b", "unmarked"), ["a", "b", "unknown-handler"]);
+      const names = ["worker.one", "worker.two", "inline.one", "inline.two"];
+      assert.deepEqual(await resultsOf(...names), names.map(() => "started1"));
+      assert.deepEqual(open(), ["inline1", "worker1"]);
 
-    // A failed start fails jobs with its error, and is tried again for each.
-    const outcome = await run("failing", null);
-    assert.equal(outcome.kind === "error" && outcome.error.message, "no database");
-    await eventually(async () => (await resultsOf("failing"))[0] === 3 || undefined, { what: "a start" });
-    assert.match(failures[0] ?? "", /failing\.ts onStart Error: no database\n +at .*failing\.ts:2:/);
-    await eventually(() => printed.includes("connecting") || undefined, { what: "its output" });
+      // A failed start fails jobs with its error, and is tried again for each.
+      const outcome = await run("failing", null);
+      assert.equal(outcome.kind === "error" && outcome.error.message, "no database");
+      await eventually(async () => (await resultsOf("failing"))[0] === 3 || undefined, {
+        what: "a start",
+      });
+      assert.match(
+        failures[0] ?? "",
+        /failing\.ts onStart Error: no database\n +at .*failing\.ts:2:/,
+      );
+      await eventually(() => printed.includes("connecting") || undefined, { what: "its output" });
 
-    // All files of a worker change, so that it ends.
-    save(2);
-    for (const file of Object.keys(OTHERS)) Deno.removeSync(`${dir}/${file}`);
-    await allLoaded(executor);
-    assert.deepEqual(await resultsOf(...names), names.map(() => "started2"));
-    await eventually(() => open().join() === "inline2,worker2" || undefined, { what: "the stops" });
-  });
+      // All files of a worker change, so that it ends.
+      save(2);
+      for (const file of Object.keys(OTHERS)) Deno.removeSync(`${dir}/${file}`);
+      await allLoaded(executor);
+      assert.deepEqual(await resultsOf(...names), names.map(() => "started2"));
+      await eventually(() => open().join() === "inline2,worker2" || undefined, {
+        what: "the stops",
+      });
+    },
+  );
   assert.deepEqual(open(), []);
   assert.match(failures.at(-1) ?? "", /failing\.ts onStop Error: not flushed/);
 });

@@ -24,7 +24,11 @@ const { jobs } = await client.jobs({ limit: 2, cursor });
 console.log(jobs.length, (await client.history()).total.completed);`;
 const HANDLER = `import { greet } from "greet";
 import { defineJob } from "orrery";
+import "@/service";
 export default defineJob({ name: "greet", run: (_ctx, { to }: { to: string }) => greet(to) });`;
+/** With these, the handler needs both compilers. */
+const TSCONFIG = `{"compilerOptions": {"paths": {"@/*": ["./src/*"]},
+  "experimentalDecorators": true, "emitDecoratorMetadata": true}}`;
 
 /** `--install-links`: installs as from a registry, not as a link to the folder. */
 const INSTALL = ["--ignore-scripts", "--install-links", "--prefer-offline"];
@@ -54,11 +58,14 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
 async function writeProject(dir: string): Promise<void> {
   await Deno.mkdir(`${dir}/greet`, { recursive: true });
   await Deno.mkdir(`${dir}/handlers`);
+  await Deno.mkdir(`${dir}/src`);
   const files = {
     "package.json": '{"type": "module"}',
     "greet/package.json": '{"name": "greet", "version": "1.0.0", "main": "index.js"}',
     "greet/index.js": "exports.greet = (to) => `Hello, ${to}!`;",
     "handlers/greet.ts": HANDLER,
+    "tsconfig.json": TSCONFIG,
+    "src/service.ts": "const note = () => {};\n@note class Service {}",
     "paging.js": TEST_NODE,
     "client.js": CLIENT,
   };

@@ -34,7 +34,11 @@ export interface FoundModule {
   readonly file: string;
   readonly url: string;
   readonly outcome:
-    | { readonly kind: "described"; readonly raw: readonly RawHandler[]; readonly code: HandlerCode }
+    | {
+      readonly kind: "described";
+      readonly raw: readonly RawHandler[];
+      readonly code: HandlerCode;
+    }
     | {
       readonly kind: "failed";
       readonly problem: string;
@@ -157,7 +161,8 @@ function isPartOfAnother(
   before: Catalog,
 ): boolean {
   if (outcome.kind !== "described") return false;
-  const isHandler = ({ runType, fields }: RawHandler) => runType !== "undefined" || "name" in fields;
+  const isHandler = ({ runType, fields }: RawHandler) =>
+    runType !== "undefined" || "name" in fields;
   if (outcome.raw.some(isHandler)) return false;
   if ([...before.modules.values()].some(({ info }) => info.file === file)) return false;
   return found.some((other) =>
@@ -177,7 +182,9 @@ function validate({ file, url, outcome }: FoundModule, rules: CatalogRules): Can
     const handler = validateOne(raw, { file, url, code: outcome.code }, rules);
     if (typeof handler === "string") {
       const place = exportedAs?.startsWith("[") ? `default${exportedAs}` : exportedAs;
-      problems.push(place ? `export \`${place}\`: ${handler.replace("its default export", "it")}` : handler);
+      problems.push(
+        place ? `export \`${place}\`: ${handler.replace("its default export", "it")}` : handler,
+      );
     } else if (candidates.some((other) => other.handler.info.name === handler.info.name)) {
       problems.push(`two of its handlers are called \`${handler.info.name}\``);
     } else candidates.push({ handler, isDefault: exportedAs === undefined });

@@ -55,6 +55,12 @@ export async function isDenoProject({ dir }: Project): Promise<boolean> {
     (await exists(join(dir, "deno.json")) || await exists(join(dir, "deno.jsonc")));
 }
 
+/** Tells whether the manifest of `project` has `"type": "commonjs"`, where files that Deno compiles get other names. */
+export async function declaresCommonJs({ dir }: Project): Promise<boolean> {
+  const manifest = dir && await Deno.readTextFile(join(dir, "package.json")).catch(() => "");
+  return /"type"\s*:\s*"commonjs"/.test(manifest);
+}
+
 async function exists(path: string): Promise<boolean> {
   try {
     await Deno.stat(path);

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { reportOf } from "../attempt/error_report.ts";
 import { NO_CODE } from "../catalog/handler_code.ts";
 import { type Compilation, compile } from "../compile/compiler.ts";
-import { isDenoProject, NO_PROJECT, type Project, projectOf } from "./project.ts";
+import { declaresCommonJs, isDenoProject, NO_PROJECT, type Project, projectOf } from "./project.ts";
 import {
   describeFiles,
   type DescribingOptions,
@@ -44,7 +44,8 @@ export async function describeInProjects(
 
 const ORRERY_IMPORT = /\bimport\s[\w\s{},]*from\s*["']orrery["']/g;
 /** Imports, CommonJS, and classes, whose fields and decorators depend on `tsconfig.json`. */
-const WAYS_DIFFER = /\b(import|require|module|exports|__dirname|__filename|class)\b|\bfrom\s*["']|\bexport\s*=/;
+const WAYS_DIFFER =
+  /\b(import|require|module|exports|__dirname|__filename|class)\b|\bfrom\s*["']|\bexport\s*=/;
 
 /** One way to load files. */
 interface Way {
@@ -59,7 +60,8 @@ async function describeProject(
   options: Options,
 ): Promise<void> {
   const ways: Way[] = [{ project, compiled: true }, { project, compiled: false }];
-  const isPlain = (await Promise.all(files.map(isPlainFile))).every(Boolean);
+  const isPlain = (await Promise.all(files.map(isPlainFile))).every(Boolean) &&
+    !await declaresCommonJs(project);
   if (isPlain || await isDenoProject(project)) ways.reverse();
   if (project !== NO_PROJECT) ways.push({ project: NO_PROJECT, compiled: false });
   /** The files that no way has loaded so far, with their first errors. */

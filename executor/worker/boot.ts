@@ -59,7 +59,10 @@ export function boot(files: readonly FileImport[]): void {
 /** The used part of a worker's global scope. */
 interface DedicatedScope {
   postMessage(message: LifeEvent): void;
-  addEventListener(type: "message", listener: (event: MessageEvent<BootMessage | "stop">) => void): void;
+  addEventListener(
+    type: "message",
+    listener: (event: MessageEvent<BootMessage | "stop">) => void,
+  ): void;
 }
 
 async function start(
@@ -75,7 +78,8 @@ async function start(
   const isBusy = () => runner.load > 0;
   const serve = hostPort(port, { runner, outbox, wake: heartbeat(table, isBusy) });
   redirectOutput({
-    line: (parts) => hooks.running && !isBusy() ? hooks.printLine(parts) : runner.consoleLine(parts),
+    line: (parts) =>
+      hooks.running && !isBusy() ? hooks.printLine(parts) : runner.consoleLine(parts),
     text: (text) => hooks.running && !isBusy() ? hooks.print(text) : runner.printed(text),
   });
   returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
@@ -94,7 +98,9 @@ async function start(
   // Together, because each waits only for its own top level.
   await Promise.all(files.map(async (file) => {
     const handlerOf = await loadFile(file, (hooked) => hooks.start(hooked));
-    for (const { name, url } of message.handlers) if (url === file[0]) handlers.set(name, handlerOf(name));
+    for (const { name, url } of message.handlers) {
+      if (url === file[0]) handlers.set(name, handlerOf(name));
+    }
   }));
   serve();
 }

@@ -201,7 +201,8 @@ function hookRequire(): void {
     const one = latest.get(target ?? "");
     if (one !== undefined && one.format !== "module") return run(one);
     if (target === undefined) refuseIfMissing(specifier, urlOf(parent));
-    const native = () => load.call(this, target ? fileURLToPath(target) : specifier, parent, ...rest);
+    const native = () =>
+      load.call(this, target ? fileURLToPath(target) : specifier, parent, ...rest);
     const isInstalled = target ? target.includes("/node_modules/") : isPackage(specifier);
     return isInstalled && !isBuiltin(specifier) ? withoutHooks(native) : native();
   };

@@ -22,7 +22,8 @@ export class WorkerHooks {
     this.#post = post;
     this.#hooks = new FileHooks({
       clock: realTimers(),
-      failed: (url, hook, error) => post({ kind: "hook-failed", url, hook, error: reportOf(error) }),
+      failed: (url, hook, error) =>
+        post({ kind: "hook-failed", url, hook, error: reportOf(error) }),
     });
   }
 

@@ -22,7 +22,8 @@ const SHARED: Readonly<Record<string, string>> = {
   "node_modules/named/package.json": json({ name: "named" }),
   "node_modules/named/index.js": "exports.__esModule = true; exports.one = 1;",
   "node_modules/modern/package.json": json({ name: "modern", type: "module", exports: "./m.js" }),
-  "node_modules/modern/m.js": 'import half from "toolbox/half.js"; export default "modern"; export const id = half(14);',
+  "node_modules/modern/m.js":
+    'import half from "toolbox/half.js"; export default "modern"; export const id = half(14);',
   "node_modules/import-only/package.json": json({ exports: { import: "./m.mjs" } }),
   "node_modules/import-only/m.mjs": 'export const only = "import";',
   "node_modules/awaits/package.json": json({ type: "module", exports: "./m.js" }),
@@ -121,7 +122,11 @@ export const ROWS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   commonjs: {
     ...BOTH,
     "hidden-exports": ['import { twice } from "toolbox";', "twice(2)", 4],
-    "both-packages": ['import { twice } from "toolbox"; import { id } from "modern";', "twice(id)", 14],
+    "both-packages": [
+      'import { twice } from "toolbox"; import { id } from "modern";',
+      "twice(id)",
+      14,
+    ],
     "reexported-interface": ['import { Mailer } from "../_src/barrel";', "Mailer.name", "Mailer"],
     "exports-default": ['import inner from "built";', "inner", "inner"],
     "dirname": ["", '[__dirname, __filename].map((path) => path.split("/").at(-1))', [
