@@ -12,13 +12,18 @@
 import type { JobDefinition } from "./actors/executor/define.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
 import type { HandlerSource } from "./sdk/typescript/client/shapes.ts";
+import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
 import { parseInstant } from "./runtime/instant.ts";
 
+/** The exports of a handler file. */
+export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: never };
+
 export interface TestNodeOptions {
-  /** The handlers that its jobs call: default exports of handler files. */
-  readonly handlers?: readonly JobDefinition<never>[];
+  /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
+  readonly handlers?:
+    readonly (JobDefinition<never> | readonly JobDefinition<never>[] | HandlerFile)[];
   /** The time at which the test begins. Default: 2030-01-01T00:00:00Z. */
   readonly now?: Date | string;
   /** As in `cluster.json`: `{ queues: { mail: { concurrency: 1 } } }`. */
@@ -38,6 +43,8 @@ export interface TestNode<Handlers extends Readonly<Record<keyof Handlers, Handl
    * done.
    */
   pass(time: string | number | Date): Promise<void>;
+  /** Runs the `onStop` of its handler files, and rejects if one fails. Without such hooks it is not needed. */
+  stop(): Promise<void>;
 }
 
 const START = "2030-01-01T00:00:00Z";
@@ -61,16 +68,19 @@ export function createTestNode<
 >(options: TestNodeOptions = {}): TestNode<Handlers> {
   const { handlers = [], config = {}, now = START, patienceMs = PATIENCE_MS } = options;
   const startMs = momentOf(now);
-  const time = new TimeKeeper(makeWorld({ handlers, config, startMs }), { patienceMs });
+  const files = new TestFiles(handlers);
+  const world = makeWorld({ handlers: files.definitions, config, startMs });
+  const time = new TimeKeeper(world, { patienceMs });
   return {
     client: createClient<Handlers>({
       url: "http://localhost",
-      fetch: (input, init) => time.fetch(new Request(input, init)),
+      fetch: (input, init) => files.afterStart(() => time.fetch(new Request(input, init))),
       wait: (ms) => time.pause(ms),
     }),
     get now() {
       return new Date(time.nowMs);
     },
-    pass: (span) => time.pass(span),
+    pass: (span) => files.afterStart(() => time.pass(span)),
+    stop: () => files.stop(),
   };
 }

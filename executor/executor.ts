@@ -170,8 +170,7 @@ class NodeExecutor implements Executor {
     }
     this.#waiting.clear();
     this.#inline.close();
-    this.#loader.close();
-    await this.#pool.close();
+    await Promise.all([this.#loader.close(), this.#pool.close()]);
     // Last: interrupted programs may have left others behind.
     await this.#reaper.close();
   }

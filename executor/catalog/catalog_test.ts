@@ -18,11 +18,15 @@ const found = (
 ): FoundModule => ({
   file,
   url: `file:///h/${file}`,
-  outcome: { kind: "described", raw: { exportType: "object", runType: "function", fields }, code },
+  outcome: {
+    kind: "described",
+    raw: [{ exportType: "object", runType: "function", fields }],
+    code,
+  },
 });
 const NO_EXPORT: FoundModule["outcome"] = {
   kind: "described",
-  raw: { exportType: "none", runType: "undefined", fields: {} },
+  raw: [],
   code: NO_CODE,
 };
 const broken = (file: string, names: readonly string[] = []): FoundModule => ({
@@ -128,6 +132,37 @@ Deno.test("buildCatalog() treats a file without a handler as part of the one tha
   assert.match(buildCatalog([part], RULES).problems[0]?.problem ?? "", /no default export/);
   const before = buildCatalog([found("part.ts", { name: "p" })], RULES);
   assert.deepEqual(holders(buildCatalog([part, whole], RULES, before)), ["a: a.ts", "p: part.ts"]);
+});
+
+/** A file with handlers of these names, as named exports. */
+const several = (file: string, names: readonly string[], code = NO_CODE): FoundModule => {
+  const raw = names.map((name, at) => (
+    { exportType: "object", runType: "function", fields: { name }, exportedAs: `job${at}` }
+  ));
+  return { file, url: `file:///h/${file}`, outcome: { kind: "described", raw, code } };
+};
+
+Deno.test("buildCatalog() uses a file with several handlers whole or not at all", () => {
+  const before = buildCatalog([several("a.ts", ["x", "y"])], RULES);
+  assert.deepEqual(holders(before), ["x: a.ts", "y: a.ts"]);
+  const after = buildCatalog([several("a.ts", ["z", "noop", "z"])], RULES, before);
+  assert.deepEqual(holders(after), ["x: a.ts", "y: a.ts"]);
+  assert.deepEqual(after.problems.map(({ problem }) => problem), [
+    "export `job1`: the name `noop` is built in; two of its handlers are called `z`",
+  ]);
+  assert.deepEqual(holders(buildCatalog([several("a.ts", ["y"])], RULES, before)), ["y: a.ts"]);
+});
+
+Deno.test("buildCatalog() counts a handler once that another file exports again", () => {
+  const importing = (file: string) => ({ texts: { [`file:///h/${file}`]: "" }, imports: [] });
+  const { problems, ...catalog } = buildCatalog([
+    several("index.ts", ["x", "y"], importing("mail.ts")),
+    several("mail.ts", ["x", "y"]),
+    found("y.ts", { name: "y" }, importing("mail.ts")),
+    several("z.ts", ["x"]),
+  ], RULES);
+  assert.deepEqual(holders({ ...catalog, problems }), ["x: mail.ts", "y: y.ts"]);
+  assert.deepEqual(problems.map(({ file }) => file), ["z.ts"]);
 });
 
 Deno.test("isCandidate() leaves out files that are no handlers", () => {

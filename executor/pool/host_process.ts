@@ -15,6 +15,7 @@ import {
   hostsAreTraced,
   withHostTelemetry,
 } from "../../runtime/telemetry/traces/host_variables.ts";
+import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import type { HostLimits, HostSettings } from "../host/events.ts";
 import { Channel } from "./channel.ts";
 import { logOutput, type OutputParts } from "./host_output.ts";
@@ -60,6 +61,7 @@ export class HostProcess {
   #child: Deno.ChildProcess | null = null;
   #channel: Channel<HostCommand, HostEvent> | null = null;
   #killed = false;
+  #hasStopHook = false;
   #heardAtMs: number;
   #pinger: Timer | null = null;
 
@@ -85,11 +87,15 @@ export class HostProcess {
     this.#channel?.send(command);
   }
 
-  /** Ends the process, after it has exported its spans if it is traced. `down` follows. */
+  /** Ends the process, after its workers' `onStop` and the export of its spans. `down` follows. */
   stop(): void {
-    if (!hostsAreTraced() || this.#channel === null || this.#killed) return this.kill();
+    const needsTime = this.#hasStopHook || hostsAreTraced();
+    if (!needsTime || this.#channel === null || this.#killed) return this.kill();
     this.send({ kind: "exit" });
-    const timer = this.#clock.after(EXIT_MS_MAX, () => this.kill());
+    const timer = this.#clock.after(
+      EXIT_MS_MAX + (this.#hasStopHook ? STOP_HOOK_MS_MAX : 0),
+      () => this.kill(),
+    );
     void this.#child?.status.then(() => timer.cancel());
   }
 
@@ -164,6 +170,7 @@ export class HostProcess {
 
   #hear(batch: readonly HostEvent[]): void {
     this.#heardAtMs = this.#clock.monotonicMs();
+    this.#hasStopHook ||= batch.some(({ kind }) => kind === "has-stop-hook");
     this.#listener.reported(batch);
   }
 

@@ -12,6 +12,7 @@ import type { LogLine } from "../options.ts";
 import type { AttemptOrder, StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PoolEffect, PoolEvent } from "./events.ts";
+import { logHookFailure } from "../hook_log.ts";
 import { HostProcess } from "./host_process.ts";
 import type { Project } from "../project/project.ts";
 import type { Profile } from "./protocol.ts";
@@ -242,7 +243,10 @@ export class Pool {
       output: { clock, log, secrets },
       listener: {
         up: () => this.#step({ kind: "host-up", host }),
-        reported: (batch) => this.#step({ kind: "host-said", host, batch }),
+        reported: (batch) => {
+          for (const event of batch) if (event.kind === "hook-failed") logHookFailure(log, event);
+          this.#step({ kind: "host-said", host, batch });
+        },
         down: (exit) => {
           this.#processes.delete(host);
           log("debug", "an executor host process ended", {

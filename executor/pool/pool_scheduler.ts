@@ -270,6 +270,8 @@ export class PoolScheduler {
       case "workers":
         return host.counted(reported);
       case "pong":
+      case "has-stop-hook":
+      case "hook-failed":
       case "describing":
       case "described":
       case "describe-ended":

@@ -36,6 +36,8 @@ export function logText(
       return `${paint("green", "handlers")}  ${own["files"] || NO_HANDLER}`;
     case "handlers.warning":
       return `${paint("yellow", String(own["file"]))}  ${own["warning"]}`;
+    case "handlers.hook-failed":
+      return `${paint("red", String(own["file"]))}  ${own["hook"]} failed: ${own["problem"]}`;
     case "handlers.unusable": {
       const still = own["still"] === undefined
         ? ""
