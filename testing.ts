@@ -75,7 +75,7 @@ export function createTestNode<
     client: createClient<Handlers>({
       url: "http://localhost",
       fetch: (input, init) => files.afterStart(() => time.fetch(new Request(input, init))),
-      wait: (ms) => time.pause(ms),
+      wait: (ms) => files.afterStart(() => time.pause(Math.ceil(ms))),
     }),
     get now() {
       return new Date(time.nowMs);

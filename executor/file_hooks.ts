@@ -9,7 +9,7 @@ import type { Clock } from "../runtime/clock.ts";
 import type { FileExports, Hook } from "./catalog/file_exports.ts";
 
 /** How long `onStart` may take, ms. */
-export const START_HOOK_MS_MAX = 30_000;
+const START_HOOK_MS_MAX = 30_000;
 /** How long `onStop` may take, ms: it is part of the time that a node needs to stop. */
 export const STOP_HOOK_MS_MAX = 5_000;
 
