@@ -14,6 +14,7 @@ import type { RetryPolicy } from "./actors/job/spec.ts";
 import type { Dispatcher } from "./actors/dispatch/dispatcher_driver.ts";
 import type { Slots } from "./actors/dispatch/slots.ts";
 import { Recurrences } from "./actors/schedule/recurrence/recurrences.ts";
+import type { RemoteWorkers } from "./actors/worker/remote_workers_driver.ts";
 import { OPEN_GATE } from "./actors/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
 import type { Config } from "./config/schema.ts";
@@ -37,6 +38,7 @@ import { servicesOf } from "./node/services.ts";
 import { feedOf, notificationsOf } from "./node/notifications.ts";
 import type { NodeTraces } from "./node/traces/node_traces.ts";
 import type { NodeWebhooks } from "./node/webhooks.ts";
+import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
@@ -171,6 +173,7 @@ function readsOf(parts: Parts): readonly (() => Promise<void>)[] {
   const { system, queues, calendars, webhooks, watch, guard, others } = parts;
   return [
     () => queues.load(system),
+    ...(others === undefined ? [() => parts.workers.orphans.recover()] : []),
     () => calendars.keepRead(parts),
     () => webhooks.keepRead(),
     () => watch.keepRead(),
@@ -189,6 +192,7 @@ interface Parts {
   readonly slots: Slots;
   readonly permits: PermitsDriver;
   readonly dispatcher: Dispatcher;
+  readonly workers: RemoteWorkers;
   readonly executor: Executor;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
@@ -229,7 +233,7 @@ function assemble(
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, lanes, permits } = hostActors({
+  const { system, dispatcher, lanes, permits, workers } = hostActors({
     clock,
     store,
     log,
@@ -281,6 +285,7 @@ function assemble(
     lanes,
     retries,
   });
+  workers.leases.join(workerHooks({ submissions, metrics, traces }));
   applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
   if (others !== undefined) pollSettings(queues, { clock, system });
   metrics?.join({
@@ -291,11 +296,12 @@ function assemble(
     permits,
     dispatcher,
     lanes,
+    workers,
     queues,
     cluster: others?.cluster,
     alerts: told.watch,
   });
-  const parts = { clock, system, queues, executor, others, metrics, keys: guard.keys };
+  const parts = { clock, system, workers, queues, executor, others, metrics, keys: guard.keys };
   const refusalOf = (lane: string) => permits.refusalOf(lane);
   const made = servicesOf({
     ...parts,
@@ -378,7 +384,8 @@ async function stop(
   const rest = async (withinMs: number): Promise<void> => {
     const deadlineMs = clock.monotonicMs() + withinMs;
     // The job's next owner would count an end that was not handled as a loss.
-    const busy = () => slots.taken + dispatcher.unacknowledged > 0;
+    const busy = () =>
+      slots.taken + dispatcher.unacknowledged + parts.workers.leases.unacknowledged > 0;
     while (busy() && clock.monotonicMs() < deadlineMs) await delay(LOOK_EVERY_MS, { clock });
   };
   await rest(config.timings.drainTimeoutMs);

@@ -35,7 +35,8 @@ function argumentsOf(words) {
   const [verb, ...rest] = words;
   // SQLite's VACUUM attaches a second file, which Deno allows only with all permissions.
   const allowed = verb === "vacuum" ? ["--allow-all"] : ALLOWED;
-  const common = [...run, V8_FLAGS, "--unstable-worker-options", ...allowed];
+  const unstable = ["--unstable-worker-options", "--unstable-no-legacy-abort"];
+  const common = [...run, V8_FLAGS, ...unstable, ...allowed];
   return Object.hasOwn(NODES, verb ?? "")
     ? [...common, ...ALLOWED_NODE, join(DIST, NODES[verb]), ...rest]
     : [...common, join(DIST, "gateway/cli.js"), ...words];

@@ -40,6 +40,7 @@ import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobDefaults } from "./jobs/job_request.ts";
 import { SubmissionParser } from "./jobs/submit/submission_parser.ts";
 import { webhookRoutes } from "./webhooks/webhook_routes.ts";
+import { workerRoutes } from "./workers/worker_routes.ts";
 import { bulkRoute } from "./jobs/submit/submit_many.ts";
 import { submitRoute } from "./jobs/submit/submit_one.ts";
 
@@ -74,6 +75,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     historyRoute(services.history),
     ...fileRoutes(clock),
     ...operationRoutes(services.node),
+    ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),
     backupRoute(services.node),
     unreadableRoute(services.records),
     ...keyRoutes({ keys, clock }),

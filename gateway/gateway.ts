@@ -8,7 +8,7 @@
  * Invariants:
  *   gateway.G1. Every answer to a request that reaches {@link Gateway.fetch} is made by it; it never rejects.
  *   gateway.G2. Every refusal is `application/problem+json`.
- *   gateway.G3. After `refuseWork`, requests that could change something are refused with 503.
+ *   gateway.G3. After `refuseWork`, requests that could change something are refused with 503, except reports and heartbeats of workers.
  *   gateway.G4. A failure that nobody expected is logged once, and tells clients nothing of our inside.
  *
  * Not here: sockets (serve.ts), what happens between the policy and a route (http/mount.ts).
@@ -41,6 +41,7 @@ import type { HistoryService } from "../services/history/history_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { WebhookService } from "../services/webhooks/webhook_service.ts";
+import type { WorkerService } from "../services/workers/worker_service.ts";
 import type { WebhookRules } from "./webhooks/webhook_request.ts";
 
 /** Tells the operator something; `fields` are JSON. */
@@ -96,6 +97,8 @@ export interface GatewayServices {
   readonly alerts: AlertService;
   readonly webhooks: WebhookService;
   readonly keys: KeyService;
+  /** Absent: remote workers are refused. */
+  readonly workers?: WorkerService;
   /** Absent: unreadable records can't be deleted. */
   readonly records?: RecordService;
 }

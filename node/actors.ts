@@ -38,6 +38,10 @@ import {
   type UniqueKeyEffect,
 } from "../actors/unique/behaviour.ts";
 import { performUniqueKeys } from "../actors/unique/unique_key_driver.ts";
+import {
+  RemoteWorkers,
+  type RemoteWorkersOptions,
+} from "../actors/worker/remote_workers_driver.ts";
 import { STORED_KINDS } from "../actors/stored_kinds.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
@@ -97,6 +101,7 @@ export function hostActors(options: ActorsOptions): {
   readonly dispatcher: Dispatcher;
   readonly lanes: HandlerLanes;
   readonly permits: PermitsDriver;
+  readonly workers: RemoteWorkers;
 } {
   const { clock, store, claimant, shards, log, cluster, recurrences, alerts } = options;
   const { webhooks, traces, quotas } = options;
@@ -106,6 +111,15 @@ export function hostActors(options: ActorsOptions): {
     observersOn(() => system),
   ]);
   const dispatcher: Dispatcher = dispatcherOf(options, { events, system: () => system });
+  const workers: RemoteWorkers = remoteWorkersOf({
+    clock,
+    log,
+    self: claimant,
+    slots: options.slots,
+    link: cluster?.link,
+    system: () => system,
+    permits: () => permits,
+  });
   const lanes: HandlerLanes = new HandlerLanes({
     clock,
     chance: Math.random,
@@ -113,6 +127,7 @@ export function hostActors(options: ActorsOptions): {
     dispatcher,
     system: () => system,
     link: cluster?.link,
+    remoteWorkers: workers,
   });
   const deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => system.capacityFreed());
   const system: NodeSystem = new NodeSystem({
@@ -137,8 +152,10 @@ export function hostActors(options: ActorsOptions): {
     storeHealth: (fault) => alerts.storeHealth(fault),
   });
   system.register(
-    jobsOf(options, { dispatcher, lanes, events }),
-    (effect, snapshot) => dispatcher.perform(effect, snapshot),
+    jobsOf(options, { dispatcher, lanes, events, workers }),
+    (effect, snapshot) => {
+      if (!workers.perform(effect, snapshot)) dispatcher.perform(effect, snapshot);
+    },
   );
   system.register(queueBehaviour, () => {});
   system.register(calendarBehaviour, () => {});
@@ -161,19 +178,40 @@ export function hostActors(options: ActorsOptions): {
   system.register(deadlineBehaviour, performDeadlines(system, { clock, admission: deadlines }));
   alerts.register(system, beginTrace);
   webhooks.register(system);
-  const permits = permitsOf(system, {
+  const permits: PermitsDriver = permitsOf(system, {
     clock,
     boot: claimant.boot,
     slots: options.slots,
     call: (to, call) => cluster?.callForClaims(to, call),
+    workers,
   });
-  return { system, dispatcher, lanes, permits };
+  return { system, dispatcher, lanes, permits, workers };
+}
+
+/** A node's part in the work of remote workers; `slots` are the node's own. */
+function remoteWorkersOf(
+  { slots, system, permits, ...options }:
+    & Pick<RemoteWorkersOptions, "clock" | "log" | "self" | "slots" | "link">
+    & { readonly system: () => NodeSystem; readonly permits: () => PermitsDriver },
+): RemoteWorkers {
+  return new RemoteWorkers({
+    ...options,
+    system,
+    slots: slots.forWorkers(),
+    signal: (id, message, settle) =>
+      system().signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
+    capacityFreed: (lane) => capacityFreedFor(system(), lane),
+    recount: async (lane) => {
+      await Promise.all(slots.sharedOf(lane).map((name) => permits().recount(name)));
+    },
+  });
 }
 
 /** The behaviour of this node's jobs. */
 function jobsOf(
   { feed }: ActorsOptions,
-  { dispatcher, lanes, events }: {
+  { dispatcher, lanes, events, workers }: {
+    readonly workers: RemoteWorkers;
     readonly dispatcher: Dispatcher;
     readonly lanes: HandlerLanes;
     readonly events: JobEvents;
@@ -181,6 +219,7 @@ function jobsOf(
 ): ReturnType<typeof jobBehaviour> {
   return jobBehaviour({
     executorOf: (id) => lanes.executorOf(id),
+    workerOf: (id) => workers.workerOf(id),
     claimWorker: (job) => lanes.workers.claim(job),
     hasHandler: (name, executor) => lanes.hasHandler(name, executor),
     mayStartProvisionally: (id, lane) =>
@@ -193,11 +232,13 @@ function jobsOf(
 /** This node's permits of cluster-wide limits, and the limiters that it hosts; `call`: asks another node to claim again. */
 export function permitsOf(
   system: NodeSystem,
-  { clock, boot, slots, call, behaviour = limiterBehaviour }: {
+  { clock, boot, slots, call, workers, behaviour = limiterBehaviour }: {
     readonly clock: Clock;
     readonly boot: InstanceId;
     readonly slots: Slots;
     readonly call: (to: InstanceId, call: ClaimCall) => void;
+    /** Absent: no attempt outlives its node. */
+    readonly workers?: RemoteWorkers | undefined;
     readonly behaviour?: typeof limiterBehaviour;
   },
 ): PermitsDriver {
@@ -210,11 +251,10 @@ export function permitsOf(
     capacityFreed: (name) => capacityFreedFor(system, name),
   });
   slots.join(permits);
-  system.register(behaviour, ({ queue, calls }) => {
-    for (const { boot: to, gates } of calls) {
-      if (to === boot) permits.called(laneOf(queue), gates);
-      else call(to, { queue, gates });
-    }
+  const callAny = (to: InstanceId, { queue, gates }: ClaimCall) =>
+    to === boot ? permits.called(laneOf(queue), gates) : call(to, { queue, gates });
+  system.register(workers?.limiter(behaviour, callAny) ?? behaviour, ({ queue, calls }) => {
+    for (const { boot: to, gates } of calls) callAny(to, { queue, gates });
   });
   return permits;
 }

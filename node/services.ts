@@ -8,6 +8,9 @@ import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
 import type { Recurrences } from "../actors/schedule/recurrence/recurrences.ts";
+import { OPEN_GATE } from "../actors/versions/version_gate.ts";
+import type { RemoteWorkers } from "../actors/worker/remote_workers_driver.ts";
+import { WorkerService } from "../services/workers/worker_service.ts";
 import type { KeyCache } from "../services/keys/key_cache.ts";
 import { Keys } from "../services/keys/key_service.ts";
 import type { Config } from "../config/schema.ts";
@@ -42,7 +45,8 @@ export interface ServicesOptions {
   readonly calendars: CalendarCache;
   readonly keys: KeyCache;
   readonly executor: Pick<Executor, "handlers" | "status">;
-  readonly lanes: Pick<HandlerLanes, "isMissing" | "workers">;
+  readonly lanes: Pick<HandlerLanes, "isMissing" | "hasHandler" | "workers">;
+  readonly workers: RemoteWorkers;
   readonly config: Config;
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -93,7 +97,7 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
   // The embedded store has one due index for all shards, and gains nothing by runs.
   const jobIds = store.url.startsWith("redis") ? new IdRuns(ids, shards) : ids;
   const handlers = () => executor.handlers();
-  const isMissing = (name: string) => options.lanes.isMissing(name);
+  const isMissing = (name: string, queue?: string) => options.lanes.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
   const submitted: JobServiceDeps["submitted"] = metrics &&
@@ -111,6 +115,15 @@ function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"
       refusalOf,
       workerShortageOf: (need) => options.lanes.workers.shortageOf(need),
       submitted,
+      isForWorkers: ({ name, queue }) =>
+        options.workers.registry.serves(name, queue) && !options.lanes.hasHandler(name),
+    }),
+    workers: new WorkerService({
+      system,
+      clock,
+      workers: options.workers,
+      versions: others?.versions ?? OPEN_GATE,
+      isMissing,
     }),
     schedules: createScheduleService({
       system,

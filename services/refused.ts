@@ -16,6 +16,8 @@ export type RefusalReason =
   | "storage-full"
   /** A node of the cluster is too old for a feature that the request uses. */
   | "older-nodes"
+  /** A worker uses an id or a poll number that is taken. */
+  | "worker-conflict"
   /** The key that secrets are encrypted with can't be read. */
   | "no-key"
   /** It takes no messages now: nothing happened. */

@@ -73,10 +73,12 @@ export interface DispatcherOptions {
   ) => void;
 }
 
-/** One per node. */
+type DispatchedExecutor = Pick<Executor, "run" | "abort" | "knows" | "workers">;
+
+/** One per node for its own attempts, and one for those of remote workers (actors/worker/). */
 export class Dispatcher implements WakeAdmission, AttemptReports {
   readonly #options: DispatcherOptions;
-  #executor: Executor | undefined;
+  #executor: DispatchedExecutor | undefined;
   readonly #progress = new Map<string, { key: AttemptKey; percent: number }>();
   #progressTimed = false;
   /** The writers of the running attempts, by token. */
@@ -112,7 +114,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   }
 
   /** Connects the executor, which was created with this dispatcher as its listener. */
-  join(executor: Executor): void {
+  join(executor: DispatchedExecutor): void {
     this.#executor = executor;
   }
 
@@ -171,6 +173,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
         if (away && effect.boot !== away.boot) return away.confirm(effect.boot, effect.key);
         return this.confirm(effect.key);
       }
+      case "take-over":
+        return; // Only remote workers' attempts are taken over.
       case "changed": {
         const { clock, events } = this.#options;
         const { before, after } = effect;

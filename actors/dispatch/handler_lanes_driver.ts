@@ -26,6 +26,7 @@ import type {
 } from "../../runtime/wakeups/wake_admission.ts";
 import { handlerOfLane } from "../job/codec.ts";
 import type { ExecutorPlace } from "../job/messages.ts";
+import type { RemoteWorkers } from "../worker/remote_workers_driver.ts";
 import type { Dispatcher } from "./dispatcher_driver.ts";
 import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
@@ -70,6 +71,10 @@ export interface HandlerLanesOptions {
   readonly system: () => Wakeups;
   /** Absent: this node is alone. */
   readonly link?: PeerLink | undefined;
+  /** They get the jobs whose handler this node lacks, before other nodes do. Absent: there are none. */
+  readonly remoteWorkers?:
+    | Pick<RemoteWorkers, "reserve" | "wakeEnded" | "registry" | "orphans">
+    | undefined;
 }
 
 /** One per node. */
@@ -109,8 +114,9 @@ export class HandlerLanes implements WakeAdmission {
     return this.#peers?.has(executor.boot, name) ?? true;
   }
 
-  /** Tells whether no live node runs jobs of this name. */
-  isMissing(name: string): boolean {
+  /** Tells whether no live node or remote worker runs jobs of this name: in `queue`, or without one, in any. */
+  isMissing(name: string, queue?: string): boolean {
+    if (this.#options.remoteWorkers?.registry.serves(name, queue)) return false;
     if (this.#options.slots.total > 0 && this.hasHandler(name)) return false;
     return (this.#peers?.nodesWith(name) ?? []).length === 0;
   }
@@ -121,11 +127,15 @@ export class HandlerLanes implements WakeAdmission {
   }
 
   reserve(entry: DueEntry): AdmissionResult {
-    const { dispatcher, slots } = this.#options;
+    const { dispatcher, slots, remoteWorkers } = this.#options;
+    if (remoteWorkers?.orphans.holdsBack) return "no-queue"; // (worker.O2)
     const name = handlerOfLane(entry.lane);
     if (name === undefined) return dispatcher.reserve(entry);
     const isGuest = this.#guests.has(entry.id);
-    if (!this.hasHandler(name)) return isGuest ? "no-lane" : this.#reserveOffer(entry, name);
+    if (!this.hasHandler(name)) {
+      if (isGuest) return "no-lane";
+      return remoteWorkers?.reserve(entry, name) ?? this.#reserveOffer(entry, name);
+    }
     if (this.workers.refuses(entry.lane, name)) return "no-lane";
     const own = { ...entry, lane: baseLane(entry.lane) };
     const room = slots.reserve(own);
@@ -152,6 +162,7 @@ export class HandlerLanes implements WakeAdmission {
   wakeEnded(entry: DueEntry): void {
     const { dispatcher, link, slots, system } = this.#options;
     const { id, lane } = entry;
+    this.#options.remoteWorkers?.wakeEnded(entry);
     this.workers.wakeEnded(entry, {
       started: !slots.isReserved({ ...entry, lane: baseLane(lane) }),
     });

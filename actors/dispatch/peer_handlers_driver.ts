@@ -18,7 +18,13 @@ const REPEAT_EVERY_MS = 30_000;
 /** The way to the other nodes. */
 export interface PeerLink {
   readonly calls: {
-    ask(to: InstanceId, channel: string, body: unknown): Promise<unknown>;
+    ask(
+      to: InstanceId,
+      channel: string,
+      body: unknown,
+      options?: { readonly deadlineMs?: number },
+    ): Promise<unknown>;
+    askUntilHandled(to: InstanceId, channel: string, body: unknown): Promise<void>;
     tell(to: InstanceId, channel: string, body: unknown): void;
     serve(channel: string, handle: (body: unknown, from: { boot: InstanceId }) => unknown): void;
   };

@@ -47,11 +47,18 @@ export type GroupsOf = (line: string) => readonly string[];
 const NONE: readonly string[] = [];
 const NO_GROUPS: GroupsOf = () => NONE;
 
+/** The queues' limits and counts, which attempts on the node and on remote workers have in common. */
+class QueueCounts {
+  readonly limits = new Map<string, QueueSlotLimits>();
+  /** Slots taken in each queue, and in each lane of a key. */
+  readonly taken = new Map<string, number>();
+  admission: Admission | null = null;
+  isPausedWithOthers: (line: string) => boolean = () => false;
+}
+
 /** The slots of one node. */
 export class Slots {
-  readonly #limits = new Map<string, QueueSlotLimits>();
-  /** Slots taken in each queue, and in each lane of a key. */
-  readonly #in = new Map<string, number>();
+  #queues = new QueueCounts();
   /** Reservations by actor id: the lane in which each was made. */
   readonly #reserved = new ChurnMap<string, string>();
   /** Running attempts, by token. */
@@ -60,8 +67,6 @@ export class Slots {
   readonly #ending = new ChurnMap<string, string>();
 
   readonly #dedicated: ReadonlyMap<string, number>;
-  #admission: Admission | null = null;
-  #isPausedWithOthers: (line: string) => boolean = () => false;
 
   /** `total`: the node's slots; `apart`: slots of queues that take none of these. */
   constructor(
@@ -72,9 +77,16 @@ export class Slots {
     this.#dedicated = new Map(Object.entries(apart));
   }
 
+  /** Slots for remote workers: as many as the limits of queues allow, which they share with these. */
+  forWorkers(): Slots {
+    const slots = new Slots(Infinity, {}, this.groupsOf);
+    slots.#queues = this.#queues;
+    return slots;
+  }
+
   /** Connects the permits; without them, cluster-wide limits are applied to this node alone. */
   join(admission: Admission): void {
-    this.#admission = admission;
+    this.#queues.admission = admission;
   }
 
   /** Attempts under way. */
@@ -89,27 +101,27 @@ export class Slots {
 
   /** Sets a queue's limits; attempts already running are not affected. */
   limit(line: string, limits: QueueSlotLimits): void {
-    this.#limits.set(line, limits);
+    this.#queues.limits.set(line, limits);
   }
 
   /** Also treats those queues as paused for which `isPaused` is true, whatever their own limits say. */
   pauseWhere(isPaused: (line: string) => boolean): void {
-    this.#isPausedWithOthers = isPaused;
+    this.#queues.isPausedWithOthers = isPaused;
   }
 
   /** Slots taken in a queue, in a key's lane, or in a group. */
   takenIn(name: string): number {
-    return this.#in.get(name) ?? 0;
+    return this.#queues.taken.get(name) ?? 0;
   }
 
   /** Reserves a slot for a due actor if there is one (dispatch.Q1, dispatch.Q3). */
   reserve(entry: DueEntry): AdmissionResult {
     const line = laneWithoutKey(entry.lane);
     if (!this.#hasRoom(line) || this.#reserved.has(entry.id)) return "no-queue";
-    if (this.#isPausedWithOthers(line)) return "no-queue";
-    if (this.#limits.size > 0) {
+    if (this.#queues.isPausedWithOthers(line)) return "no-queue";
+    if (this.#queues.limits.size > 0) {
       const groups = this.groupsOf(line);
-      const limits = this.#limits.get(line) ?? OPEN;
+      const limits = this.#queues.limits.get(line) ?? OPEN;
       const { paused, concurrency } = limits;
       if (paused || isFull(this.takenIn(line), concurrency)) return "no-queue";
       const hasKey = line !== entry.lane;
@@ -117,7 +129,7 @@ export class Slots {
         return "no-lane";
       }
       if (!groups.every((group) => this.#groupHasRoom(group))) return "no-queue";
-      const room = limits.shared === true ? this.#admission?.admit(entry.lane) : undefined;
+      const room = limits.shared === true ? this.#queues.admission?.admit(entry.lane) : undefined;
       if (room !== undefined && room !== "held") return room; // (dispatch.Q4)
     }
     this.#reserved.set(entry.id, entry.lane);
@@ -133,8 +145,8 @@ export class Slots {
   /** Tells whether only the node's slots keep an actor waiting, so that another node's would do. */
   isFull(entry: DueEntry): boolean {
     const line = laneWithoutKey(entry.lane);
-    const limits = this.#limits.get(line) ?? OPEN;
-    const isFree = !limits.paused && !this.#isPausedWithOthers(line) &&
+    const limits = this.#queues.limits.get(line) ?? OPEN;
+    const isFree = !limits.paused && !this.#queues.isPausedWithOthers(line) &&
       concurrencyOf(entry.lane, limits) === null &&
       !this.isLimited(line);
     return isFree && !this.#dedicated.has(line) && !this.#hasRoom(line) &&
@@ -143,8 +155,15 @@ export class Slots {
 
   /** Tells whether a queue has limits for its attempts, its own or its group's. */
   isLimited(line: string): boolean {
-    const { concurrency, shared } = this.#limits.get(line) ?? OPEN;
+    const { concurrency, shared } = this.#queues.limits.get(line) ?? OPEN;
     return concurrency !== null || shared === true || this.groupsOf(line).length > 0;
+  }
+
+  /** Tells whether a limit counts the attempts of this lane: its queue's, its key's or its group's. */
+  countsAttempts(lane: string): boolean {
+    const line = laneWithoutKey(lane);
+    const limits = this.#queues.limits.get(line) ?? OPEN;
+    return this.isLimited(line) || line !== lane && concurrencyOf(lane, limits) !== null;
   }
 
   /** The wake-up of `id` has ended: an unused slot is free again; returns its lane, if there was one (dispatch.Q2). */
@@ -153,7 +172,7 @@ export class Slots {
     if (lane === undefined) return undefined;
     this.#reserved.delete(id);
     this.#free(lane);
-    for (const name of this.#sharedOf(lane)) this.#admission?.returned(name);
+    for (const name of this.sharedOf(lane)) this.#queues.admission?.returned(name);
     return lane;
   }
 
@@ -191,7 +210,7 @@ export class Slots {
 
   #gaveBack(lane: string): string {
     this.#free(lane);
-    for (const name of this.#sharedOf(lane)) this.#admission?.freed(name);
+    for (const name of this.sharedOf(lane)) this.#queues.admission?.freed(name);
     return lane;
   }
 
@@ -220,16 +239,16 @@ export class Slots {
 
   /** Tells whether a group allows one more of its queues' jobs. */
   #groupHasRoom(group: string): boolean {
-    const { concurrency, shared } = this.#limits.get(group) ?? OPEN;
+    const { concurrency, shared } = this.#queues.limits.get(group) ?? OPEN;
     if (isFull(this.takenIn(group), concurrency)) return false;
-    return shared !== true || (this.#admission?.admit(group) ?? "held") === "held";
+    return shared !== true || (this.#queues.admission?.admit(group) ?? "held") === "held";
   }
 
   /** This lane, and the groups of its queue, as far as their limits are cluster-wide. */
-  #sharedOf(lane: string): readonly string[] {
-    if (this.#limits.size === 0) return [];
+  sharedOf(lane: string): readonly string[] {
+    if (this.#queues.limits.size === 0) return [];
     const line = laneWithoutKey(lane);
-    const isShared = (name: string) => this.#limits.get(name)?.shared === true;
+    const isShared = (name: string) => this.#queues.limits.get(name)?.shared === true;
     return [...(isShared(line) ? [lane] : []), ...this.groupsOf(line).filter(isShared)];
   }
 
@@ -248,9 +267,9 @@ export class Slots {
   }
 
   #count(name: string, by: number): void {
-    const count = (this.#in.get(name) ?? 0) + by;
-    if (count > 0) this.#in.set(name, count);
-    else this.#in.delete(name);
+    const count = (this.#queues.taken.get(name) ?? 0) + by;
+    if (count > 0) this.#queues.taken.set(name, count);
+    else this.#queues.taken.delete(name);
   }
 }
 

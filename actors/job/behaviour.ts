@@ -24,7 +24,7 @@ import { baseLane } from "../../runtime/snapshot.ts";
 import type { StartingJob } from "../executor/port.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, runNow, supersede } from "./commands/commands.ts";
-import { adopted, ended } from "./ending.ts";
+import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
 import type { JobEvents } from "./events.ts";
@@ -37,7 +37,7 @@ import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, start, type WorkerAnswer } from "./start.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
-import type { JobState } from "./state.ts";
+import type { AssignedWorker, JobState } from "./state.ts";
 import { update } from "./commands/update.ts";
 
 /** Options of the job's behaviour. */
@@ -46,6 +46,8 @@ export interface JobOptions {
   readonly armAheadMs?: number;
   /** The node whose slot is reserved for a job that is being woken; undefined: this one. */
   readonly executorOf?: (id: ActorId) => ExecutorPlace | undefined;
+  /** The remote worker for which a job is being woken; undefined: none. */
+  readonly workerOf?: (id: ActorId) => AssignedWorker | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
   /** Asks this node for a worker for a job that is about to start; absent: there always is one. */
@@ -61,6 +63,7 @@ export function jobBehaviour(
   {
     armAheadMs = ARM_AHEAD_MS,
     executorOf = () => undefined,
+    workerOf = () => undefined,
     hasHandler = () => true,
     claimWorker,
     mayStartProvisionally = () => false,
@@ -83,6 +86,8 @@ export function jobBehaviour(
     resident: (job) => job.running !== null,
     wakes: {
       wake: (id, lane) => {
+        const worker = workerOf(id);
+        if (worker !== undefined) return { kind: "start", lane, worker };
         const executor = executorOf(id);
         if (executor !== undefined) return { kind: "start", lane, executor };
         return mayStartProvisionally(id, baseLane(lane))
@@ -110,6 +115,11 @@ function withChangedBy(step: JobStep, message: JobMessage): JobStep {
   return { ...step, state: { ...step.state, ...name } };
 }
 
+function isSupervisor({ running }: JobState, message: JobMessage): boolean {
+  return "token" in message && running?.token === message.token &&
+    running.boot === message.supervisor;
+}
+
 function receive(
   job: JobState,
   message: JobMessage,
@@ -124,6 +134,9 @@ function receive(
     return unchanged(job, { kind: "missing" }); // (ownership.J20)
   }
   if (job.purged) return refused(job, "it is deleted"); // (job.J17)
+  if (message.supervisor !== undefined && !isSupervisor(job, message)) {
+    return refused(job, "that node doesn't supervise the job's attempt"); // (worker.L1)
+  }
   switch (message.kind) {
     case "start":
       if (isExpired(job, Math.max(context.nowMs, job.runAtMs))) return expire(job, context.nowMs);
@@ -147,6 +160,8 @@ function receive(
       return checkpoint(job, message, context);
     case "adopted":
       return message.reindex ? reindex(job) : adopted(job, context);
+    case "supervise":
+      return supervise(job, message, context);
     case "dismiss":
     case "restore":
       return setDismissed(job, message.kind === "dismiss");

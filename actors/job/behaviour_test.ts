@@ -42,6 +42,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "forget-parent": { kind: "forget-parent", key: "a" },
   "observe": { kind: "observe", observer: actorId("key@unique") },
   "key-free": { kind: "key-free" },
+  "supervise": { kind: "supervise", token: "another", node: contextOf() },
 };
 const IGNORED = "= · done ·";
 const REFUSED = "= · refused ·";
@@ -67,6 +68,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "forget-parent": IGNORED,
     "observe": "scheduled · done · changed",
     "key-free": IGNORED,
+    "supervise": REFUSED,
   },
   pending: {
     "start": "running · done · run changed",
@@ -88,6 +90,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "forget-parent": IGNORED,
     "observe": "pending · done · changed",
     "key-free": IGNORED,
+    "supervise": REFUSED,
   },
   running: {
     "start": DECLINED,
@@ -109,6 +112,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "forget-parent": IGNORED,
     "observe": "running · done · changed",
     "key-free": IGNORED,
+    "supervise": REFUSED,
   },
   retrying: {
     "start": DECLINED,
@@ -130,6 +134,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "forget-parent": IGNORED,
     "observe": "retrying · done · changed",
     "key-free": IGNORED,
+    "supervise": REFUSED,
   },
   completed: finishedRow("completed", REFUSED),
   failed: finishedRow("failed", "pending · done · changed"),
@@ -157,6 +162,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "forget-parent": IGNORED,
     "observe": REFUSED,
     "key-free": IGNORED,
+    "supervise": REFUSED,
   };
 }
 

@@ -28,6 +28,7 @@ export {
   PURGED_EXPIRE_AT_MS,
   queueNameOfLane as queueOfLane,
   queueOfTally,
+  SUPERVISOR_LABELS,
   tallyOf,
 } from "./stored/indexing.ts";
 

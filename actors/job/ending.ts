@@ -28,9 +28,17 @@ import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
 import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
-import type { JobEffect } from "./messages.ts";
+import type { JobEffect, JobMessage } from "./messages.ts";
+import { orderOf } from "./start.ts";
 import { postponedReport, resumesAtMs } from "../continuation/postponement.ts";
-import { type JobPatch, type JobStep, transitionTo, unchanged, withInserts } from "./step.ts";
+import {
+  type JobPatch,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+  withInserts,
+} from "./step.ts";
 import {
   type AttemptEnd,
   type AttemptRecord,
@@ -80,20 +88,45 @@ export function ended(
  * `adopted`: a new owner found the job running. An attempt on a live instance goes on, if it ever began there, which
  * its dispatcher knows (dispatch.X4). Any other is lost, or, if its start is still in the future, interrupted: it was
  * armed and probably never ran (but the clock may have been set back), so it stays in the history, with the steps that
- * it stored.
+ * it stored. A remote worker's attempt outlives its node, and is taken over.
  */
 export function adopted(job: JobState, context: ReducerContext): JobStep {
   const running = job.running;
   if (running === null) return unchanged(job);
   const key = { jobId: context.id, attempt: running.number, token: running.token };
-  const { boot } = running;
+  const { boot, worker, startedAtMs } = running;
   if (boot === context.boot || context.isAlive(boot)) {
-    const effects = [{ kind: "confirm", boot, key } as const, ...abortOf(running, key)];
-    return { ...unchanged(job), effects };
+    const confirm: JobEffect = { kind: "confirm", boot, key, ...(worker && { worker }) };
+    return { ...unchanged(job), effects: [confirm, ...abortOf(running, key)] };
+  }
+  if (worker !== undefined) {
+    // The worker has the fence already.
+    const order = orderOf(job, running, { id: context.id, fence: 0, beginByMs: undefined });
+    return { ...unchanged(job), effects: [{ kind: "take-over", order, worker, startedAtMs }] };
   }
   const step = givenUp(job, running, context);
   // Its node may only be paused, or cut off from the store (dispatch.X7).
   return { ...step, effects: [...step.effects, { kind: "abort", boot, key, reason: "lost" }] };
+}
+
+/**
+ * `supervise`: stores the node that has taken over a worker's attempt. Only the job's owner may, because only it is
+ * certain to be adopted from when it ends, too.
+ */
+export function supervise(
+  job: JobState,
+  { token, node: by }: Extract<JobMessage, { kind: "supervise" }>,
+  context: ReducerContext,
+): JobStep {
+  if (job.running?.token !== token) return refused(job, "the attempt is over");
+  const running = { ...job.running, node: by.node, boot: by.boot };
+  const effects = abortOf(running, { jobId: context.id, attempt: running.number, token });
+  if (job.running.boot === by.boot) return { ...unchanged(job), effects };
+  if (by.boot !== context.boot || context.isAlive(job.running.boot)) {
+    return refused(job, "another node supervises the attempt");
+  }
+  // Nothing has changed for users, so there is no event.
+  return { ...unchanged({ ...job, running }), effects };
 }
 
 /** Ends an attempt whose node seems to be gone. */
@@ -116,8 +149,9 @@ function givenUp(job: JobState, running: RunningAttempt, context: ReducerContext
 
 /** A committed abort may have been lost together with the start. */
 function abortOf(running: RunningAttempt, key: AttemptKey): JobEffect[] {
-  const { boot, cancelling } = running;
-  return cancelling ? [{ kind: "abort", boot, key, reason: "cancelled" }] : [];
+  const { boot, cancelling, worker } = running;
+  if (!cancelling) return [];
+  return [{ kind: "abort", boot, key, reason: "cancelled", ...(worker && { worker }) }];
 }
 
 function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
@@ -209,7 +243,14 @@ function attemptFailed(
   );
   const step = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
     job,
-    { ...OVER, ...past, state: "retrying", runAtMs: nowMs + verdict.delayMs, error },
+    {
+      ...OVER,
+      ...past,
+      ...laneAfter(ending),
+      state: "retrying",
+      runAtMs: nowMs + verdict.delayMs,
+      error,
+    },
     ending,
   );
   return job === ending.job ? step : { ...step, carries: { body: encodeSpec(job) } };
@@ -232,7 +273,11 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
         `${outcome.error.message}`,
     });
   }
-  return transitionTo(job, { ...AGAIN, ...past, error: outcome.error }, ending);
+  return transitionTo(
+    job,
+    { ...AGAIN, ...past, ...laneAfter(ending), error: outcome.error },
+    ending,
+  );
 }
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
@@ -248,14 +293,20 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
         "run again",
     });
   }
-  return transitionTo(job, { ...AGAIN, ...past }, ending);
+  return transitionTo(job, { ...AGAIN, ...past, ...laneAfter(ending) }, ending);
 }
 
 /** Its handler postponed the job: this is no failure, and nothing is counted. */
 function postponed(ending: Ending, askedMs: number): JobStep {
   const runAtMs = resumesAtMs(askedMs, ending.nowMs);
   const past = recorded(ending, "interrupted", postponedReport(runAtMs));
-  return transitionTo(ending.job, { ...OVER, ...past, state: "scheduled", runAtMs }, ending);
+  return transitionTo(ending.job, {
+    ...OVER,
+    ...past,
+    ...laneAfter(ending),
+    state: "scheduled",
+    runAtMs,
+  }, ending);
 }
 
 /**
@@ -264,7 +315,7 @@ function postponed(ending: Ending, askedMs: number): JobStep {
  */
 function sentBack(ending: Ending, waiting: "handler" | null): JobStep {
   const { job, nowMs } = ending;
-  const patch: JobPatch = { ...AGAIN, ...neverBegan(ending), waiting };
+  const patch: JobPatch = { ...AGAIN, ...neverBegan(ending), waiting, ...laneAfter(ending) };
   const expiry = isExpired({ ...job, ...patch }, nowMs) && expiryOf(job, nowMs);
   return transitionTo(job, { ...patch, ...expiry }, ending);
 }
@@ -277,6 +328,11 @@ function failed(ending: Ending, past: JobPatch, error: ErrorReport): JobStep {
     finishedAtMs: ending.nowMs,
     error,
   }, ending);
+}
+
+/** A remote worker's job waits in its handler's lane again, where it needs no slot of the node. */
+function laneAfter({ running }: Ending): JobPatch {
+  return running.worker === undefined ? {} : { waiting: "handler" };
 }
 
 /** Reverts the start: neither counted nor recorded. */

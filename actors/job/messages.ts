@@ -6,7 +6,7 @@ import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../executor/port.ts";
 import type { OnBehalfOf } from "../ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
-import type { JobState } from "./state.ts";
+import type { AssignedWorker, JobState } from "./state.ts";
 
 /** An instance that runs attempts. */
 export interface ExecutorPlace {
@@ -20,8 +20,13 @@ interface Signed {
   readonly by?: string;
 }
 
-/** `onBehalfOf`: set if the sender acts for others: jobs that are not theirs then appear as missing. */
-export type JobMessage = { readonly onBehalfOf?: OnBehalfOf } & JobOrder;
+/**
+ * `onBehalfOf`: set if the sender acts for others: jobs that are not theirs then appear as missing. `supervisor`: the
+ * sender of a report about a remote worker's attempt (worker.L1).
+ */
+export type JobMessage =
+  & { readonly onBehalfOf?: OnBehalfOf; readonly supervisor?: InstanceId }
+  & JobOrder;
 
 /** A message without its sender. */
 type JobOrder =
@@ -34,7 +39,11 @@ type JobOrder =
     readonly executor?: ExecutorPlace;
     readonly lane?: string;
     readonly provisional?: true;
+    /** The remote worker that gets the attempt. */
+    readonly worker?: AssignedWorker;
   }
+  /** That node counts the worker's attempt `token`, and takes it over from a supervisor that has ended. */
+  | { readonly kind: "supervise"; readonly token: string; readonly node: ExecutorPlace }
   /** It is due, but had to wait for a slot: show it as pending. */
   | { readonly kind: "overdue" }
   /**
@@ -119,7 +128,7 @@ export const JOB_STATES = [
 /** Why a job stops an attempt: a user cancelled the job, or the attempt's node was taken for dead. */
 export type AbortReason = "cancelled" | "lost";
 
-/** A job's effects. */
+/** A job's effects. Those with `worker` concern an attempt of a remote worker, and `boot` is its supervisor. */
 export type JobEffect =
   /** Run an attempt on that instance; `repeated`: earlier ones may have stored steps. */
   | {
@@ -129,6 +138,14 @@ export type JobEffect =
     readonly repeated: boolean;
     /** Its start may be uncommitted still: a "changed" to it follows once it is. */
     readonly provisional?: true;
+    readonly worker?: AssignedWorker;
+  }
+  /** The supervisor of a worker's attempt has ended: this node is to follow it. */
+  | {
+    readonly kind: "take-over";
+    readonly order: Omit<AttemptOrder, "steps">;
+    readonly worker: AssignedWorker;
+    readonly startedAtMs: number;
   }
   /** Stop an attempt on its instance: signal first, terminate after the grace period. */
   | {
@@ -136,8 +153,14 @@ export type JobEffect =
     readonly boot: InstanceId;
     readonly key: AttemptKey;
     readonly reason: AbortReason;
+    readonly worker?: AssignedWorker;
   }
   /** That instance should be running the attempt: if it never began there, report its end. */
-  | { readonly kind: "confirm"; readonly boot: InstanceId; readonly key: AttemptKey }
+  | {
+    readonly kind: "confirm";
+    readonly boot: InstanceId;
+    readonly key: AttemptKey;
+    readonly worker?: AssignedWorker;
+  }
   /** Tell whoever listens what the job was, and what it has become. */
   | { readonly kind: "changed"; readonly before: JobState; readonly after: JobState };

@@ -19,7 +19,7 @@ import type { ExecutorPlace } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { fenceOf, mayStartProvisionally } from "./provisional_start.ts";
 import { wasPostponed } from "../continuation/postponement.ts";
-import type { JobState, RunningAttempt } from "./state.ts";
+import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
 import { traceparentOf } from "../trace/job_trace.ts";
 
 /** Whether a job has a worker: now; perhaps in a moment, when it is woken again; or not for the time being. */
@@ -39,20 +39,30 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
  * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
  * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
  * `claimWorker` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
+ * `worker`: the remote worker that gets the attempt; then the node needs no handler.
  */
 export function start(
   job: JobState,
   context: ReducerContext,
-  { armAheadMs, executor = context, lane, provisional, hasHandler = true, claimWorker, beginByMs }:
-    {
-      readonly armAheadMs: number;
-      readonly executor?: ExecutorPlace;
-      readonly lane?: string;
-      readonly provisional?: true;
-      readonly hasHandler?: boolean;
-      readonly beginByMs?: number | undefined;
-      readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
-    },
+  {
+    armAheadMs,
+    executor = context,
+    lane,
+    provisional,
+    hasHandler = true,
+    claimWorker,
+    beginByMs,
+    worker: remote,
+  }: {
+    readonly armAheadMs: number;
+    readonly executor?: ExecutorPlace;
+    readonly lane?: string;
+    readonly provisional?: true;
+    readonly hasHandler?: boolean;
+    readonly worker?: AssignedWorker;
+    readonly beginByMs?: number | undefined;
+    readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
+  },
 ): JobStep {
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
   if (job.waiting === "key") return refused(job, "another job has its key"); // (job.J18)
@@ -61,9 +71,10 @@ export function start(
     return refused(job, "it waits in another line now"); // (job.J15)
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
-  if (!hasHandler) return inHandlerLane(job, context.nowMs);
+  if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
+  if (!hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
   const starting = { jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) };
-  const worker = executor === context ? claimWorker?.(starting) : undefined;
+  const worker = executor === context && remote === undefined ? claimWorker?.(starting) : undefined;
   if (worker === "soon") return refused(job, "its worker is starting");
   if (worker === "none") return inHandlerLane(job, context.nowMs);
   const running: RunningAttempt = {
@@ -73,6 +84,7 @@ export function start(
     boot: executor.boot,
     startedAtMs: Math.max(context.nowMs, job.runAtMs),
     cancelling: false,
+    ...(remote && { worker: remote }),
   };
   const isProvisional = provisional === true && context.mayBeProvisional === true &&
     executor === context && job.waiting === null && mayStartProvisionally(job);
@@ -94,6 +106,7 @@ export function start(
         order: orderOf(job, running, { id: context.id, fence, beginByMs }),
         repeated: job.attempts.length > 0,
         ...(isProvisional && { provisional }),
+        ...(remote && { worker: remote }),
       }],
     },
   );
@@ -101,7 +114,7 @@ export function start(
 }
 
 /** The executor's order for this attempt; the dispatcher adds its steps. */
-function orderOf(
+export function orderOf(
   job: JobState,
   running: RunningAttempt,
   { id, fence, beginByMs }: {

@@ -21,6 +21,16 @@ export interface AttemptRecord {
   readonly error: ErrorReport | null;
 }
 
+/** The remote worker that has an attempt. */
+export interface AssignedWorker {
+  readonly id: string;
+  readonly leaseMs: number;
+  /** The number of the poll whose answer had the attempt. */
+  readonly poll: number;
+  /** A limit on concurrency counts the attempt. */
+  readonly isLimited: boolean;
+}
+
 /** The attempt under way. */
 export interface RunningAttempt {
   readonly number: number;
@@ -30,6 +40,8 @@ export interface RunningAttempt {
   readonly startedAtMs: number;
   /** A user cancelled it. */
   readonly cancelling: boolean;
+  /** Present: this worker runs it, and `node` only supervises it. */
+  readonly worker?: AssignedWorker;
 }
 
 /** A job: its immutable spec and all that changes. */
@@ -49,7 +61,7 @@ export interface JobState {
   readonly finishedAtMs: number | null;
   readonly running: RunningAttempt | null;
   /**
-   * `handler`: it was woken for a node without its handler, and waits in that handler's lane. `key`: it is not woken
+   * `handler`: a node lacked its handler, or a remote worker has it, so it waits in that handler's lane. `key`: it is not woken
    * while another job holds its key.
    */
   readonly waiting: "handler" | "key" | null;

@@ -158,6 +158,11 @@ const TABLE = {
     title: "a calendar with a year below 100, which keeps that version from starting",
     stored: { [CALENDAR_KIND]: (snapshot) => !decodeCalendar(snapshot).dates.every(isDate) },
   },
+  "workers": {
+    since: "0.3.0",
+    title: "a job that runs on a remote worker",
+    stored: { [JOB_KIND]: ({ head }) => JSON.parse(head).r?.length > 6 },
+  },
   "encryption": {
     since: "0.3.0",
     title: "encrypted secrets, which security.encryption.decrypt converts back",

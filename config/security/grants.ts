@@ -9,7 +9,7 @@ import { duration, field } from "../values.ts";
 const DAY_MS = 86_400_000;
 
 /** The scopes of a key or a group. */
-export const scope = z.enum(["read", "write", "admin", "metrics", "alerts"]);
+export const scope = z.enum(["read", "write", "admin", "metrics", "alerts", "work"]);
 
 const rate = z.strictObject({
   requests: field(z.int().min(1).max(1_000_000), {

@@ -35,6 +35,7 @@ const SCOPES = [
   ["admin", "queue limits, nodes, webhooks, keys"],
   ["metrics", "only GET /metrics"],
   ["alerts", "only alerts"],
+  ["work", "run jobs as a worker"],
 ];
 const COLUMNS = [
   { label: "Key", kind: "lead" },

@@ -88,6 +88,22 @@ export class Submissions {
     return { ...heard, submit: async (key, call) => await this.#submit(key, call) };
   }
 
+  /** The outcome of an attempt that ran elsewhere, and returned `result` after these calls. */
+  complete(
+    order: AttemptOrder,
+    { result, calls }: { readonly result: string; readonly calls: readonly SubmitCall[] },
+  ): AttemptOutcome {
+    this.begin(order, null);
+    const attempt = this.#attempts.get(order.key.token)!;
+    try {
+      for (const call of calls) this.#submit(order.key, call);
+    } catch {
+      // The refusal is noted, and becomes the outcome.
+    }
+    this.#attempts.delete(order.key.token);
+    return endOf(attempt, { kind: "ok", result });
+  }
+
   #submit({ token }: AttemptKey, call: SubmitCall): string {
     const attempt = this.#attempts.get(token);
     if (attempt === undefined) throw new Error("the attempt is over");

@@ -40,6 +40,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   previewSchedule: (_, queue) => ({ every: "1h", job: job(queue) }),
   backfillSchedule: () => RANGE,
   createFlow: (id, queue) => ({ id, jobs: [{ job: job(queue) }] }),
+  work: (id, queue) => ({ worker: { id, queues: [queue], handlers: [{ name: "mail" }] } }),
   graphql: (id) => ({
     query: `{ job(id: "${id}") ${asked("payload")} schedule(id: "${id}") ${asked("state")}
       flow(id: "${id}") ${asked("state")} jobs { nodes ${asked("payload")} } }`,

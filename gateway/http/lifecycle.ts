@@ -53,10 +53,13 @@ export class Lifecycle {
 /** Tells why a request may not come in; null when it may. */
 export type RequestPolicy = (request: Request) => Problem | null;
 
+/** The route of remote workers. A node that stops still takes their reports and heartbeats. */
+export const WORK_PATH = "/work";
+
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 const NAME_IT = "add the name to node.hosts";
 const FULL = new Problem("overloaded", "too many requests are in progress");
-const STOPPING = new Problem("draining", "the node is stopping and accepts no new work");
+export const STOPPING = new Problem("draining", "the node is stopping and accepts no new work");
 
 /** Makes the policy. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
 export function createRequestPolicy(
@@ -87,7 +90,7 @@ export function createRequestPolicy(
     const wrong = wrongHost(request.url);
     if (wrong !== null) return wrong;
     if (READS.has(request.method)) return null;
-    if (lifecycle.stopping.aborted) return STOPPING;
+    if (lifecycle.stopping.aborted && new URL(request.url).pathname !== WORK_PATH) return STOPPING;
     return crossSiteProblem(request.headers, names);
   };
 }

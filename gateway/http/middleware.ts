@@ -27,7 +27,10 @@ export interface RequestEnv {
 
 type Middleware = MiddlewareHandler<RequestEnv>;
 
-/** Writes a line to the audit log for every write, and for every read by a key with `auditReads`, even if denied. */
+/**
+ * Writes a line to the audit log for every write, and for every read by a key with `auditReads`, even if denied.
+ * Requests of workers are written only if they are denied.
+ */
 export function auditLog(audit: Audit, { id, access }: Route): Middleware {
   return async function auditLog(context, next) {
     await next();
@@ -35,6 +38,8 @@ export function auditLog(audit: Audit, { id, access }: Route): Middleware {
     if (principal === undefined) return; // The key could not be checked, so the route did not run.
     if (!(isWrite(access) || principal?.auditReads) || !audit.isOn) return;
     const { req, res } = context;
+    // A worker makes thousands of requests.
+    if (isWork(access) && res.status !== 401 && res.status !== 403) return;
     const problem = context.get("problem");
     audit.record({
       who: principal?.name ?? null,
@@ -65,7 +70,7 @@ export function authorization(guard: Guard, access: AccessRequirement): Middlewa
 export function redaction(access: AccessRequirement): Middleware {
   return async function redaction(context, next) {
     await next();
-    if (mayReadResponse(context.get("caller").principal, access)) return;
+    if (isWork(access) || mayReadResponse(context.get("caller").principal, access)) return;
     context.res = await writeOnlyResponse(context.res);
   };
 }
@@ -74,6 +79,10 @@ export function redaction(access: AccessRequirement): Middleware {
 export function refuse(context: Context<RequestEnv>, problem: Problem): Response {
   context.set("problem", problem);
   return problemResponse(problem, context.req.path);
+}
+
+function isWork(access: AccessRequirement): boolean {
+  return typeof access === "object" && access.scope === "work";
 }
 
 /** True for routes that can change something. */

@@ -17,6 +17,7 @@ const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted">, ProblemKin
   "too-many-waiting": "too-many-waiting",
   "storage-full": "storage-full",
   "older-nodes": "conflict",
+  "worker-conflict": "conflict",
   "no-key": "conflict",
   "busy": "overloaded",
 };

@@ -36,12 +36,15 @@ export function submissionsOf(
   { config, retries, quotas, versions = OPEN_GATE, ...deps }: SubmissionsOptions,
 ): {
   readonly read: ReadSubmission;
+  /** As `read`, but takes nothing of a quota. */
+  readonly check: ReadSubmission;
   readonly handlers: ReadonlyMap<string, InlineRun>;
   /** Called when an attempt begins, because quotas may apply to its submissions. */
   readonly began: (order: AttemptOrder) => void;
 } {
   const { retention } = config;
-  const read = readSubmission({ retention, retryOf: (name) => retries.get(name) }, quotas);
+  const defaults = { retention, retryOf: (name: string) => retries.get(name) };
+  const read = readSubmission(defaults, quotas);
   return {
     read: (call, origin) => {
       const submission = read(call, origin);
@@ -51,6 +54,7 @@ export function submissionsOf(
       if (refusal !== null) throw new SubmissionRefused(refusal.message, true);
       return submission;
     },
+    check: readSubmission(defaults),
     handlers: new Map([[RELAY_HANDLER, relayHandler(deps)]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.

@@ -2,6 +2,7 @@
  * Metrics: all metrics of a node, and their export: pulled by Prometheus, or pushed through OpenTelemetry.
  * @module
  */
+import type { RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
 import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
 import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
@@ -37,6 +38,8 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly config: Pick<Config, "shards">;
   readonly store: Store;
   readonly lanes: Pick<HandlerLanes, "isMissing">;
+  /** Absent: there are no remote workers. */
+  readonly workers?: RemoteWorkers;
   readonly queues: Pick<QueueSettingsCache, "isPaused" | "settings">;
   readonly permits: Pick<PermitsDriver, "held">;
 }
@@ -81,7 +84,7 @@ export class Metrics {
   /** Reads the parts from now on. */
   join(parts: MetricsParts): void {
     const { slots } = parts;
-    this.#laneOf = (token) => slots.laneOf(token);
+    this.#laneOf = (token) => slots.laneOf(token) ?? parts.workers?.laneOf(token);
     const all = this.#all(parts);
     this.#exposition = new Exposition(all);
     if (Deno.env.get("OTEL_DENO") === "true") this.#end = exportToOtel(all, this.#options);
@@ -107,7 +110,7 @@ export class Metrics {
       store,
       registry,
       isPaused: (queue) => queues.isPaused(queue),
-      isMissing: (handler) => parts.lanes.isMissing(handler),
+      isMissing: (handler, queue) => parts.lanes.isMissing(handler, queue),
     });
     return [
       ...readings.metrics(),

@@ -25,7 +25,7 @@ export interface QueueMetricsOptions {
   readonly registry: JobSeriesRegistry;
   readonly isPaused: (queue: string) => boolean;
   /** Tells whether no live node has this handler. */
-  readonly isMissing: (handler: string) => boolean;
+  readonly isMissing: (handler: string, queue: string) => boolean;
 }
 
 /** The store's numbers at one moment, by the queues' labels. */
@@ -160,7 +160,7 @@ export class QueueMetrics {
     for (const [label, count] of lanes) {
       const [handler = "", queue = ""] = label.slice(prefix.length).split(" ");
       const shown = registry.queueOf(queue);
-      if (isMissing(handler)) counts.set(shown, (counts.get(shown) ?? 0) + count);
+      if (isMissing(handler, queue)) counts.set(shown, (counts.get(shown) ?? 0) + count);
     }
     return counts;
   }

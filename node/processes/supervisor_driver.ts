@@ -21,6 +21,7 @@ type Report = "started" | "drain";
 const DENO_FLAGS = [
   ...["net", "read", "write", "env", "run", "sys", "ffi"].map((kind) => `--allow-${kind}`),
   ...["--quiet", "--no-prompt", "--unstable-net", "--unstable-worker-options"],
+  "--unstable-no-legacy-abort",
   "--v8-flags=--expose-gc",
 ];
 

@@ -28,6 +28,7 @@ import { submissionsOf } from "../executor/submissions.ts";
 import { applyQueues, makeSlots, queueCacheOf, quotasOf } from "../queues.ts";
 import { servicesOf } from "../services.ts";
 import { notificationsOf } from "../notifications.ts";
+import { workerHooks } from "../workers.ts";
 import { TestClock } from "./test_clock.ts";
 import { TestExecutor } from "./test_executor.ts";
 
@@ -85,7 +86,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, lanes, permits } = hostActors({
+  const { system, dispatcher, lanes, permits, workers } = hostActors({
     clock,
     store,
     shards: SHARDS,
@@ -110,6 +111,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     own: new Map([...told.watch.handlers, ...submissions.handlers]),
   }, dispatcher);
   dispatcher.join(executor);
+  workers.leases.join(workerHooks({ submissions }));
   applyQueues(queues, config, { slots, permits, system, alone: true });
   useHandlers(executor.handlers(), { retries, lanes });
   const services = servicesOf({
@@ -124,6 +126,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     quotas,
     ...told,
     lanes,
+    workers,
     keys: new KeyCache({ clock, asked: false }),
     refusalOf: (lane) => permits.refusalOf(lane),
     others: undefined,

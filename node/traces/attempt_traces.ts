@@ -39,7 +39,7 @@ export class AttemptTraces {
   executor(executor: Executor): Executor {
     return {
       workers: executor.workers,
-      run: (order) => executor.run(this.#traced(order)),
+      run: (order) => executor.run(this.traced(order)),
       abort: (token, reason) => executor.abort(token, reason),
       handlers: () => executor.handlers(),
       knows: (name) => executor.knows(name),
@@ -50,7 +50,7 @@ export class AttemptTraces {
   }
 
   /** The order, with a span of its own as its parent (node.TR1, node.TR2). */
-  #traced(order: AttemptOrder): AttemptOrder {
+  traced(order: AttemptOrder): AttemptOrder {
     const { trace } = order;
     if (trace === undefined) return order;
     const { name, attributes } = this.traces.named({

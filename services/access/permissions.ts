@@ -2,7 +2,8 @@
  * Permissions: callers, and what they may do.
  *
  * Intuition: a right has two sides. The scope says what may be done: `read`, `write` (jobs, schedules,
- * flows) or `admin` (settings of queues, nodes, keys); `metrics` and `alerts` are small parts of the first two.
+ * flows) or `admin` (settings of queues, nodes, keys); `metrics` and `alerts` are small parts of the first two; `work`
+ * is for remote workers.
  * The namespaces say to what: a queue belongs to the namespace of its own name and to those that its name begins
  * with at a dot, so `billing` has the queues `billing` and `billing.eu`, not `billings`. Jobs, schedules and flows
  * belong where their queues do.
@@ -19,7 +20,7 @@ import { Refused } from "../refused.ts";
 export { covers };
 
 /** What may be done, in the order in which it is told. */
-export const SCOPES = ["read", "write", "admin", "metrics", "alerts"] as const;
+export const SCOPES = ["read", "write", "admin", "metrics", "alerts", "work"] as const;
 /** One of {@link SCOPES}. */
 export type Scope = (typeof SCOPES)[number];
 

@@ -14,17 +14,20 @@ const RIGHT_PER_WRONG = 3;
 
 /**
  * Says it for one name after another, as `status` of `node` was when it was first asked; null for a handler that some
- * node has.
+ * node or worker has.
  */
 export function missingHandlerExplainer(
   node: string,
   status: () => HandlersStatus,
-  isMissing: (name: string) => boolean = () => true,
-): (name: string) => string | null {
+  isMissing: (name: string, queue?: string) => boolean = () => true,
+): (name: string, queue?: string) => string | null {
   const said = new Map<string, string>();
   let seen: HandlersStatus | undefined;
-  return (name) => {
-    if (!isMissing(name)) return null;
+  return (name, queue) => {
+    if (!isMissing(name, queue)) return null;
+    if (!isMissing(name)) {
+      return `no worker with the handler "${name}" takes jobs of queue "${queue}"`;
+    }
     const known = said.get(name) ?? explainMissingHandler(name, { node, ...seen ??= status() });
     said.set(name, known);
     return known;

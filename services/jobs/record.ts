@@ -24,7 +24,7 @@ export interface RecordContext {
   /** Why this node has no worker for such jobs, or null; absent: nobody knows. */
   readonly workerShortageOf?: ((need: WorkerNeed) => string | null) | undefined;
   /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
-  readonly explainMissingHandler?: ((handler: string) => string | null) | undefined;
+  readonly explainMissingHandler?: ((handler: string, queue: string) => string | null) | undefined;
 }
 
 /** The record of a stored job; undefined when the snapshot is none, or of one that is deleted. Throws `corrupt` faults. */
@@ -53,9 +53,9 @@ export function recordOfState(
 export function waitingOf(job: JobState, context: RecordContext): JobWaitReason | null {
   const { name, queue } = job.spec;
   const { nowMs, queues } = context;
-  if (job.waiting === "handler") {
+  if (job.waiting === "handler" && job.runAtMs <= nowMs) {
     const { explainMissingHandler = () => `no handler named "${name}" is loaded` } = context;
-    const detail = explainMissingHandler(name);
+    const detail = explainMissingHandler(name, queue);
     if (detail !== null) return { reason: "handler-unknown", detail };
   }
   if (job.waiting === "key") {

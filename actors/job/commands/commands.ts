@@ -35,6 +35,7 @@ export function cancel(job: JobState, context: ReducerContext): JobStep {
     boot: job.running.boot,
     key: { jobId: context.id, attempt: job.running.number, token: job.running.token },
     reason: "cancelled",
+    ...(job.running.worker && { worker: job.running.worker }),
   }] as const;
   if (job.running.cancelling) return { state: job, reply, effects };
   return transitionTo(job, { running: { ...job.running, cancelling: true } }, {

@@ -12,6 +12,7 @@ import type { InstanceId } from "../../../runtime/ids.ts";
 import type { JobStateName } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
+  AssignedWorker,
   AttemptEnd,
   AttemptRecord,
   JobState,
@@ -39,7 +40,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
 
 /**
  * s state · w next run, ms after the first · c counted · l lost · m attempts allowed · b started ·
- * f finished · r running [number, token, node, boot, started, cancelling] · h what it waits for ·
+ * f finished · r running [number, token, node, boot, started, cancelling, worker] · h what it waits for ·
  * p progress · k checkpoint · v result · e error (error.ts) ·
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
@@ -131,16 +132,20 @@ export function decodeHead(
 }
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {
-  const { number, token, node, boot, startedAtMs, cancelling } = running;
+  const { number, token, node, boot, startedAtMs, cancelling, worker } = running;
   const known = [number, token, node, boot, startedAtMs - birthMs];
+  if (worker !== undefined) {
+    const { id, leaseMs, poll, isLimited } = worker;
+    return [...known, Number(cancelling), [id, leaseMs, poll, Number(isLimited)]];
+  }
   return cancelling ? [...known, 1] : known;
 }
 
 function decodeRunning(list: readonly unknown[], birthMs: number): RunningAttempt {
-  const [number, token, node, boot, startedMs, cancelling] = list;
+  const [number, token, node, boot, startedMs, cancelling, worker] = list;
   if (
     typeof number !== "number" || typeof token !== "string" || typeof node !== "string" ||
-    typeof boot !== "string" || typeof startedMs !== "number" || list.length > 6
+    typeof boot !== "string" || typeof startedMs !== "number" || list.length > 7
   ) throw corrupt(WHAT, 'field "r" is not a running attempt');
   return {
     number,
@@ -149,7 +154,18 @@ function decodeRunning(list: readonly unknown[], birthMs: number): RunningAttemp
     boot: boot as InstanceId,
     startedAtMs: birthMs + startedMs,
     cancelling: cancelling === 1,
+    ...(worker !== undefined && { worker: decodeWorker(worker) }),
   };
+}
+
+function decodeWorker(value: unknown): AssignedWorker {
+  const list: readonly unknown[] = Array.isArray(value) ? value : [];
+  const [id, leaseMs, poll, isLimited] = list;
+  if (
+    typeof id !== "string" || typeof leaseMs !== "number" || typeof poll !== "number" ||
+    list.length !== 4
+  ) throw corrupt(WHAT, 'field "r" is not a running attempt');
+  return { id, leaseMs, poll, isLimited: isLimited === 1 };
 }
 
 function encodeAttempt(attempt: AttemptRecord, birthMs: number): readonly unknown[] {

@@ -17,13 +17,16 @@ import type { JobState } from "../state.ts";
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
 /**
- * The label of every job in its handler's lane. Versions up to 0.2.0 gave it to jobs that they took out of the due index
+ * The label of every due job in its handler's lane. Versions up to 0.2.0 gave it to jobs that they took out of the due index
  * for lack of a handler, and find such jobs by it after a rollback.
  */
 export const LABEL_WAITS_FOR_HANDLER = "waiting=handler";
 
 /** The prefix of {@link label.handlerLane}. */
 export const HANDLER_LANE_LABELS = "#handler=";
+
+/** The prefix of {@link label.supervisor}. */
+export const SUPERVISOR_LABELS = "#supervisor=";
 
 /** The labels of jobs; values may be any text. */
 export const label = {
@@ -35,6 +38,8 @@ export const label = {
   flow: (flowId: string): string => `flow=${flowId}`,
   /** Counts the jobs in a handler's lanes, by queue. Names have no spaces. */
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
+  /** Counts the attempts of remote workers for which a node holds permits. */
+  supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
   failure: (id: string) => `#failure=${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
@@ -193,11 +198,12 @@ export function failureIn({ labels }: Indexing): string | undefined {
 }
 
 function furtherLabelsOf(job: JobState): readonly string[] {
-  const { spec, waiting } = job;
+  const { spec, state, waiting, running } = job;
   const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
-  if (waiting === "handler") {
+  if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
+  if (waiting === "handler" && state === "pending") {
     labels.push(LABEL_WAITS_FOR_HANDLER, label.handlerLane(spec.name, spec.queue));
   }
   const failure = failureOf(job);

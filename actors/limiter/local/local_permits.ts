@@ -158,8 +158,7 @@ export class LocalPermits {
     }
     for (const gate of [...this.#limits.values()]) {
       const idle = (gate.permits?.isIdle ?? true) && (gate.starts?.isIdle ?? true);
-      const isConfirmed = !gate.unconfirmed && !this.#due.has(gate) && !this.#isAsking(gate);
-      if (idle && isConfirmed) this.#forget(gate); // (limiter.PB4)
+      if (idle && this.#isConfirmed(gate)) this.#forget(gate); // (limiter.PB4)
       else this.#check(gate, nowMs);
       if (gate.claimAtMs <= nowMs) this.#due.add(gate);
     }
@@ -173,6 +172,20 @@ export class LocalPermits {
       const gate = this.#limitOf(key === "" ? line : `${line}/${key}`, limits);
       if (gate) this.#claimBy(gate, nowMs, nowMs);
     }
+  }
+
+  /** Attempts of this lane are counted that were not admitted here: its limiters must hear of them. */
+  recount(lane: string, nowMs: number): void {
+    const line = laneWithoutKey(lane);
+    const limits = this.#lines.get(line);
+    const keys = line === lane ? [""] : ["", lane.slice(line.length + 1)];
+    const counted = keys.filter((key) => limits && limitsOf(key, limits)?.concurrency !== null);
+    this.called(line, counted, nowMs);
+  }
+
+  /** Tells whether the limiters of this lane have answered every claim that was due. */
+  isConfirmed(lane: string): boolean {
+    return this.#limitsOfLane(lane).every((gate) => this.#isConfirmed(gate));
   }
 
   /** The claims to send now (limiter.PB2). Each must be followed by `answered` or `failed`. */
@@ -339,6 +352,10 @@ export class LocalPermits {
     const line = laneWithoutKey(lane);
     const names = line === lane ? [line] : [line, lane];
     return names.flatMap((name) => this.#limits.get(name) ?? []);
+  }
+
+  #isConfirmed(gate: LocalLimit): boolean {
+    return !gate.unconfirmed && !this.#due.has(gate) && !this.#isAsking(gate);
   }
 
   #isAsking(gate: LocalLimit): boolean {

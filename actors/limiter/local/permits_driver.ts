@@ -6,6 +6,7 @@
  * @module
  */
 import type { ActorRef } from "../../../runtime/actor/behaviour.ts";
+import { delay } from "../../../runtime/async.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
 import { CLAIM_DEADLINE_MS, PERMIT_REVIEW_MS } from "../../../runtime/limits.ts";
@@ -83,6 +84,13 @@ export class PermitsDriver implements Admission {
   called(line: string, keys: readonly string[]): void {
     this.#permits.called(line, keys, this.#nowMs);
     this.#flushSoon();
+  }
+
+  /** Tells the limiters of this lane how many attempts the node counts; resolves when they have stored that. */
+  async recount(lane: string): Promise<void> {
+    this.#permits.recount(lane, this.#nowMs);
+    this.#flushSoon();
+    while (!this.#permits.isConfirmed(lane)) await delay(PERMIT_REVIEW_MS, this.#options);
   }
 
   /** Claims nothing more. Idempotent. */

@@ -1269,6 +1269,43 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/work": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Poll for jobs, report on them, and send heartbeats, as a worker
+         * @description The page docs/worker-protocol.md describes the protocol.
+         */
+        readonly post: operations["work"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/workers": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** List the connected workers, and the jobs that wait without one */
+        readonly get: operations["listWorkers"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/backup": {
         readonly parameters: {
             readonly query?: never;
@@ -3529,6 +3566,240 @@ export interface components {
             readonly id: string;
             readonly state: string;
         };
+        readonly WorkAnswer: {
+            readonly attempts: readonly {
+                readonly token: string;
+                readonly jobId: string;
+                readonly name: string;
+                readonly queue: string;
+                /** @description JSON text. */
+                readonly payload: string;
+                readonly attempt: number;
+                readonly idempotencyKey: string;
+                readonly fence: number;
+                readonly scheduledForMs: number;
+                readonly timeoutMs?: number;
+                /** @description JSON text. */
+                readonly checkpoint?: string;
+                readonly steps?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                    /** @description JSON text. */
+                    readonly result: string;
+                    readonly submitted?: readonly {
+                        /** @description JSON text. */
+                        readonly request: string;
+                        /** @description JSON text. */
+                        readonly payload: string;
+                        readonly step?: readonly (string | number)[];
+                        /** @constant */
+                        readonly restored: true;
+                    }[];
+                    readonly inner?: readonly (readonly (string | number)[])[];
+                }[];
+                /** @description JSON text. */
+                readonly parents?: string;
+                readonly run?: number;
+                readonly traceparent?: string;
+            }[];
+            readonly verdicts: readonly {
+                /** @enum {string} */
+                readonly verdict: "ok" | "retry" | "stale" | "refused";
+                readonly message?: string;
+                readonly id?: string;
+                readonly retryable?: boolean;
+            }[];
+            readonly stop: readonly {
+                readonly token: string;
+                /** @enum {string} */
+                readonly reason: "cancelled" | "timeout" | "stale";
+            }[];
+            readonly heartbeatMs: number;
+            readonly waitedMs: number;
+        };
+        readonly WorkRequest: {
+            readonly worker: components["schemas"]["WorkerDeclaration"];
+            readonly poll?: {
+                readonly number: number;
+                readonly free: number;
+                /** @default 0 */
+                readonly waitMs?: number;
+            };
+            readonly heartbeat?: {
+                readonly held: readonly string[];
+                readonly finishedPoll: number;
+                /** @enum {string} */
+                readonly state?: "stopping" | "stopped";
+            };
+            readonly reports?: readonly components["schemas"]["WorkerReport"][];
+        };
+        readonly WorkerDeclaration: {
+            readonly id: string;
+            readonly handlers: readonly {
+                readonly name: string;
+                readonly queue?: string;
+                readonly retry?: components["schemas"]["RetryRequest"];
+                /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+                readonly timeout?: number | string;
+                /** @description The time to clean up after a stop order. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 3600000 ms. */
+                readonly grace?: number | string;
+                readonly schedule?: unknown;
+            }[];
+            readonly queues?: readonly string[];
+            readonly leaseMs?: number;
+            readonly concurrency?: number;
+            readonly name?: string;
+            readonly host?: string;
+            readonly sdk?: string;
+            readonly pid?: number;
+        };
+        readonly WorkerReport: {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "progress";
+            readonly seq?: number;
+            readonly percent: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "log";
+            readonly seq?: number;
+            readonly lines: readonly string[];
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "checkpoint";
+            readonly seq?: number;
+            readonly value: string;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "step";
+            readonly seq?: number;
+            readonly name: string;
+            readonly turn: number;
+            readonly result: string;
+            readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+            readonly inner?: readonly (readonly [
+                string,
+                number
+            ])[];
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "submit";
+            readonly seq?: number;
+            readonly call: components["schemas"]["WorkerCall"];
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "completed";
+            readonly seq?: number;
+            readonly result?: string;
+            readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "failed";
+            readonly seq?: number;
+            readonly error: components["schemas"]["WorkerError"];
+            readonly retryable?: boolean;
+            readonly retryAfterMs?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "postponed";
+            readonly seq?: number;
+            readonly delayMs?: number;
+            readonly untilMs?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "timeout";
+            readonly seq?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "cancelled";
+            readonly seq?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "interrupted";
+            readonly seq?: number;
+            readonly begun?: boolean;
+        };
+        readonly WorkerCall: {
+            readonly request: string;
+            readonly payload: string;
+            readonly step?: readonly [
+                string,
+                number,
+                number
+            ];
+            readonly number?: number;
+            readonly restored?: boolean;
+        };
+        readonly WorkerError: {
+            readonly name: string;
+            readonly message: string;
+            readonly stack?: string;
+            readonly code?: string | number;
+            readonly details?: {
+                readonly [key: string]: string | number | boolean;
+            };
+            readonly cause?: components["schemas"]["WorkerError"];
+            readonly errors?: readonly components["schemas"]["WorkerError"][];
+        };
+        readonly WorkerList: {
+            readonly workers: readonly components["schemas"]["Worker"][];
+            /** @description Due jobs that neither a worker nor a node handles. */
+            readonly unserved: readonly {
+                readonly name: string;
+                readonly queue: string;
+                readonly waiting: number;
+            }[];
+            /** @description Nodes that didn't answer: the jobs that they supervise are missing. */
+            readonly unreachable: readonly string[];
+        };
+        readonly Worker: {
+            readonly id: string;
+            readonly name: string | null;
+            readonly host: string | null;
+            readonly pid: number | null;
+            readonly sdk: string | null;
+            /** @enum {string} */
+            readonly state: "working" | "stopping";
+            /** @description The name of its key. */
+            readonly key: string;
+            /** @description Null: all that its key allows. */
+            readonly queues: readonly string[] | null;
+            readonly concurrency: number | null;
+            readonly leaseMs: number;
+            readonly handlers: readonly {
+                readonly name: string;
+                readonly queue?: string;
+                /** @description As in a job, with durations in ms. */
+                readonly retry?: unknown;
+                readonly timeoutMs?: number;
+                readonly graceMs?: number;
+                readonly schedule?: unknown;
+            }[];
+            /** Format: date-time */
+            readonly connectedAt: string;
+            /** Format: date-time */
+            readonly lastSeenAt: string;
+            readonly running: number;
+            /** @description The 100 that have run longest. */
+            readonly jobs: readonly {
+                readonly id: string;
+                readonly name: string;
+                readonly queue: string;
+                readonly attempt: number;
+                /** Format: date-time */
+                readonly startedAt: string;
+            }[];
+        };
         readonly Keys: {
             readonly keys: readonly components["schemas"]["Key"][];
             /**
@@ -3544,7 +3815,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "api" | "file";
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
             readonly namespaces: readonly string[] | null;
             readonly expires: string | null;
             readonly rate: {
@@ -3567,7 +3838,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "api" | "file";
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
             readonly namespaces: readonly string[] | null;
             readonly expires: string | null;
             readonly rate: {
@@ -3585,7 +3856,7 @@ export interface components {
             readonly key: string;
         };
         readonly KeyRequest: {
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
             /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
             /** @description When the key expires: a duration from now, or a time. Null: never. */
@@ -3608,7 +3879,7 @@ export interface components {
             readonly name: components["schemas"]["KeyName"];
         };
         readonly KeyChange: {
-            readonly scopes?: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
+            readonly scopes?: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
             /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
             /** @description When the key expires: a duration from now, or a time. Null: never. */
@@ -3636,7 +3907,7 @@ export interface components {
         /** @description The caller and its permissions. */
         readonly Caller: {
             readonly name: string;
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
             readonly namespaces: readonly string[] | null;
             /** @description The signed-in user. Absent for an API key or a token. */
             readonly person?: {
@@ -3778,6 +4049,14 @@ export type Readiness = components['schemas']['Readiness'];
 export type Handlers = components['schemas']['Handlers'];
 export type Cluster = components['schemas']['Cluster'];
 export type Drain = components['schemas']['Drain'];
+export type WorkAnswer = components['schemas']['WorkAnswer'];
+export type WorkRequest = components['schemas']['WorkRequest'];
+export type WorkerDeclaration = components['schemas']['WorkerDeclaration'];
+export type WorkerReport = components['schemas']['WorkerReport'];
+export type WorkerCall = components['schemas']['WorkerCall'];
+export type WorkerError = components['schemas']['WorkerError'];
+export type WorkerList = components['schemas']['WorkerList'];
+export type Worker = components['schemas']['Worker'];
 export type Keys = components['schemas']['Keys'];
 export type Key = components['schemas']['Key'];
 export type KeyName = components['schemas']['KeyName'];
@@ -6649,6 +6928,77 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["Drain"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly work: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["WorkRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description Attempts, verdicts and stop orders */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["WorkAnswer"];
+                };
+            };
+            /** @description The cluster has older nodes, or the worker's id or poll number is used */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly listWorkers: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Of the whole cluster */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["WorkerList"];
                 };
             };
             /** @description Refused */

@@ -42,6 +42,8 @@ export interface SubmissionDeps {
   readonly queues: QueueSettingsCache;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
+  /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */
+  readonly isForWorkers?: (spec: JobSpec) => boolean;
 }
 
 /** Accepts `spec` under the name that `naming` gives it (submit.U1, submit.U2). Rejects with `Fault`, or with `Refused` at a full quota. */
@@ -146,9 +148,10 @@ async function submitIdempotent(
 /** Inserts a job and tells the feed; undefined when the id is taken. */
 async function insert(
   deps: SubmissionDeps,
-  job: JobState,
+  fresh: JobState,
   { id, mayExist }: { readonly id: ActorId; readonly mayExist: boolean },
 ): Promise<JobRecord | undefined> {
+  const job: JobState = deps.isForWorkers?.(fresh.spec) ? { ...fresh, waiting: "handler" } : fresh;
   const deadline = draftOfDeadline(job.spec, { id, nowMs: job.createdAtMs });
   if (deadline !== undefined) {
     // Otherwise every repetition of a request would leave a deadline behind.
@@ -160,5 +163,6 @@ async function insert(
   const { snapshot } = outcome;
   const atMs = job.createdAtMs;
   deps.feed.publish(jobChangeOf({ id, version: snapshot.version, atMs, after: job }));
-  return recordOfState(job, snapshot, { nowMs: atMs, queues: deps.queues });
+  // In its workers' lane, it doesn't wait for a missing handler.
+  return recordOfState(fresh, snapshot, { nowMs: atMs, queues: deps.queues });
 }

@@ -1,0 +1,568 @@
+/**
+ * Leases: the attempts of remote workers that this node supervises. To its dispatcher, this is an executor.
+ *
+ * Intuition: the node that starts an attempt counts it against the limits, takes its reports and watches its lease,
+ * wherever the job's shard moves. Leases are in memory, so heartbeats commit nothing. When that node ends, the job's
+ * owner takes the attempt over, and the worker notices nothing.
+ *
+ *     started ──handed out──▶ held ──end reported, or lease or grace period over──▶ ending ──job has handled it──▶ gone
+ *     taking over ──counted, and stored as supervisor──▶ held
+ *
+ * Invariants: worker.L1. A job accepts reports only from the supervisor that it has stored, so a node that was taken
+ * for dead ends no attempt. worker.L2. Leases run only while this node could have heard their heartbeats.
+ * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
+ * sent again has no further effect.
+ * @module
+ */
+import { deadline, delay } from "../../runtime/async.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { type JobRequestCall, SubmissionRefused } from "../continuation/submit_call.ts";
+import type { SignalJob } from "../dispatch/attempt_writer_driver.ts";
+import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../executor/port.ts";
+import { queueOfLane } from "../job/codec.ts";
+import type { ExecutorPlace, JobEffect } from "../job/messages.ts";
+import type { AssignedWorker } from "../job/state.ts";
+import { covers } from "../ownership/ownership.ts";
+import { GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
+import {
+  type HandedAttempt,
+  handlerOf,
+  type Heartbeat,
+  type Report,
+  type StopOrder,
+  type Verdict,
+  type WorkerHandler,
+  type WorkerKey,
+  workerToken,
+} from "./protocol.ts";
+import type { WorkerRegistry } from "./registry_driver.ts";
+
+const LOOK_EVERY_MS = 100;
+const OK: Verdict = { verdict: "ok" };
+const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
+const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
+const OVER: Verdict = { verdict: "stale", message: "the attempt has ended" };
+const NOT_CANCELLED: Verdict = { verdict: "refused", message: "nobody has cancelled the job" };
+
+/** A verdict; null: this node doesn't supervise the attempt. */
+export type LocalVerdict = Verdict | null;
+
+/** The worker that a report or heartbeat comes from. */
+export interface Sender {
+  readonly id: string;
+  readonly key: WorkerKey;
+}
+
+/** The parts of a node that take part in its attempts. */
+export interface AttemptHooks {
+  /** Called when an attempt begins here; returns its order, with the trace context of its span. */
+  began(order: AttemptOrder): AttemptOrder;
+  /** Wraps the receiver of reports. */
+  reports(reports: AttemptReports): AttemptReports;
+  /** The id of the job that a call submits, as the `number`th outside of steps. Throws a `SubmissionRefused`. */
+  check(
+    order: AttemptOrder,
+    call: { call: JobRequestCall; number: number; key: WorkerKey },
+  ): string;
+  /** The outcome of an attempt that returned `result` after these calls. */
+  complete(
+    order: AttemptOrder,
+    end: { result: string; calls: readonly JobRequestCall[]; key: WorkerKey },
+  ): AttemptOutcome;
+}
+
+export interface LeasesOptions extends Omit<DispatcherOptions, "remote" | "events"> {
+  readonly self: ExecutorPlace;
+  readonly registry: WorkerRegistry;
+  readonly mayWork: () => boolean;
+  /** Resolves when the limiters know how many attempts of this lane the node counts. */
+  readonly recount: (lane: string) => Promise<void>;
+}
+
+/** An attempt that a worker runs, for people. */
+export interface LeasedJob {
+  readonly id: string;
+  readonly name: string;
+  readonly queue: string;
+  readonly attempt: number;
+  readonly startedAtMs: number;
+}
+
+interface Lease {
+  /** As the worker has it. */
+  readonly token: string;
+  order: AttemptOrder;
+  readonly queue: string;
+  readonly worker: AssignedWorker;
+  readonly takeId: string | undefined;
+  state: "started" | "taking-over" | "held" | "ending";
+  /** Called once, when the dispatcher has ordered it, or it has ended before. */
+  ready: ((attempt?: HandedAttempt) => void) | undefined;
+  /** Wall clock, ms. */
+  startedAtMs: number;
+  /** When the lease began or was last renewed (monotonic, ms). */
+  renewedMs: number;
+  /** The worker has shown that it has the attempt. */
+  isReceived: boolean;
+  handler: WorkerHandler | undefined;
+  stop: { readonly reason: "cancelled" | "timeout"; sinceMs: number } | undefined;
+  /** The highest `seq` of each kind of report, and the writes that a repeated report waits for (worker.L4). */
+  seqs: Record<string, number> | undefined;
+  writes: Map<string, Promise<LocalVerdict>> | undefined;
+  end: PromiseWithResolvers<LocalVerdict> | undefined;
+  /** Its end came from its worker. */
+  isEndReported: boolean;
+}
+
+type RunEffect = Extract<JobEffect, { kind: "run" | "take-over" }>;
+
+/** One per node. */
+export class Leases {
+  readonly #options: LeasesOptions;
+  readonly #dispatcher: Dispatcher;
+  #reports: AttemptReports;
+  #hooks: AttemptHooks | undefined;
+  /** By the token of the attempt. */
+  readonly #leases = new ChurnMap<string, Lease>();
+  /** By the worker's id, and the token that it has. */
+  readonly #byWorker = new Map<string, ChurnMap<string, Lease>>();
+  /** Null: no timer runs. */
+  #lookedMs: number | null = null;
+
+  constructor(options: LeasesOptions) {
+    this.#options = options;
+    this.#dispatcher = new Dispatcher({
+      ...options,
+      signal: this.#signal,
+      events: { publish: () => {} },
+    });
+    this.#reports = this.#dispatcher;
+    this.#dispatcher.join({
+      run: (order) => this.#ordered(order),
+      abort: (token, reason) => this.#aborted(token, reason),
+      knows: () => true,
+    });
+  }
+
+  join(hooks: AttemptHooks): void {
+    this.#hooks = hooks;
+    this.#reports = hooks.reports(this.#dispatcher);
+  }
+
+  /** Ended attempts whose jobs have not handled the end yet. */
+  get unacknowledged(): number {
+    return this.#dispatcher.unacknowledged;
+  }
+
+  /** A start for a worker is committed. `ready` gets the attempt when it is due and its steps are known to be readable. */
+  start(
+    effect: RunEffect & { readonly worker: AssignedWorker },
+    { snapshot, takeId, ready }: { snapshot: Snapshot } & Pick<Lease, "takeId" | "ready">,
+  ): void {
+    this.#add(effect, { snapshot, takeId, ready, state: "started" });
+  }
+
+  /** The attempt's supervisor has ended: counts it here, and then stores that (worker.O1). */
+  async takeOver(
+    effect: Extract<JobEffect, { kind: "take-over" }>,
+    snapshot: Snapshot,
+  ): Promise<void> {
+    let lease = this.#leases.get(effect.order.key.token);
+    if (lease?.state === "taking-over") return;
+    if (lease === undefined) {
+      const { promise: ordered, resolve } = Promise.withResolvers<unknown>();
+      lease = this.#add(effect, {
+        snapshot,
+        takeId: undefined,
+        ready: resolve,
+        state: "taking-over",
+      });
+      lease.startedAtMs = effect.startedAtMs;
+      await ordered;
+    }
+    await this.#options.recount(snapshot.index.lane);
+    const isOurs = await this.#becomeSupervisor(lease.order.key);
+    if (!isOurs) return this.#end(lease, TAKEN_OVER);
+    if (lease.state !== "taking-over") return;
+    // The answer with the attempt may have ended with its node.
+    if (this.#isKnownLost(lease)) this.#end(lease, NOT_RECEIVED);
+    else this.#hold(lease);
+  }
+
+  /** A user has cancelled the attempt's job. */
+  cancel({ token }: AttemptKey): void {
+    this.#dispatcher.abort(token, "cancelled");
+  }
+
+  /** The job's new owner asks whether the attempt was ever started here. */
+  confirm(key: AttemptKey): void {
+    this.#dispatcher.confirm(key);
+  }
+
+  /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
+  giveBack(workerId: string, which: { token: string } | { takeId: string }): void {
+    const leases = this.#byWorker.get(workerId);
+    const found = "token" in which
+      ? [leases?.get(which.token)]
+      : leases?.values().filter(({ takeId }) => takeId === which.takeId) ?? [];
+    for (const lease of found) {
+      if (lease?.state === "held" && !lease.isReceived) this.#end(lease, NOT_RECEIVED);
+    }
+  }
+
+  /** Renews the listed leases, and ends attempts that the worker doesn't have. Returns the tokens that are known here. */
+  heartbeat(
+    sender: Sender,
+    { held, finishedPoll }: Heartbeat,
+  ): { readonly known: string[]; readonly stop: StopOrder[] } {
+    const known: string[] = [];
+    const stop: StopOrder[] = [];
+    const leases = this.#byWorker.get(sender.id)?.values() ?? [];
+    const listed = new Set(leases.length > 0 ? held : []);
+    for (const lease of leases) {
+      if (lease.state !== "held" || !covers(sender.key.namespaces, lease.queue)) continue;
+      const { token, worker } = lease;
+      if (listed.has(token)) {
+        this.#renew(lease);
+        known.push(token);
+        if (lease.stop !== undefined) stop.push({ token, reason: lease.stop.reason });
+      } else if (worker.poll <= finishedPoll) {
+        const why = "has dropped it without reporting its end";
+        this.#end(lease, lease.isReceived ? this.#lost(lease, why) : NOT_RECEIVED);
+      }
+    }
+    return { known, stop };
+  }
+
+  /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */
+  async report(sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
+    const verdicts: LocalVerdict[] = [];
+    const waits: Promise<unknown>[] = [];
+    reports.forEach((report, at) => {
+      const verdict = this.#apply(sender, report);
+      verdicts.push(verdict instanceof Promise ? SLOW : verdict);
+      if (verdict instanceof Promise) waits.push(verdict.then((final) => verdicts[at] = final));
+    });
+    if (waits.length === 0) return verdicts;
+    await deadline(Promise.all(waits), STORE_WAIT_MS, this.#options).catch(() => {});
+    return [...verdicts];
+  }
+
+  /** The attempts that are held, by the id of their worker. */
+  jobs(): Map<string, LeasedJob[]> {
+    const jobOf = ({ order: { key, name }, queue, startedAtMs }: Lease): LeasedJob => (
+      { id: key.jobId, name, queue, attempt: key.attempt, startedAtMs }
+    );
+    return new Map(Array.from(
+      this.#byWorker,
+      ([id, leases]) => [id, leases.values().filter(({ state }) => state === "held").map(jobOf)],
+    ));
+  }
+
+  #add(
+    effect: RunEffect & { readonly worker: AssignedWorker },
+    { snapshot, takeId, ready, state }:
+      & { readonly snapshot: Snapshot }
+      & Pick<Lease, "takeId" | "ready" | "state">,
+  ): Lease {
+    const { order, worker } = effect;
+    const lease: Lease = {
+      token: workerToken(order.key),
+      order: { ...order, steps: [] },
+      queue: queueOfLane(snapshot.index.lane) ?? "",
+      worker,
+      takeId,
+      state,
+      ready,
+      startedAtMs: 0,
+      renewedMs: 0,
+      isReceived: false,
+      handler: undefined,
+      stop: undefined,
+      seqs: undefined,
+      writes: undefined,
+      end: undefined,
+      isEndReported: false,
+    };
+    this.#leases.set(order.key.token, lease);
+    let own = this.#byWorker.get(worker.id);
+    if (own === undefined) this.#byWorker.set(worker.id, own = new ChurnMap());
+    own.set(lease.token, lease);
+    const repeated = effect.kind === "take-over" || effect.repeated;
+    this.#dispatcher.perform(
+      { kind: "run", boot: this.#options.self.boot, order, repeated },
+      snapshot,
+    );
+    return lease;
+  }
+
+  #remove(lease: Lease): void {
+    this.#leases.delete(lease.order.key.token);
+    const own = this.#byWorker.get(lease.worker.id);
+    if (own?.delete(lease.token) && own.size === 0) this.#byWorker.delete(lease.worker.id);
+    this.#tellReady(lease);
+  }
+
+  #tellReady(lease: Lease, attempt?: HandedAttempt): void {
+    const { ready } = lease;
+    lease.ready = undefined;
+    ready?.(attempt);
+  }
+
+  /** The dispatcher has read the attempt's steps. It is handed out at its due time, never before. */
+  #ordered(order: AttemptOrder): void {
+    const { clock } = this.#options;
+    const lease = this.#leases.get(order.key.token);
+    if (lease === undefined || lease.state === "ending") return;
+    if (lease.state === "started") {
+      const earlyMs = order.notBeforeMs - clock.wallMs();
+      if (earlyMs > 0) return void clock.after(earlyMs, () => this.#ordered(order));
+      if (this.#isKnownLost(lease)) return this.#end(lease, NOT_RECEIVED);
+    }
+    const [firstStep] = order.steps;
+    const kept = { ...order, steps: [] };
+    lease.order = this.#hooks?.began(kept) ?? kept;
+    if (lease.state === "taking-over") return this.#tellReady(lease);
+    lease.startedAtMs = clock.wallMs();
+    this.#hold(lease);
+    this.#tellReady(lease, this.#handedAttempt(lease, { hasSteps: firstStep !== undefined }));
+  }
+
+  #handedAttempt(lease: Lease, { hasSteps }: { hasSteps: boolean }): HandedAttempt {
+    const { key: { jobId, attempt }, checkpoint, run, ...order } = lease.order;
+    return {
+      token: lease.token,
+      jobId,
+      name: order.name,
+      queue: lease.queue,
+      payload: order.payload,
+      attempt,
+      idempotencyKey: run === undefined ? jobId : `${jobId}#${run}`,
+      fence: order.fence,
+      scheduledForMs: order.scheduledForMs,
+      timeoutMs: this.#timeoutOf(lease),
+      checkpoint: checkpoint === "null" ? undefined : checkpoint,
+      parents: order.parents,
+      run,
+      traceparent: order.trace?.parent,
+      hasSteps: hasSteps || undefined,
+    };
+  }
+
+  /** `drain`: the job has refused a write of this node (worker.L1). */
+  #aborted(token: string, reason: "cancelled" | "drain"): void {
+    const lease = this.#leases.get(token);
+    if (lease === undefined) return;
+    if (reason === "drain") this.#end(lease, TAKEN_OVER);
+    else if (lease.state === "started") this.#end(lease, { kind: "cancelled" });
+    else lease.stop ??= { reason, sinceMs: this.#options.clock.monotonicMs() };
+  }
+
+  /** Tells whether a heartbeat has shown already that the worker won't get the attempt (worker.L3). */
+  #isKnownLost({ worker, token }: Lease): boolean {
+    const { finishedPoll, held } = this.#options.registry.heartbeatOf(worker.id);
+    return worker.poll <= finishedPoll && !held.includes(token);
+  }
+
+  #hold(lease: Lease): void {
+    lease.state = "held";
+    lease.renewedMs = this.#options.clock.monotonicMs();
+    if (this.#lookedMs === null) this.#lookLater();
+  }
+
+  #renew(lease: Lease): void {
+    lease.isReceived = true;
+    lease.renewedMs = this.#options.clock.monotonicMs();
+  }
+
+  /** After a takeover it is known only from the worker's next request. */
+  #handlerOf(lease: Lease): WorkerHandler | undefined {
+    if (lease.handler !== undefined) return lease.handler;
+    const worker = this.#options.registry.get(lease.worker.id)?.worker;
+    return lease.handler = worker && handlerOf(worker, lease.order.name);
+  }
+
+  #timeoutOf(lease: Lease): number | undefined {
+    return lease.order.timeoutMs ?? this.#handlerOf(lease)?.timeoutMs;
+  }
+
+  #apply(sender: Sender, report: Report): LocalVerdict | Promise<LocalVerdict> {
+    const lease = this.#byWorker.get(sender.id)?.get(report.token);
+    if (lease === undefined || !covers(sender.key.namespaces, lease.queue)) return null;
+    if (lease.state === "started" || lease.state === "taking-over") return MOVING;
+    if (lease.end !== undefined) {
+      return lease.end.promise.then((verdict) =>
+        verdict === null || report.kind === "end" && lease.isEndReported ? verdict : OVER
+      );
+    }
+    this.#renew(lease);
+    const { key } = lease.order;
+    switch (report.kind) {
+      case "progress":
+        if (isNew(lease, report)) this.#reports.progress(key, report.percent);
+        return OK;
+      case "log":
+        if (isNew(lease, report)) this.#reports.log(key, report.lines);
+        return OK;
+      case "checkpoint":
+        if (isNew(lease, report)) lease.writes?.delete("checkpoint");
+        return this.#write(lease, "checkpoint", () => this.#reports.checkpoint(key, report.value));
+      case "step": {
+        const [name, , turn = 1] = report.step;
+        return this.#write(lease, `${turn} ${name}`, () => this.#reports.step(key, ...report.step));
+      }
+      case "submit":
+        return this.#checkCall(lease, { ...report, key: sender.key });
+      case "end":
+        return this.#endAsReported(lease, report, sender.key);
+    }
+  }
+
+  #write(lease: Lease, name: string, write: () => Promise<void>): Promise<LocalVerdict> {
+    const writes = lease.writes ??= new Map<string, Promise<LocalVerdict>>();
+    const written = writes.get(name) ?? write().then(() => OK, (error: Error): LocalVerdict => {
+      writes.delete(name);
+      return lease.state === "ending" ? null : { verdict: "refused", message: error.message };
+    });
+    writes.set(name, written);
+    return written;
+  }
+
+  #checkCall({ order }: Lease, call: Parameters<AttemptHooks["check"]>[1]): Verdict {
+    try {
+      if (this.#hooks === undefined) throw new SubmissionRefused("this node takes no submissions");
+      return { verdict: "ok", id: this.#hooks.check(order, call) };
+    } catch (error) {
+      if (!(error instanceof SubmissionRefused)) throw error;
+      const { message, retryable } = error;
+      return { verdict: "refused", message, ...(retryable && { retryable }) };
+    }
+  }
+
+  #endAsReported(
+    lease: Lease,
+    { outcome, submitted: calls = [] }: Extract<Report, { kind: "end" }>,
+    key: WorkerKey,
+  ): LocalVerdict | Promise<LocalVerdict> {
+    if (outcome.kind === "cancelled" && lease.stop?.reason !== "cancelled") return NOT_CANCELLED;
+    lease.isEndReported = true;
+    if (outcome.kind === "timeout") this.#end(lease, this.#timedOut(lease));
+    else if (outcome.kind !== "ok" || calls.length === 0) this.#end(lease, outcome);
+    else {
+      const { result } = outcome;
+      this.#end(lease, this.#hooks?.complete(lease.order, { result, calls, key }) ?? outcome);
+    }
+    return lease.end?.promise ?? null;
+  }
+
+  #end(lease: Lease, outcome: AttemptOutcome): void {
+    if (lease.state === "ending") return;
+    lease.state = "ending";
+    lease.end = Promise.withResolvers();
+    this.#tellReady(lease);
+    const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
+    const retry = hasFailed ? this.#handlerOf(lease)?.retry : undefined;
+    this.#reports.ended(lease.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);
+  }
+
+  /** Signs the dispatcher's messages (worker.L1), and learns when a job has handled an end. */
+  readonly #signal: SignalJob = (id, message, settle) => {
+    const { signal, self } = this.#options;
+    signal(id, { ...message, supervisor: self.boot }, (settled) => {
+      settle(settled);
+      if (message.kind !== "ended" && message.kind !== "ended-submitting") return;
+      if (settled.kind !== "handled" && settled.kind !== "missing") return;
+      const lease = this.#leases.get(message.token);
+      if (lease === undefined) return;
+      this.#remove(lease);
+      lease.end?.resolve(settled.kind === "handled" && settled.reply?.kind === "done" ? OK : null);
+    });
+  };
+
+  /** False: the attempt is over, or another node supervises it or is about to. */
+  async #becomeSupervisor({ jobId, token }: AttemptKey): Promise<boolean> {
+    const { clock, signal, self } = this.#options;
+    const message = { kind: "supervise", token, node: self } as const;
+    for (;;) {
+      const settled = await new Promise<Parameters<Parameters<SignalJob>[2]>[0]>((settle) =>
+        signal(actorId(jobId), message, settle)
+      );
+      if (settled.kind === "missing") return false;
+      if (settled.kind === "handled") return settled.reply?.kind === "done";
+      await delay(STORE_RETRY_MIN_MS, { clock });
+    }
+  }
+
+  #lookLater(): void {
+    const { clock, mayWork } = this.#options;
+    const lookedMs = this.#lookedMs = clock.monotonicMs();
+    clock.after(LOOK_EVERY_MS, () => {
+      const nowMs = clock.monotonicMs();
+      // A timer that is late shows for how long this process was paused or blocked.
+      const deafMs = Math.max(0, nowMs - lookedMs - (mayWork() ? 2 * LOOK_EVERY_MS : 0));
+      for (const lease of this.#leases.values()) {
+        if (lease.state === "held") this.#look(lease, { nowMs, deafMs });
+      }
+      if (this.#leases.size > 0) this.#lookLater();
+      else this.#lookedMs = null;
+    });
+  }
+
+  #look(lease: Lease, { nowMs, deafMs }: { nowMs: number; deafMs: number }): void {
+    const { leaseMs } = lease.worker;
+    lease.renewedMs = Math.min(nowMs, lease.renewedMs + deafMs); // (worker.L2)
+    if (nowMs - lease.renewedMs >= leaseMs) {
+      return this.#end(lease, this.#lost(lease, `sent no heartbeat for ${leaseMs} ms`));
+    }
+    const { stop } = lease;
+    if (stop === undefined) {
+      const ranMs = this.#options.clock.wallMs() - lease.startedAtMs;
+      if (ranMs >= (this.#timeoutOf(lease) ?? Infinity)) {
+        lease.stop = { reason: "timeout", sinceMs: nowMs };
+      }
+      return;
+    }
+    stop.sinceMs = Math.min(nowMs, stop.sinceMs + deafMs);
+    const graceMs = (this.#handlerOf(lease)?.graceMs ?? GRACE_MS) + 2 * heartbeatMsOf(leaseMs);
+    if (nowMs - stop.sinceMs < graceMs) return;
+    this.#end(lease, stop.reason === "timeout" ? this.#timedOut(lease) : { kind: "cancelled" });
+  }
+
+  #timedOut(lease: Lease): AttemptOutcome {
+    const timeoutMs = this.#timeoutOf(lease);
+    const bound = timeoutMs === undefined ? "" : ` of ${timeoutMs} ms`;
+    const message = `the attempt ran longer than its time-out${bound}`;
+    return { kind: "timeout", error: { name: "TimeoutError", message } };
+  }
+
+  #lost({ worker: { id } }: Lease, why: string): AttemptOutcome {
+    const host = this.#options.registry.get(id)?.worker.host;
+    const message = `the attempt was lost: worker ${id}${host ? ` on ${host}` : ""} ${why}`;
+    return { kind: "lost", error: { name: "AttemptLost", message } };
+  }
+}
+
+const NOT_RECEIVED: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "its worker never received the attempt" },
+  begun: false,
+};
+
+/** Frees the attempt's slot here and ends its span. Its job refuses it (worker.L1). */
+const TAKEN_OVER: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "this node no longer supervises the attempt" },
+};
+
+/** Tells whether the report is later than all of its kind so far, and notes it (worker.L4). */
+function isNew(lease: Lease, { kind, seq }: Report): boolean {
+  if (seq === undefined) return true;
+  const seqs = lease.seqs ??= {};
+  if (seq <= (seqs[kind] ?? -1)) return false;
+  seqs[kind] = seq;
+  return true;
+}

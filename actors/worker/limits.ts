@@ -1,0 +1,27 @@
+/**
+ * Limits and timings of remote workers. docs/worker-protocol.md repeats those that workers must know.
+ * @module
+ */
+
+/** The lease of a worker that names none, and the range of those that do, ms. */
+export const LEASE_MS = { standard: 15_000, min: 1_000, max: 3_600_000 } as const;
+/** The longest that a poll waits, ms: less than the 30 s after which many proxies give up. */
+export const POLL_WAIT_MS_MAX = 20_000;
+/** Attempts in the answer to one poll. */
+export const POLL_ATTEMPTS_MAX = 256;
+/** Polls that wait at one node. Beyond it: 503. */
+export const POLLS_MAX = 10_000;
+/** Workers that a node knows, and the characters of their declarations together. Beyond either: 503. */
+export const WORKERS_MAX = 10_000;
+export const DECLARATIONS_CHARS_MAX = 64 * 1024 * 1024;
+/** An answer takes no further attempt once it has this many characters, so that it fits into a message between nodes. */
+export const ANSWER_CHARS_MAX = 512 * 1024;
+/** How long a node waits for the store before it answers a report with `retry`, or a poll with what it has, ms. */
+export const STORE_WAIT_MS = 4_000;
+/** How long an attempt may clean up after a stop order, unless its handler says otherwise, ms. */
+export const GRACE_MS = 5_000;
+
+/** How often a worker sends heartbeats, ms: three in a row may be lost. */
+export function heartbeatMsOf(leaseMs: number): number {
+  return Math.min(2_000, Math.floor(leaseMs / 4));
+}

@@ -1,0 +1,157 @@
+/**
+ * Polls: the polls of remote workers that wait at this node, and the nodes that have announced jobs for them.
+ *
+ * Intuition: a waiting poll costs nothing. An announcement is passed to the poll that has waited longest, which takes
+ * from that node; if more jobs are due there, the node announces them again (takes_driver.ts).
+ *
+ * Invariants: worker.P1. A poll takes from one node at a time. worker.P2. A take whose attempts may not reach their
+ * worker is abandoned, so that they are given back at once.
+ * @module
+ */
+import type { Clock } from "../../runtime/clock.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { POLL_ATTEMPTS_MAX } from "./limits.ts";
+import { type HandedAttempt, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import type { TakeRequest } from "./takes_driver.ts";
+
+/** An announcement that isn't repeated for this long is outdated, ms. */
+const ANNOUNCEMENT_KEPT_MS = 5_000;
+/** Takes that a poll may still try after its time is up: one for each node that may have jobs. */
+const LATE_TAKES_MAX = 8;
+
+export interface PollsOptions {
+  readonly clock: Clock;
+  readonly self: InstanceId;
+  readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
+  readonly abandon: (from: InstanceId, request: TakeRequest) => void;
+}
+
+export interface PollRequest {
+  readonly worker: WorkerInfo;
+  readonly number: number;
+  readonly free: number;
+}
+
+/** A poll under way. */
+export interface OpenPoll {
+  readonly attempts: Promise<readonly HandedAttempt[]>;
+  /** Its time is up: it takes what has been announced, and waits no longer. */
+  stopWaiting(): void;
+  /** Its answer won't reach the worker (worker.P2). */
+  abandon(): void;
+}
+
+interface Poll extends PollRequest {
+  readonly answer: (attempts: readonly HandedAttempt[]) => void;
+  /** Infinity while it may wait. */
+  takesLeft: number;
+  /** The take that is under way, or that brought its attempts. */
+  take: { readonly from: InstanceId; readonly request: TakeRequest } | null;
+}
+
+interface Announcement extends JobKind {
+  readonly from: InstanceId;
+  atMs: number;
+}
+
+/** One per node. */
+export class Polls {
+  readonly #options: PollsOptions;
+  /** Polls without a take under way, the longest waiting first. */
+  readonly #idle = new Set<Poll>();
+  /** Announcements that no poll has followed yet, oldest first. */
+  readonly #announced = new Map<string, Announcement>();
+  #takes = 0;
+
+  constructor(options: PollsOptions) {
+    this.#options = options;
+  }
+
+  /** Polls that wait. */
+  get size(): number {
+    return this.#idle.size;
+  }
+
+  open({ worker, number, free }: PollRequest): OpenPoll {
+    const { promise: attempts, resolve: answer } = Promise.withResolvers<
+      readonly HandedAttempt[]
+    >();
+    const poll: Poll = { worker, number, free, answer, takesLeft: Infinity, take: null };
+    this.#continue(poll);
+    return {
+      attempts,
+      stopWaiting: () => {
+        poll.takesLeft = Math.min(poll.takesLeft, LATE_TAKES_MAX);
+        if (this.#idle.delete(poll)) answer([]);
+      },
+      abandon: () => this.#abandon(poll),
+    };
+  }
+
+  /** The node `from` has jobs of this kind that could start. */
+  announced({ queue, name }: JobKind, from: InstanceId): void {
+    const atMs = this.#options.clock.monotonicMs();
+    const key = `${from} ${name} ${queue}`;
+    const known = this.#announced.get(key);
+    if (known !== undefined) return void (known.atMs = atMs);
+    const announcement = { queue, name, from, atMs };
+    for (const poll of this.#idle) {
+      if (takes(poll.worker, announcement)) return void this.#take(poll, from);
+    }
+    this.#dropOutdated(atMs);
+    this.#announced.set(key, announcement);
+  }
+
+  /** Ends the worker's polls up to this number: it has given them up, although their connections may be open. */
+  finished(workerId: string, finishedPoll: number): void {
+    for (const poll of this.#idle) {
+      if (poll.worker.id === workerId && poll.number <= finishedPoll) this.#abandon(poll);
+    }
+  }
+
+  #abandon(poll: Poll): void {
+    poll.takesLeft = 0;
+    this.#idle.delete(poll);
+    if (poll.take !== null) this.#options.abandon(poll.take.from, poll.take.request);
+    poll.take = null;
+    poll.answer([]);
+  }
+
+  /** Follows the oldest announcement for the poll, or lets it wait, or ends it. */
+  #continue(poll: Poll): void {
+    this.#dropOutdated(this.#options.clock.monotonicMs());
+    for (const announcement of poll.takesLeft > 0 ? this.#announced.values() : []) {
+      if (takes(poll.worker, announcement)) return void this.#take(poll, announcement.from);
+    }
+    if (poll.takesLeft === Infinity) this.#idle.add(poll);
+    else poll.answer([]);
+  }
+
+  /** (worker.P1) */
+  async #take(poll: Poll, from: InstanceId): Promise<void> {
+    const { self, take, abandon } = this.#options;
+    const { worker, number } = poll;
+    this.#idle.delete(poll);
+    for (const [key, announcement] of this.#announced) {
+      if (announcement.from === from && takes(worker, announcement)) this.#announced.delete(key);
+    }
+    const free = Math.min(poll.free, POLL_ATTEMPTS_MAX);
+    const request = { id: `${self}.${++this.#takes}`, workerId: worker.id, poll: number, free };
+    poll.takesLeft--;
+    poll.take = { from, request };
+    try {
+      const attempts = await take(from, request);
+      if (attempts.length > 0) return poll.answer(attempts);
+    } catch {
+      abandon(from, request); // (worker.P2)
+    }
+    poll.take = null;
+    this.#continue(poll);
+  }
+
+  #dropOutdated(nowMs: number): void {
+    for (const [key, { atMs }] of this.#announced) {
+      if (nowMs - atMs > ANNOUNCEMENT_KEPT_MS) this.#announced.delete(key);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * Protocol: what remote workers and nodes tell each other, after validation. See docs/worker-protocol.md.
+ * @module
+ */
+import type { InstanceId } from "../../runtime/ids.ts";
+import type { JobRequestCall } from "../continuation/submit_call.ts";
+import type { HandlerRetry } from "../executor/define.ts";
+import type { AttemptKey, AttemptOutcome, KeptStep } from "../executor/port.ts";
+import { covers } from "../ownership/ownership.ts";
+
+/** A handler as its worker announces it. */
+export interface WorkerHandler {
+  readonly name: string;
+  /** The queue that it declares for its jobs. */
+  readonly queue?: string;
+  readonly retry?: HandlerRetry;
+  readonly timeoutMs?: number;
+  readonly graceMs?: number;
+  /** The schedule that it declares, as it was sent. */
+  readonly schedule?: unknown;
+}
+
+/** The key that a worker uses. */
+export interface WorkerKey {
+  readonly name: string;
+  /** Null: all queues. */
+  readonly namespaces: readonly string[] | null;
+  /** Null: jobs of any name. */
+  readonly handlers: readonly string[] | null;
+}
+
+/** A worker's declaration. */
+export interface WorkerInfo {
+  readonly id: string;
+  readonly handlers: readonly WorkerHandler[];
+  /** Null: every queue that its key allows. */
+  readonly queues: readonly string[] | null;
+  readonly leaseMs: number;
+  readonly key: WorkerKey;
+  readonly concurrency: number | null;
+  readonly name: string | null;
+  readonly host: string | null;
+  readonly sdk: string | null;
+  readonly pid: number | null;
+}
+
+export type WorkerState = "working" | "stopping" | "stopped";
+
+export interface Heartbeat {
+  /** Tokens as workers have them. */
+  readonly held: readonly string[];
+  /** All polls up to this number are finished: their attempts are in `held`, or were never received. */
+  readonly finishedPoll: number;
+  readonly state?: "stopping" | "stopped" | undefined;
+}
+
+/** An attempt as a worker gets it, without its steps. */
+export interface HandedAttempt {
+  readonly token: string;
+  readonly jobId: string;
+  readonly name: string;
+  readonly queue: string;
+  readonly payload: string;
+  readonly attempt: number;
+  readonly idempotencyKey: string;
+  readonly fence: number;
+  readonly scheduledForMs: number;
+  readonly timeoutMs: number | undefined;
+  readonly checkpoint: string | undefined;
+  readonly parents: string | undefined;
+  readonly run: number | undefined;
+  readonly traceparent: string | undefined;
+  /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
+  readonly hasSteps: true | undefined;
+}
+
+/** What a worker reports about an attempt. */
+export type Report =
+  & { readonly token: string; readonly seq?: number | undefined }
+  & (
+    | { readonly kind: "progress"; readonly percent: number }
+    | { readonly kind: "log"; readonly lines: readonly string[] }
+    | { readonly kind: "checkpoint"; readonly value: string }
+    | { readonly kind: "step"; readonly step: KeptStep }
+    /** `number`: of the call among those outside of steps. */
+    | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }
+    | {
+      readonly kind: "end";
+      readonly outcome: AttemptOutcome;
+      readonly submitted?: readonly JobRequestCall[];
+    }
+  );
+
+export type Verdict =
+  | { readonly verdict: "ok"; readonly id?: string }
+  | { readonly verdict: "retry" | "stale"; readonly message: string }
+  | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
+
+export interface StopOrder {
+  readonly token: string;
+  readonly reason: "cancelled" | "timeout" | "stale";
+}
+
+/** The token that workers get: it leads to the attempt's job, and to the node that started it. */
+export function workerToken({ token, jobId }: AttemptKey): string {
+  return `${token}/${jobId}`;
+}
+
+/** Reverses {@link workerToken}. The parts of any other text lead nowhere. */
+export function parseWorkerToken(
+  text: string,
+): { readonly token: string; readonly jobId: string; readonly startedOn: InstanceId } {
+  const slash = text.indexOf("/");
+  const token = text.slice(0, Math.max(0, slash));
+  const startedOn = token.slice(0, token.lastIndexOf(".")) as InstanceId;
+  return { token, jobId: text.slice(slash + 1), startedOn };
+}
+
+const handlersByName = new WeakMap<WorkerInfo, ReadonlyMap<string, WorkerHandler>>();
+
+/** The worker's handler of that name, if it has one. Cost: O(1). */
+export function handlerOf(worker: WorkerInfo, name: string): WorkerHandler | undefined {
+  let handlers = handlersByName.get(worker);
+  if (handlers === undefined) {
+    handlers = new Map(worker.handlers.map((handler) => [handler.name, handler]));
+    handlersByName.set(worker, handlers);
+  }
+  return handlers.get(name);
+}
+
+/** Jobs of one name in one queue. */
+export interface JobKind {
+  readonly queue: string;
+  readonly name: string;
+}
+
+/** Tells whether the worker takes such jobs. */
+export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
+  return handlerOf(worker, name) !== undefined && (worker.queues?.includes(queue) ?? true) &&
+    covers(worker.key.namespaces, queue);
+}

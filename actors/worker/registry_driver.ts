@@ -1,0 +1,281 @@
+/**
+ * WorkerRegistry: the workers that are connected to the cluster, as every node knows them.
+ *
+ * Intuition: nothing is stored. Each request carries its worker's declaration, and the node that gets it tells the
+ * others, with how long that counts. So a node that starts knows all workers within a moment, and no attempt depends on
+ * the registry: leases do that (leases_driver.ts).
+ * @module
+ */
+import type { Clock } from "../../runtime/clock.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { DECLARATIONS_CHARS_MAX, POLL_WAIT_MS_MAX, WORKERS_MAX } from "./limits.ts";
+import type { Channel, Nodes } from "./nodes_driver.ts";
+import {
+  type Heartbeat,
+  type JobKind,
+  takes,
+  type WorkerInfo,
+  type WorkerState,
+} from "./protocol.ts";
+
+const LOOK_EVERY_MS = 250;
+/** The other nodes hear of a busy worker this often, ms. */
+const SHARE_EVERY_MS = 1_000;
+/** Characters of declarations after which a message to another node is full. */
+const SHARE_CHARS_MAX = 512 * 1024;
+const NO_HEARTBEAT: Heartbeat = { held: [], finishedPoll: 0 };
+const STATES: readonly WorkerState[] = ["working", "stopping", "stopped"];
+
+/** A connected worker. Times are of the wall clock. */
+export interface ConnectedWorker {
+  readonly worker: WorkerInfo;
+  readonly state: WorkerState;
+  readonly connectedAtMs: number;
+  readonly lastSeenAtMs: number;
+}
+
+/** What one node tells the others about a worker. */
+interface Sighting extends ConnectedWorker {
+  readonly validForMs: number;
+}
+
+interface Entry {
+  worker: WorkerInfo;
+  /** The declaration as JSON. */
+  text: string;
+  state: WorkerState;
+  connectedAtMs: number;
+  lastSeenAtMs: number;
+  /** Its latest, which every node gets. */
+  heartbeat: Heartbeat;
+  /** Until when it counts as connected (monotonic, ms), by the node that has seen it. */
+  readonly untilMs: Map<InstanceId, number>;
+  /** Its requests that are under way at this node. */
+  requests: number;
+  /** The other nodes haven't heard of its last request here. */
+  hasNews: boolean;
+  sharedAtMs: number;
+}
+
+/** One per node. */
+export class WorkerRegistry {
+  readonly #entries = new Map<string, Entry>();
+  /** Those that take jobs, by the names of their handlers. */
+  readonly #byHandler = new Map<string, Set<Entry>>();
+  /** The nodes that have been told of all workers seen here. */
+  readonly #informed = new Set<InstanceId>();
+  readonly #listeners: ((changed: ConnectedWorker) => void)[] = [];
+  readonly #sightings: Channel<readonly Sighting[], void>;
+  #chars = 0;
+  #isLooking = false;
+
+  constructor(private readonly clock: Clock, private readonly nodes: Nodes) {
+    this.#sightings = nodes.channel("workers/seen", (sightings: readonly Sighting[], from) => {
+      for (const sighting of sightings) this.#heard(sighting, from);
+    });
+  }
+
+  /** The workers of the whole cluster that are working or stopping. */
+  all(): ConnectedWorker[] {
+    return [...this.#entries.values()].filter(({ state }) => state !== "stopped");
+  }
+
+  get(id: string): ConnectedWorker | undefined {
+    return this.#entries.get(id);
+  }
+
+  /** `listener` is called when a worker connects, changes its declaration or state, or is gone (`stopped`). */
+  onChange(listener: (changed: ConnectedWorker) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Tells whether a worker takes jobs of this name: from `queue`, or without one, from any. */
+  serves(name: string, queue?: string): boolean {
+    const entries = this.#byHandler.get(name);
+    if (entries === undefined || queue === undefined) return entries !== undefined;
+    const kind: JobKind = { queue, name };
+    for (const { worker } of entries) if (takes(worker, kind)) return true;
+    return false;
+  }
+
+  /** The worker's latest heartbeat. */
+  heartbeatOf(id: string): Heartbeat {
+    return this.#entries.get(id)?.heartbeat ?? NO_HEARTBEAT;
+  }
+
+  noteHeartbeat(id: string, heartbeat: Heartbeat): void {
+    const entry = this.#entries.get(id);
+    if (entry && heartbeat.finishedPoll >= entry.heartbeat.finishedPoll) {
+      entry.heartbeat = heartbeat;
+    }
+  }
+
+  /** A request of the worker begins at this node. After `ok`, {@link requestEnded} must follow. */
+  requestBegan(worker: WorkerInfo, state: WorkerState = "working"): "ok" | "id-taken" | "full" {
+    const known = this.#entries.get(worker.id);
+    if (known !== undefined && known.worker.key.name !== worker.key.name) return "id-taken";
+    const isFull = this.#entries.size >= WORKERS_MAX || this.#chars >= DECLARATIONS_CHARS_MAX;
+    if (known === undefined && isFull) return "full";
+    const nowMs = this.clock.wallMs();
+    const { entry, changed } = this.#update({
+      worker,
+      state,
+      connectedAtMs: nowMs,
+      lastSeenAtMs: nowMs,
+    });
+    // The same object comes with its next request, and spares the comparison.
+    entry.worker = worker;
+    entry.requests++;
+    this.#seenHere(entry);
+    if (changed) {
+      this.#share([entry], [...this.#informed]);
+      this.#inform();
+      this.#changed(entry);
+    }
+    return "ok";
+  }
+
+  requestEnded(id: string): void {
+    const entry = this.#entries.get(id);
+    if (entry === undefined) return;
+    entry.requests--;
+    entry.lastSeenAtMs = this.clock.wallMs();
+    this.#seenHere(entry);
+  }
+
+  #seenHere(entry: Entry): void {
+    entry.untilMs.set(this.nodes.self, this.clock.monotonicMs() + entry.worker.leaseMs);
+    entry.hasNews = true;
+  }
+
+  #heard(sighting: Sighting, from: InstanceId): void {
+    const { entry, changed } = this.#update(sighting);
+    entry.untilMs.set(from, this.clock.monotonicMs() + sighting.validForMs);
+    if (changed) this.#changed(entry);
+  }
+
+  /** A state never goes back, because messages may overtake each other. */
+  #update(seen: ConnectedWorker): { readonly entry: Entry; readonly changed: boolean } {
+    const { worker, state, connectedAtMs, lastSeenAtMs } = seen;
+    const entry = this.#entries.get(worker.id) ?? this.#add(seen);
+    entry.connectedAtMs = Math.min(entry.connectedAtMs, connectedAtMs);
+    entry.lastSeenAtMs = Math.max(entry.lastSeenAtMs, lastSeenAtMs);
+    const text = entry.worker === worker && entry.text !== "" ? entry.text : JSON.stringify(worker);
+    const isLater = STATES.indexOf(state) > STATES.indexOf(entry.state);
+    if (text === entry.text && !isLater) return { entry, changed: false };
+    this.#unindex(entry);
+    this.#chars += text.length - entry.text.length;
+    Object.assign(entry, { worker, text, state: isLater ? state : entry.state });
+    for (const { name } of entry.state === "working" ? worker.handlers : []) {
+      this.#byHandler.set(name, (this.#byHandler.get(name) ?? new Set()).add(entry));
+    }
+    return { entry, changed: true };
+  }
+
+  #add({ worker, state, connectedAtMs, lastSeenAtMs }: ConnectedWorker): Entry {
+    const entry: Entry = {
+      worker,
+      text: "",
+      state,
+      connectedAtMs,
+      lastSeenAtMs,
+      heartbeat: NO_HEARTBEAT,
+      untilMs: new Map(),
+      requests: 0,
+      hasNews: false,
+      sharedAtMs: -Infinity,
+    };
+    this.#entries.set(worker.id, entry);
+    this.#lookLater();
+    return entry;
+  }
+
+  #remove(entry: Entry): void {
+    this.#unindex(entry);
+    this.#entries.delete(entry.worker.id);
+    this.#chars -= entry.text.length;
+    if (entry.state === "stopped") return;
+    entry.state = "stopped";
+    this.#changed(entry);
+  }
+
+  #unindex(entry: Entry): void {
+    for (const { name } of entry.worker.handlers) {
+      const entries = this.#byHandler.get(name);
+      if (entries?.delete(entry) && entries.size === 0) this.#byHandler.delete(name);
+    }
+  }
+
+  #changed(entry: Entry): void {
+    for (const listener of this.#listeners) listener(entry);
+  }
+
+  #lookLater(): void {
+    if (this.#isLooking || this.#entries.size === 0) return;
+    this.#isLooking = true;
+    this.clock.after(LOOK_EVERY_MS, () => {
+      this.#isLooking = false;
+      this.#look();
+      this.#lookLater();
+    });
+  }
+
+  /** Forgets workers that are gone, and tells the other nodes the news. */
+  #look(): void {
+    const nowMs = this.clock.monotonicMs();
+    const news: Entry[] = [];
+    for (const entry of this.#entries.values()) {
+      for (const [node, untilMs] of entry.untilMs) {
+        const isWaiting = node === this.nodes.self && entry.requests > 0;
+        if (untilMs < nowMs && !isWaiting) entry.untilMs.delete(node);
+      }
+      if (entry.untilMs.size === 0) this.#remove(entry);
+      else if (entry.hasNews && nowMs - entry.sharedAtMs >= SHARE_EVERY_MS) news.push(entry);
+    }
+    this.#share(news, [...this.#informed]);
+    this.#inform();
+  }
+
+  /** Tells nodes that are new, or have missed a message, of all workers seen here. */
+  #inform(): void {
+    const others = this.nodes.others().map(({ boot }) => boot);
+    for (const boot of this.#informed) if (!others.includes(boot)) this.#informed.delete(boot);
+    const uninformed = others.filter((boot) => !this.#informed.has(boot));
+    if (uninformed.length === 0) return;
+    for (const boot of uninformed) this.#informed.add(boot);
+    const own = [...this.#entries.values()].filter(({ untilMs }) => untilMs.has(this.nodes.self));
+    this.#send(own, uninformed);
+  }
+
+  #share(entries: readonly Entry[], to: readonly InstanceId[]): void {
+    for (const entry of entries) {
+      entry.hasNews = false;
+      entry.sharedAtMs = this.clock.monotonicMs();
+    }
+    this.#send(entries, to);
+  }
+
+  #send(entries: readonly Entry[], to: readonly InstanceId[]): void {
+    if (to.length === 0) return;
+    let batch: Sighting[] = [];
+    let chars = 0;
+    entries.forEach((entry, at) => {
+      batch.push(this.#sightingOf(entry));
+      chars += entry.text.length;
+      if (chars < SHARE_CHARS_MAX && at < entries.length - 1) return;
+      for (const boot of to) {
+        this.#sightings.ask(boot, batch).catch(() => this.#informed.delete(boot));
+      }
+      [batch, chars] = [[], 0];
+    });
+  }
+
+  /** It is valid until the next one can be expected. */
+  #sightingOf({ worker, state, connectedAtMs, lastSeenAtMs, requests, untilMs }: Entry): Sighting {
+    const leftMs = requests > 0
+      ? POLL_WAIT_MS_MAX + worker.leaseMs
+      : (untilMs.get(this.nodes.self) ?? 0) - this.clock.monotonicMs();
+    const validForMs = Math.max(0, leftMs) + SHARE_EVERY_MS + 2 * LOOK_EVERY_MS;
+    return { worker, state, connectedAtMs, lastSeenAtMs, validForMs };
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * RemoteWorkers: a node's part in the work of remote workers. It connects the other files of this folder with each
+ * other, with the jobs, and with the same parts of the other nodes.
+ *
+ *     worker ──poll──▶ any node (polls) ──take──▶ a job's owner (takes) ──start──▶ the same node supervises (leases)
+ *     worker ──report, heartbeat──▶ any node ──▶ the supervisor ──▶ the job
+ * @module
+ */
+import type { Behaviour } from "../../runtime/actor/behaviour.ts";
+import type { ActorId, InstanceId } from "../../runtime/ids.ts";
+import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
+import type { PeerLink } from "../dispatch/peer_handlers_driver.ts";
+import type { AttemptKey } from "../executor/port.ts";
+import type { JobEffect } from "../job/messages.ts";
+import type { AssignedWorker } from "../job/state.ts";
+import type { LimiterEffect, LimiterMessage, LimiterReply } from "../limiter/messages.ts";
+import type { LimiterState } from "../limiter/state.ts";
+import { covers } from "../ownership/ownership.ts";
+import {
+  type LeasedJob,
+  Leases,
+  type LeasesOptions,
+  type LocalVerdict,
+  type Sender,
+} from "./leases_driver.ts";
+import { type Channel, Nodes } from "./nodes_driver.ts";
+import { Orphans } from "./orphans_driver.ts";
+import { Polls } from "./polls_driver.ts";
+import type { Heartbeat, JobKind, Report, StopOrder } from "./protocol.ts";
+import { WorkerRegistry } from "./registry_driver.ts";
+import { type TakeRequest, Takes } from "./takes_driver.ts";
+
+/** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
+export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
+
+export interface RemoteWorkersOptions
+  extends Omit<LeasesOptions, "registry" | "mayWork" | "system"> {
+  readonly system: () => Pick<ActorSystem, "append" | "journal" | "labelCounts"> & {
+    readonly mayWork: boolean;
+    capacityFreed(lane?: string): void;
+    rescan(): void;
+  };
+  /** Absent: this node is alone. */
+  readonly link?: PeerLink | undefined;
+}
+
+/** What one node supervises for one worker. */
+export interface WorkerLoad {
+  readonly workerId: string;
+  readonly running: number;
+  readonly jobs: readonly LeasedJob[];
+}
+
+type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
+
+/** One per node. */
+export class RemoteWorkers {
+  readonly nodes: Nodes;
+  readonly registry: WorkerRegistry;
+  readonly polls: Polls;
+  readonly leases: Leases;
+  readonly orphans: Orphans;
+  /** Calls to the leases of any node. */
+  readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
+  readonly heartbeats: Channel<
+    { sender: Sender; heartbeat: Heartbeat },
+    { readonly known: string[]; readonly stop: StopOrder[] }
+  >;
+  readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
+  readonly #options: RemoteWorkersOptions;
+  readonly #takes: Takes;
+  readonly #cancels: Channel<AttemptKey, void>;
+  readonly #confirms: Channel<AttemptKey, void>;
+
+  constructor(options: RemoteWorkersOptions) {
+    const { clock, slots, self, system } = options;
+    this.#options = options;
+    const nodes = this.nodes = new Nodes(self.boot, options.link);
+    const registry = this.registry = new WorkerRegistry(clock, nodes);
+    this.orphans = new Orphans({ clock, self: self.boot, system });
+    const leases = this.leases = new Leases({
+      ...options,
+      registry,
+      mayWork: () => system().mayWork,
+      system: {
+        append: (entry) => system().append(entry),
+        journal: (query) => system().journal(query),
+      },
+    });
+    const announcements = nodes.channel(
+      "workers/due",
+      (kind: JobKind, from): void => this.polls.announced(kind, from),
+    );
+    const takes = this.#takes = new Takes({
+      clock,
+      slots,
+      registry,
+      capacityFreed: (lane) => system().capacityFreed(lane),
+      announce: (kind) => nodes.all().forEach((node) => announcements.tell(node, kind)),
+      giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
+    });
+    const take = nodes.channel("workers/take", (request: TakeRequest) => takes.take(request));
+    const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
+      takes.abandon(id);
+      leases.giveBack(workerId, { takeId: id });
+    });
+    this.polls = new Polls({ clock, self: self.boot, take: take.ask, abandon: abandon.deliver });
+    this.reports = nodes.channel(
+      "workers/report",
+      (body) => leases.report(body.sender, body.reports),
+    );
+    this.heartbeats = nodes.channel("workers/heartbeat", ({ sender, heartbeat }) => {
+      const finishedPoll = heartbeat.state === undefined ? heartbeat.finishedPoll : Infinity;
+      registry.noteHeartbeat(sender.id, heartbeat);
+      this.polls.finished(sender.id, finishedPoll);
+      return leases.heartbeat(sender, heartbeat);
+    });
+    this.loads = nodes.channel("workers/load", ({ namespaces }) => this.#loads(namespaces));
+    this.#cancels = nodes.channel("workers/cancel", (key: AttemptKey) => leases.cancel(key));
+    this.#confirms = nodes.channel("workers/confirm", (key: AttemptKey) => leases.confirm(key));
+    // Lanes that no worker served are shut.
+    registry.onChange(({ state }) => state === "working" && system().mayWork && system().rescan());
+  }
+
+  /** Admits a job of the lane of the handler `name`; undefined: no worker takes such jobs. */
+  reserve(entry: DueEntry, name: string): AdmissionResult | undefined {
+    return this.#takes.reserve(entry, name);
+  }
+
+  /** The worker for which this job is being woken, if any. */
+  workerOf(id: ActorId): AssignedWorker | undefined {
+    return this.#takes.workerOf(id);
+  }
+
+  /** The lane of an attempt that this node supervises. */
+  laneOf(token: string): string | undefined {
+    return this.#options.slots.laneOf(token);
+  }
+
+  wakeEnded(entry: DueEntry): void {
+    const lane = this.#takes.wakeEnded(entry);
+    if (lane !== undefined) this.#options.capacityFreed(lane);
+  }
+
+  /** Performs an effect of a job if it concerns a worker's attempt; false: it doesn't. */
+  perform(effect: JobEffect, snapshot: Snapshot): boolean {
+    if (effect.kind === "changed" || effect.worker === undefined) return false;
+    if (effect.kind === "abort") this.#cancels.deliver(effect.boot, effect.key);
+    else if (effect.kind === "confirm") this.#confirms.deliver(effect.boot, effect.key);
+    else if (effect.kind === "take-over") void this.leases.takeOver(effect, snapshot);
+    else {
+      const { takeId, ready } = this.#takes.started(snapshot.id) ?? {};
+      this.leases.start({ ...effect, worker: effect.worker }, { snapshot, takeId, ready });
+    }
+    return true;
+  }
+
+  /**
+   * A limiter that leaves an ended node its permits while workers run attempts with them (worker.O1). `call` asks a node
+   * to claim again.
+   */
+  limiter(
+    behaviour: LimiterBehaviour,
+    call: (to: InstanceId, call: { queue: string; gates: readonly string[] }) => void,
+  ): LimiterBehaviour {
+    return {
+      ...behaviour,
+      receive: (state, claim, context) => {
+        const isAlive = (boot: InstanceId) => {
+          if (context.isAlive(boot)) {
+            this.orphans.isAlive(boot);
+            return true;
+          }
+          const gates = claim.gates.map(({ gate }) => gate);
+          const then = () => call(claim.boot, { queue: state.queue, gates });
+          return this.orphans.needsPermits(boot, { waiter: `${claim.boot} ${context.id}`, then });
+        };
+        return behaviour.receive(state, claim, { ...context, isAlive });
+      },
+    };
+  }
+
+  #loads(namespaces: readonly string[] | null): WorkerLoad[] {
+    let room: number = JOBS_LISTED_MAX.node;
+    return Array.from(this.leases.jobs(), ([workerId, all]) => {
+      const visible = all.filter(({ queue }) => covers(namespaces, queue));
+      const jobs = visible.slice(0, Math.min(room, JOBS_LISTED_MAX.worker));
+      room -= jobs.length;
+      return { workerId, running: visible.length, jobs };
+    });
+  }
+}

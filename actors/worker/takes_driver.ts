@@ -1,0 +1,277 @@
+/**
+ * Takes: the admission control of jobs that wait for a remote worker, on the node that owns them.
+ *
+ * Intuition: such jobs wait in their handler's lane, which is shut. When its first job could start, the node announces
+ * that to all nodes. One that has a waiting poll then asks to take some, which opens the lanes for a moment. So a
+ * worker's free slots are offered to one node at a time, and never booked twice.
+ *
+ * Invariants: worker.T1. A job starts for a worker only within its queue's limits, and takes none of the node's slots.
+ * worker.T2. Jobs are announced only if their limits would let one start, so that takes don't come back empty again and
+ * again. worker.T3. Every attempt that is started for a take is in its answer, or is given back as never begun.
+ * @module
+ */
+import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { baseLane, type DueEntry } from "../../runtime/snapshot.ts";
+import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
+import type { Slots } from "../dispatch/slots.ts";
+import { queueOfLane } from "../job/codec.ts";
+import type { AssignedWorker } from "../job/state.ts";
+import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
+import { type HandedAttempt, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import type { WorkerRegistry } from "./registry_driver.ts";
+
+/** An announcement is repeated after this long, ms: shut lanes are tried again every second. */
+const ANNOUNCED_MS = 500;
+
+/** A node's request for attempts on behalf of a poll. */
+export interface TakeRequest {
+  /** Unique in the cluster. */
+  readonly id: string;
+  readonly workerId: string;
+  readonly poll: number;
+  readonly free: number;
+}
+
+export interface TakesOptions {
+  readonly clock: Clock;
+  /** With the queues' limits, but without the node's (worker.T1). */
+  readonly slots: Slots;
+  readonly registry: WorkerRegistry;
+  /** Opens a lane; without one, only looks for jobs to wake. */
+  readonly capacityFreed: (lane?: string) => void;
+  readonly announce: (kind: JobKind) => void;
+  /** Gives back an attempt that its worker won't get. */
+  readonly giveBack: (workerId: string, token: string) => void;
+}
+
+/** The due jobs of one kind. */
+interface Backlog extends JobKind {
+  /** Shut for lack of a take, the longest waiting first. */
+  readonly lanes: Set<string>;
+  announcedAtMs: number;
+  /** The size of its last attempt, characters: the guess for the next. */
+  chars: number;
+}
+
+interface Take {
+  readonly request: TakeRequest;
+  readonly worker: WorkerInfo;
+  free: number;
+  /** The expected size of the jobs that were woken for it, and the real size of `attempts`. */
+  expectedChars: number;
+  chars: number;
+  /** Jobs that were woken for it, and are neither in `attempts` nor known not to start. */
+  pending: number;
+  readonly attempts: HandedAttempt[];
+  /** Null once it is answered. */
+  answer: ((attempts: HandedAttempt[]) => void) | null;
+  readonly timer: Timer;
+}
+
+/** One per node. */
+export class Takes {
+  readonly #options: TakesOptions;
+  readonly #backlogs = new Map<string, Backlog>();
+  /** Takes that are not answered yet, by id. */
+  readonly #takes = new ChurnMap<string, Take>();
+  /** Those of them for which jobs may be woken. */
+  #open: Take[] = [];
+  /** Jobs that are being woken. */
+  readonly #woken = new ChurnMap<ActorId, { take: Take; backlog: Backlog; lane: string }>();
+
+  constructor(options: TakesOptions) {
+    this.#options = options;
+    options.registry.onChange(({ state }) => {
+      if (state === "working") return;
+      for (const [key, { name, queue }] of this.#backlogs) {
+        if (!options.registry.serves(name, queue)) this.#backlogs.delete(key);
+      }
+    });
+  }
+
+  /** Admits a job of the lane of the handler `name`; undefined: no worker takes such jobs. */
+  reserve(entry: DueEntry, name: string): AdmissionResult | undefined {
+    const { clock, slots, registry } = this.#options;
+    const queue = queueOfLane(entry.lane) ?? "";
+    if (!registry.serves(name, queue)) return undefined;
+    const backlog = this.#backlogOf({ queue, name });
+    const take = this.#open.find(({ worker }) => takes(worker, backlog));
+    const lane = baseLane(entry.lane);
+    if (take !== undefined || clock.monotonicMs() - backlog.announcedAtMs >= ANNOUNCED_MS) {
+      const room = slots.reserve({ ...entry, lane });
+      if (room !== "held") return room;
+      if (take !== undefined) return this.#admit(entry.id, { take, backlog, lane });
+      slots.settled(entry.id);
+      this.#announce(backlog); // (worker.T2)
+    }
+    backlog.lanes.add(entry.lane);
+    return "no-lane";
+  }
+
+  /** The worker for which this job is being woken, if any. */
+  workerOf(id: ActorId): AssignedWorker | undefined {
+    const woken = this.#woken.get(id);
+    if (woken === undefined) return undefined;
+    const { worker, request } = woken.take;
+    const isLimited = this.#options.slots.countsAttempts(woken.lane);
+    return { id: worker.id, leaseMs: worker.leaseMs, poll: request.poll, isLimited };
+  }
+
+  /**
+   * The job's start is committed. Returns the id of its take, and the function to call with its attempt, or with
+   * undefined if that has ended before it was ready.
+   */
+  started(id: ActorId): { takeId: string; ready: (attempt?: HandedAttempt) => void } | undefined {
+    const woken = this.#woken.get(id);
+    if (woken === undefined) return undefined;
+    this.#woken.delete(id);
+    const { take, backlog } = woken;
+    const ready = (attempt?: HandedAttempt) => {
+      if (attempt !== undefined) this.#add(take, { attempt, backlog });
+      this.#settled(take);
+    };
+    return { takeId: take.request.id, ready };
+  }
+
+  /** The wake-up of a job has ended. If it didn't start, returns the lane whose slot is free again. */
+  wakeEnded({ id }: DueEntry): string | undefined {
+    const woken = this.#woken.get(id);
+    if (woken === undefined) return undefined;
+    this.#woken.delete(id);
+    this.#settled(woken.take);
+    return this.#options.slots.settled(id);
+  }
+
+  /** Starts due jobs for a poll, and resolves with their attempts. */
+  take(request: TakeRequest): Promise<HandedAttempt[]> {
+    const { clock, registry, capacityFreed } = this.#options;
+    const worker = registry.get(request.workerId)?.worker;
+    if (worker === undefined) return Promise.resolve([]);
+    return new Promise((answer) => {
+      const take: Take = {
+        request,
+        worker,
+        free: request.free,
+        expectedChars: 0,
+        chars: 0,
+        pending: 0,
+        attempts: [],
+        answer,
+        timer: clock.after(STORE_WAIT_MS, () => this.#answer(take)),
+      };
+      this.#takes.set(request.id, take);
+      this.#open.push(take);
+      // The asking node has used up these announcements.
+      for (const backlog of this.#backlogsOf(worker)) backlog.announcedAtMs = -Infinity;
+      this.#openLanes(take);
+      capacityFreed();
+      this.#closeWhenQuiet(take);
+    });
+  }
+
+  /** Nobody waits for the answer to this take any more. Attempts that it has already are given back by their leases. */
+  abandon(takeId: string): void {
+    const take = this.#takes.get(takeId);
+    if (take !== undefined) this.#answer(take);
+  }
+
+  #admit(id: ActorId, woken: { take: Take; backlog: Backlog; lane: string }): "held" {
+    const { take, backlog } = woken;
+    this.#woken.set(id, woken);
+    take.pending++;
+    take.expectedChars += backlog.chars;
+    if (--take.free === 0 || take.expectedChars >= ANSWER_CHARS_MAX) this.#close(take);
+    return "held";
+  }
+
+  /** (worker.T3) */
+  #add(take: Take, { attempt, backlog }: { attempt: HandedAttempt; backlog: Backlog }): void {
+    const { payload, parents = "", checkpoint = "" } = attempt;
+    backlog.chars = payload.length + parents.length + checkpoint.length;
+    if (take.answer === null || take.chars >= ANSWER_CHARS_MAX) {
+      return this.#options.giveBack(take.worker.id, attempt.token);
+    }
+    take.chars += backlog.chars;
+    take.attempts.push(attempt);
+  }
+
+  #settled(take: Take): void {
+    if (--take.pending === 0 && !this.#open.includes(take)) this.#answer(take);
+  }
+
+  /** Opens as many lanes of each kind as the take has room for, because a queue may have thousands of keys. */
+  #openLanes(take: Take): boolean {
+    let opened = false;
+    for (const { lanes } of this.#backlogsOf(take.worker)) {
+      let left = take.free;
+      for (const lane of lanes) {
+        if (left-- === 0) break;
+        lanes.delete(lane);
+        this.#options.capacityFreed(lane);
+        opened = true;
+      }
+    }
+    return opened;
+  }
+
+  /** A take is open as long as each turn of the event loop brings it a job. */
+  #closeWhenQuiet(take: Take): void {
+    const { free } = take;
+    this.#options.clock.after(0, () => {
+      if (!this.#open.includes(take)) return;
+      if (this.#openLanes(take) || take.free < free) return this.#closeWhenQuiet(take);
+      this.#close(take);
+      if (take.pending === 0) this.#answer(take);
+    });
+  }
+
+  #close(take: Take): void {
+    if (!this.#open.includes(take)) return;
+    this.#open = this.#open.filter((other) => other !== take);
+    for (const backlog of this.#backlogsOf(take.worker)) {
+      if (backlog.lanes.size > 0) this.#announce(backlog);
+    }
+  }
+
+  #answer(take: Take): void {
+    this.#close(take);
+    this.#takes.delete(take.request.id);
+    take.timer.cancel();
+    take.answer?.(take.attempts);
+    take.answer = null;
+  }
+
+  /** Not at once: the answer may be a take, which must not open lanes while they are being served. */
+  #announce(backlog: Backlog): void {
+    const { queue, name } = backlog;
+    backlog.announcedAtMs = this.#options.clock.monotonicMs();
+    queueMicrotask(() => this.#options.announce({ queue, name }));
+  }
+
+  #backlogOf({ queue, name }: JobKind): Backlog {
+    const key = `${name} ${queue}`;
+    let backlog = this.#backlogs.get(key);
+    if (backlog === undefined) {
+      backlog = { queue, name, lanes: new Set(), announcedAtMs: -Infinity, chars: 0 };
+      this.#backlogs.set(key, backlog);
+    }
+    return backlog;
+  }
+
+  #backlogsOf(worker: WorkerInfo): Backlog[] {
+    const backlogs: Backlog[] = [];
+    for (const [key, backlog] of this.#backlogs) {
+      if (takes(worker, backlog)) backlogs.push(backlog);
+      // Queues come and go.
+      if (backlog.lanes.size === 0 && this.#backlogs.size > BACKLOGS_KEPT) {
+        this.#backlogs.delete(key);
+      }
+    }
+    return backlogs;
+  }
+}
+
+/** Beyond this many, backlogs without lanes are dropped, and with them their guess of a size. */
+const BACKLOGS_KEPT = 100;

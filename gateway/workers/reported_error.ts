@@ -1,0 +1,83 @@
+/**
+ * ReportedError: the error of a remote worker's attempt, cut to the bounds that errors of local handlers have.
+ * @module
+ */
+import { ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
+import { z } from "../../deps.ts";
+import { redact } from "../../runtime/telemetry/redact.ts";
+
+const NAME_CHARS_MAX = 200;
+/** Characters of a text among the details, or of a nested error. */
+const TEXT_CHARS_MAX = 2_000;
+const DETAILS_MAX = 20;
+const GATHERED_MAX = 5;
+/** The nested errors of one report are part of a job's head, which is written at every change. */
+const NESTED_MAX = { depth: 5, errors: 20, chars: 8_192 } as const;
+
+const texts = {
+  name: z.string().min(1),
+  message: z.string(),
+  stack: z.string().optional(),
+  code: z.union([z.string(), z.number()], "must be text or a number").optional(),
+  details: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
+};
+
+interface SentError extends z.output<z.ZodObject<typeof texts>> {
+  readonly cause?: SentError | undefined;
+  readonly errors?: readonly SentError[] | undefined;
+}
+
+export const errorSchema: z.ZodType<SentError> = z.strictObject({
+  ...texts,
+  get cause() {
+    return errorSchema.optional();
+  },
+  get errors() {
+    return z.array(errorSchema).optional();
+  },
+}).meta({ id: "WorkerError" });
+
+/** `text` within `charsMax`; marks a cut. */
+export function cutText(text: string, charsMax: number): string {
+  if (text.length <= charsMax) return text;
+  const mark = `… [${text.length} characters, cut]`;
+  return text.slice(0, Math.max(0, charsMax - mark.length)) + mark;
+}
+
+export function boundedError(sent: SentError): ErrorReport {
+  const room = { errors: NESTED_MAX.errors as number, chars: NESTED_MAX.chars as number };
+  const bounded = (error: SentError, depth: number): ErrorReport => {
+    const own = textsOf(
+      error,
+      depth === 0 ? ERROR_CHARS_MAX : Math.min(room.chars, TEXT_CHARS_MAX),
+    );
+    if (depth > 0) room.chars -= JSON.stringify(own).length;
+    const nested = (one: SentError | undefined): ErrorReport[] =>
+      one !== undefined && depth < NESTED_MAX.depth && room.chars > 0 && room.errors-- > 0
+        ? [bounded(one, depth + 1)]
+        : [];
+    const [cause] = nested(error.cause);
+    const errors = error.errors?.slice(0, GATHERED_MAX).flatMap(nested) ?? [];
+    return { ...own, ...(cause && { cause }), ...(errors.length > 0 && { errors }) };
+  };
+  return bounded(sent, 0);
+}
+
+function textsOf(
+  { name, message, stack, code, details }: SentError,
+  charsMax: number,
+): ErrorReport {
+  const kept = Object.entries(details ?? {}).slice(0, DETAILS_MAX).map(([key, value]) => [
+    key.slice(0, NAME_CHARS_MAX),
+    typeof value === "string" ? cutText(value, TEXT_CHARS_MAX) : value,
+  ]);
+  return {
+    name: name.slice(0, NAME_CHARS_MAX),
+    message: cutText(message, charsMax),
+    ...(stack !== undefined && { stack: cutText(stack, charsMax) }),
+    ...(code !== undefined &&
+      { code: typeof code === "string" ? code.slice(0, NAME_CHARS_MAX) : code }),
+    ...(kept.length > 0 &&
+      { details: redact(Object.fromEntries(kept)) as NonNullable<ErrorReport["details"]> }),
+  };
+}

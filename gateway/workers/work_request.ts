@@ -1,0 +1,317 @@
+/**
+ * WorkRequest: the schemas of `POST /work`, and how a worker's declaration and reports are read.
+ *
+ * Each report is checked by itself, so that a wrong one spoils no other. Not here: what they do (services/workers/).
+ * @module
+ */
+import { postponedReport } from "../../actors/continuation/postponement.ts";
+import {
+  type JobRequestCall,
+  SUBMIT_REQUEST_CHARS_MAX,
+} from "../../actors/continuation/submit_call.ts";
+import {
+  type AttemptOutcome,
+  CHECKPOINT_CHARS_MAX,
+  LOG_LINE_CHARS_MAX,
+  RESULT_CHARS_MAX,
+} from "../../actors/executor/port.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../actors/worker/limits.ts";
+import type { Report, WorkerHandler, WorkerInfo } from "../../actors/worker/protocol.ts";
+import { z } from "../../deps.ts";
+import { DURATION_MS_MAX } from "../../runtime/duration.ts";
+import { INSTANT_MS_END } from "../../runtime/instant.ts";
+import { scanJson } from "../../runtime/json/scan.ts";
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { covers, type Principal } from "../../services/access/permissions.ts";
+import { forbidden } from "../auth/access_requirements.ts";
+import { invalid, type Problem } from "../http/problem.ts";
+import { jobShape } from "../jobs/job_request.ts";
+import { JSON_DEPTH_MAX } from "../limits.ts";
+import { duration, userDefinedName, whole } from "../schemas/fields.ts";
+import { check, given } from "../schemas/validate.ts";
+import { boundedError, cutText, errorSchema } from "./reported_error.ts";
+
+/** Bytes of a request: with its envelope it fits into a message between nodes. */
+export const WORK_BYTES_MAX = 3 * 1024 * 1024;
+const REPORTS_MAX = 1_000;
+const HELD_MAX = 10_000;
+const HANDLERS_MAX = 1_000;
+const SCHEDULE_CHARS_MAX = 16 * 1024;
+/** Characters of a declaration, which every node keeps, and of all that one gateway remembers as checked. */
+const DECLARATION_CHARS_MAX = 256 * 1024;
+const REMEMBERED_CHARS_MAX = 4 * 1024 * 1024;
+
+const ID_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ : -";
+const counter = (min: number) => whole(min, Number.MAX_SAFE_INTEGER);
+const shownText = z.string().max(200).optional();
+const token = z.string().min(1).max(500);
+
+const handlerSchema = z.strictObject({
+  name: userDefinedName,
+  queue: userDefinedName.optional(),
+  retry: jobShape.retry,
+  timeout: jobShape.timeout,
+  grace: duration({ maxMs: 3_600_000, about: "The time to clean up after a stop order" })
+    .optional(),
+  schedule: z.unknown().optional().refine(
+    (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
+    `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
+  ),
+});
+
+const workerSchema = z.strictObject({
+  id: z.string().regex(/^[A-Za-z0-9._:-]{1,100}$/, ID_RULE),
+  handlers: z.array(handlerSchema).min(1, "must have a handler").max(HANDLERS_MAX).refine(
+    (handlers) => new Set(handlers.map(({ name }) => name)).size === handlers.length,
+    "must not have a name twice",
+  ),
+  queues: z.array(userDefinedName).min(1, "must have a queue, or be left out").max(100).optional(),
+  leaseMs: whole(LEASE_MS.min, LEASE_MS.max).optional(),
+  concurrency: counter(1).optional(),
+  name: shownText,
+  host: shownText,
+  sdk: shownText,
+  pid: counter(0).optional(),
+}).meta({ id: "WorkerDeclaration" });
+
+const declarationSchema = z.object({ worker: workerSchema });
+
+/** A user's value, as JSON text. */
+function jsonText(charsMax: number) {
+  return z.string("must be JSON text in a string")
+    .max(charsMax, { message: `must be at most ${charsMax} characters`, abort: true })
+    .refine(isJson, `must be JSON text that nests at most ${JSON_DEPTH_MAX} deep`);
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+  } catch {
+    return false;
+  }
+  return text.length <= JSON_DEPTH_MAX || scanJson(text).depth <= JSON_DEPTH_MAX;
+}
+
+const stepName = z.string().min(1).max(200);
+const result = jsonText(RESULT_CHARS_MAX);
+
+const callSchema = z.strictObject({
+  request: jsonText(SUBMIT_REQUEST_CHARS_MAX),
+  payload: jsonText(PAYLOAD_BYTES_MAX),
+  step: z.tuple([stepName, counter(1), counter(1)]).optional(),
+  number: counter(1).optional(),
+  restored: z.boolean().optional(),
+}).refine(({ step, number }) => (step === undefined) !== (number === undefined), {
+  message: "must have either step or number",
+}).meta({ id: "WorkerCall" });
+
+type Call = z.output<typeof callSchema>;
+
+/** The ids of jobs depend on these numbers, so they must be those that `submit` reports had. */
+function isNumberedInOrder(calls: readonly Call[]): boolean {
+  return calls.filter(({ step }) => step === undefined).every(({ number }, at) =>
+    number === at + 1
+  );
+}
+
+function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) {
+  return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
+}
+
+const reportSchema = z.discriminatedUnion(
+  "kind",
+  [
+    report("progress", { percent: z.number().min(0).max(100) }),
+    report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
+    report("checkpoint", { value: jsonText(CHECKPOINT_CHARS_MAX) }),
+    report("step", {
+      name: stepName,
+      turn: counter(1),
+      result,
+      submitted: z.array(
+        callSchema.refine(({ step }) => step !== undefined, "must have the field step"),
+      ).optional(),
+      inner: z.array(z.tuple([stepName, counter(1)])).optional(),
+    }),
+    report("submit", { call: callSchema }),
+    report("completed", {
+      result: result.optional(),
+      submitted: z.array(callSchema)
+        .refine(
+          isNumberedInOrder,
+          "must have the calls outside of steps in order, from number 1 on",
+        )
+        .optional(),
+    }),
+    report("failed", {
+      error: errorSchema,
+      retryable: z.boolean().optional(),
+      retryAfterMs: whole(0, DURATION_MS_MAX).optional(),
+    }),
+    report("postponed", {
+      delayMs: whole(0, DURATION_MS_MAX).optional(),
+      untilMs: whole(0, INSTANT_MS_END - 1).optional(),
+    }).refine(({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined), {
+      message: "must have either delayMs or untilMs",
+    }),
+    report("timeout", {}),
+    report("cancelled", {}),
+    report("interrupted", { begun: z.boolean().optional() }),
+  ],
+  "must be a report whose kind is progress, log, checkpoint, step, submit, completed, failed, postponed, timeout, cancelled or interrupted",
+)
+  .meta({ id: "WorkerReport" });
+
+const envelope = {
+  poll: z.strictObject({
+    number: counter(1),
+    free: counter(1),
+    waitMs: whole(0, POLL_WAIT_MS_MAX).optional(),
+  }).optional(),
+  heartbeat: z.strictObject({
+    held: z.array(token).max(HELD_MAX),
+    finishedPoll: counter(0),
+    state: z.enum(["stopping", "stopped"], "must be stopping or stopped").optional(),
+  }).optional(),
+};
+
+/** The request, with its declaration and its reports still unread. */
+export const workSchema = z.strictObject({
+  ...envelope,
+  worker: z.unknown().optional(),
+  reports: z.array(z.unknown()).max(REPORTS_MAX).optional(),
+});
+
+/** The request as it is documented. */
+export const shownWorkSchema = z.strictObject({
+  worker: workerSchema,
+  ...envelope,
+  reports: z.array(reportSchema).max(REPORTS_MAX).optional(),
+}).meta({ id: "WorkRequest" });
+
+/** Reads declarations. A worker sends the same one with every request, so they are remembered. */
+export class DeclarationReader {
+  #known = new Map<string, { readonly principal: Principal; readonly worker: WorkerInfo }>();
+  #chars = 0;
+
+  read(sent: unknown, principal: Principal): WorkerInfo | Problem {
+    const text = JSON.stringify(sent ?? null);
+    const known = this.#known.get(text);
+    if (known?.principal === principal) return known.worker;
+    if (text.length > DECLARATION_CHARS_MAX) {
+      const message = `must be at most ${DECLARATION_CHARS_MAX} characters of JSON`;
+      return invalid([{ path: "worker", message }]);
+    }
+    const checked = check(declarationSchema, { worker: sent });
+    if (!checked.ok) return invalid(checked.errors);
+    const worker = workerOf(checked.value.worker, principal);
+    const denied = denialOf(worker);
+    if (denied !== null) return denied;
+    if (this.#chars > REMEMBERED_CHARS_MAX) [this.#known, this.#chars] = [new Map(), 0];
+    this.#known.set(text, { principal, worker });
+    this.#chars += text.length;
+    return worker;
+  }
+}
+
+function workerOf(declared: z.output<typeof workerSchema>, principal: Principal): WorkerInfo {
+  const { namespaces, limits } = principal;
+  const handlers = declared.handlers.map(({ name, queue, retry, timeout, grace, schedule }) => ({
+    name,
+    ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace, schedule }),
+  } satisfies WorkerHandler));
+  return {
+    id: declared.id,
+    handlers,
+    queues: declared.queues ?? null,
+    leaseMs: declared.leaseMs ?? LEASE_MS.standard,
+    key: { name: principal.name, namespaces, handlers: limits?.handlers ?? null },
+    concurrency: declared.concurrency ?? null,
+    name: declared.name ?? null,
+    host: declared.host ?? null,
+    sdk: declared.sdk ?? null,
+    pid: declared.pid ?? null,
+  };
+}
+
+/** A worker that names what its key doesn't allow would wait for these jobs in vain. */
+function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
+  const named = [...queues ?? [], ...handlers.flatMap(({ queue }) => queue ?? [])];
+  const queue = named.find((one) => !covers(key.namespaces, one));
+  if (queue !== undefined) return forbidden(`the queue ${queue} is outside the key's namespaces`);
+  const handler = handlers.find(({ name }) => key.handlers?.includes(name) === false);
+  return handler ? forbidden(`the key doesn't allow the handler ${handler.name}`) : null;
+}
+
+/** The report, or what is wrong with it. */
+export function readReport(sent: unknown, nowMs: number): Report | string {
+  const checked = check(reportSchema, sent);
+  if (!checked.ok) {
+    return checked.errors.map(({ path, message }) => `${path || "the report"}: ${message}`).join(
+      "; ",
+    );
+  }
+  const report = checked.value;
+  const { token, seq } = report;
+  switch (report.kind) {
+    case "progress":
+    case "checkpoint":
+      return report;
+    case "log":
+      return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
+    case "step": {
+      const { name, result, turn, submitted = [], inner = [] } = report;
+      // A job has no more steps; only uses that failed can be beyond this.
+      const effects = {
+        submitted: submitted.map(callOf),
+        inner: inner.slice(0, JOURNAL_LINES_MAX),
+      };
+      const step = submitted.length + inner.length > 0
+        ? [name, result, turn, effects] as const
+        : [name, result, turn] as const;
+      return { kind: "step", token, seq, step };
+    }
+    case "submit":
+      return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
+    case "completed": {
+      const outcome = { kind: "ok", result: report.result ?? "null" } as const;
+      return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
+    }
+    default:
+      return { kind: "end", token, outcome: outcomeOf(report, nowMs) };
+  }
+}
+
+function callOf({ request, payload, step, restored }: Call): JobRequestCall {
+  return { kind: "submit", request, payload, ...(step && { step }), ...(restored && { restored }) };
+}
+
+type Unsuccessful = Extract<
+  z.output<typeof reportSchema>,
+  { kind: "failed" | "postponed" | "timeout" | "cancelled" | "interrupted" }
+>;
+
+function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
+  switch (end.kind) {
+    case "failed": {
+      const { error, retryable = true, retryAfterMs } = end;
+      return { kind: "error", error: boundedError(error), retryable, ...given({ retryAfterMs }) };
+    }
+    case "postponed": {
+      const postponedToMs = end.untilMs ?? nowMs + (end.delayMs ?? 0);
+      return { kind: "interrupted", error: postponedReport(postponedToMs), postponedToMs };
+    }
+    case "timeout":
+      return { kind: "timeout", error: { name: "TimeoutError", message: "the attempt timed out" } };
+    case "cancelled":
+      return { kind: "cancelled" };
+    case "interrupted": {
+      const error = {
+        name: "Interrupted",
+        message: "the attempt was interrupted: its worker stops",
+      };
+      return { kind: "interrupted", error, ...(end.begun === false && { begun: false }) };
+    }
+  }
+}

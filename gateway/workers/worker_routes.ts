@@ -1,0 +1,127 @@
+/**
+ * WorkerRoutes: `POST /work`, which is all that remote workers need, and `GET /workers`.
+ * @module
+ */
+import { heartbeatMsOf } from "../../actors/worker/limits.ts";
+import type { Report, Verdict } from "../../actors/worker/protocol.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { OpenPoll, WorkerService } from "../../services/workers/worker_service.ts";
+import { type Lifecycle, STOPPING, WORK_PATH } from "../http/lifecycle.ts";
+import { Problem } from "../http/problem.ts";
+import { type Route, route } from "../http/route.ts";
+import {
+  DeclarationReader,
+  readReport,
+  shownWorkSchema,
+  WORK_BYTES_MAX,
+  workSchema,
+} from "./work_request.ts";
+import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
+
+export interface WorkerRouteParts {
+  /** Absent: the gateway has no node behind it that could supervise workers. */
+  readonly workers: WorkerService | undefined;
+  readonly clock: Clock;
+  readonly lifecycle: Lifecycle;
+}
+
+const NO_WORKERS = { workers: [], unserved: [], unreachable: [] };
+
+export function workerRoutes(parts: WorkerRouteParts): Route[] {
+  return [
+    workRoute(parts),
+    route({
+      method: "GET",
+      path: "/workers",
+      access: { scope: "read", over: "queues" },
+      id: "listWorkers",
+      tag: "operations",
+      summary: "List the connected workers, and the jobs that wait without one",
+      responses: { 200: { description: "Of the whole cluster", schema: workerListSchema } },
+      handle: async (_request, { principal }) =>
+        workerListView(await parts.workers?.list(principal.namespaces) ?? NO_WORKERS),
+    }),
+  ];
+}
+
+function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
+  const declarations = new DeclarationReader();
+  const waiting = new WaitingPolls(lifecycle);
+  return route({
+    method: "POST",
+    path: WORK_PATH,
+    access: { scope: "work", over: "queues" },
+    id: "work",
+    tag: "operations",
+    summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
+    description: "The page docs/worker-protocol.md describes the protocol.",
+    body: {
+      schema: workSchema,
+      shown: shownWorkSchema,
+      bytesMax: WORK_BYTES_MAX,
+      readNumbers: JSON.parse,
+    },
+    responses: {
+      200: { description: "Attempts, verdicts and stop orders", schema: workAnswerSchema },
+      409: {
+        description: "The cluster has older nodes, or the worker's id or poll number is used",
+      },
+    },
+    handle: async ({ body, raw }, { principal }) => {
+      const beganMs = clock.monotonicMs();
+      const worker = declarations.read(body.worker, principal);
+      if (worker instanceof Problem) return worker;
+      if (workers === undefined) return new Problem("conflict", "this node takes no workers");
+      const { heartbeat, reports: sent = [] } = body;
+      const isStopping = lifecycle.stopping.aborted;
+      const isPollOnly = sent.length === 0 && heartbeat === undefined;
+      if (isStopping && isPollOnly) return STOPPING;
+      const nowMs = clock.wallMs();
+      const read = sent.map((report) => readReport(report, nowMs));
+      const reports = read.filter((report): report is Report => typeof report !== "string");
+      const waitMs = isPollOnly ? body.poll?.waitMs ?? 0 : 0;
+      const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
+      let unwatch = () => {};
+      const answer = await workers.exchange({ worker, poll, reports, heartbeat }, (open) => {
+        if (waitMs > 0) unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
+      }).finally(() => unwatch());
+      const verdicts = answer.verdicts.values();
+      return {
+        attempts: answer.attempts.map(attemptView),
+        verdicts: read.map((report): Verdict =>
+          typeof report === "string"
+            ? { verdict: "refused", message: report }
+            : verdicts.next().value!
+        ),
+        stop: answer.stop,
+        heartbeatMs: heartbeatMsOf(worker.leaseMs),
+        waitedMs: Math.round(clock.monotonicMs() - beganMs),
+      };
+    },
+  });
+}
+
+/** The polls that wait at this gateway. They end when it stops, and don't count as requests under way. */
+class WaitingPolls {
+  readonly #polls = new Set<OpenPoll>();
+
+  constructor(private readonly lifecycle: Lifecycle) {
+    lifecycle.stopping.addEventListener("abort", () => {
+      for (const poll of this.#polls) poll.stopWaiting();
+    });
+  }
+
+  /** Abandons the poll when one of the signals aborts. Returns the function to call when it is answered. */
+  watch(poll: OpenPoll, signals: readonly (AbortSignal | undefined)[]): () => void {
+    this.#polls.add(poll);
+    this.lifecycle.end();
+    for (const signal of signals) signal?.addEventListener("abort", poll.abandon);
+    if (signals.some((signal) => signal?.aborted)) poll.abandon();
+    if (this.lifecycle.stopping.aborted) poll.stopWaiting();
+    return () => {
+      this.#polls.delete(poll);
+      this.lifecycle.begin();
+      for (const signal of signals) signal?.removeEventListener("abort", poll.abandon);
+    };
+  }
+}

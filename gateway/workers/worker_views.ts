@@ -1,0 +1,121 @@
+/**
+ * WorkerViews: the answers of `POST /work` and `GET /workers`.
+ * @module
+ */
+import type { KeptStep } from "../../actors/executor/port.ts";
+import { z } from "../../deps.ts";
+import type { WorkAnswer, WorkerList } from "../../services/workers/worker_service.ts";
+
+const jsonText = z.string().meta({ description: "JSON text." });
+const time = z.string().meta({ format: "date-time" });
+
+const stepSchema = z.object({
+  name: z.string(),
+  turn: z.int(),
+  result: jsonText,
+  submitted: z.array(z.object({
+    request: jsonText,
+    payload: jsonText,
+    step: z.array(z.union([z.string(), z.int()])).optional(),
+    restored: z.literal(true),
+  })).optional(),
+  inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
+});
+
+export const workAnswerSchema = z.object({
+  attempts: z.array(z.object({
+    token: z.string(),
+    jobId: z.string(),
+    name: z.string(),
+    queue: z.string(),
+    payload: jsonText,
+    attempt: z.int(),
+    idempotencyKey: z.string(),
+    fence: z.int(),
+    scheduledForMs: z.number(),
+    timeoutMs: z.int().optional(),
+    checkpoint: jsonText.optional(),
+    steps: z.array(stepSchema).optional(),
+    parents: jsonText.optional(),
+    run: z.int().optional(),
+    traceparent: z.string().optional(),
+  })),
+  verdicts: z.array(z.object({
+    verdict: z.enum(["ok", "retry", "stale", "refused"]),
+    message: z.string().optional(),
+    id: z.string().optional(),
+    retryable: z.boolean().optional(),
+  })),
+  stop: z.array(z.object({ token: z.string(), reason: z.enum(["cancelled", "timeout", "stale"]) })),
+  heartbeatMs: z.int(),
+  waitedMs: z.int(),
+}).meta({ id: "WorkAnswer" });
+
+/** An attempt as its worker gets it. */
+export function attemptView(attempt: WorkAnswer["attempts"][number]) {
+  return attempt.steps === undefined
+    ? attempt as Omit<typeof attempt, "steps">
+    : { ...attempt, steps: attempt.steps.map(stepView) };
+}
+
+function stepView([name, result, turn = 1, effects]: KeptStep) {
+  const submitted = effects?.submitted
+    .map(({ request, payload, step }) => ({ request, payload, step, restored: true as const }));
+  return { name, turn, result, submitted, inner: effects?.inner };
+}
+
+const workerSchema = z.object({
+  id: z.string(),
+  name: z.string().nullable(),
+  host: z.string().nullable(),
+  pid: z.int().nullable(),
+  sdk: z.string().nullable(),
+  state: z.enum(["working", "stopping"]),
+  key: z.string().meta({ description: "The name of its key." }),
+  queues: z.array(z.string()).nullable().meta({ description: "Null: all that its key allows." }),
+  concurrency: z.int().nullable(),
+  leaseMs: z.int(),
+  handlers: z.array(z.object({
+    name: z.string(),
+    queue: z.string().optional(),
+    retry: z.unknown().optional().meta({ description: "As in a job, with durations in ms." }),
+    timeoutMs: z.int().optional(),
+    graceMs: z.int().optional(),
+    schedule: z.unknown().optional(),
+  })),
+  connectedAt: time,
+  lastSeenAt: time,
+  running: z.int(),
+  jobs: z.array(z.object({
+    id: z.string(),
+    name: z.string(),
+    queue: z.string(),
+    attempt: z.int(),
+    startedAt: time,
+  })).meta({ description: "The 100 that have run longest." }),
+}).meta({ id: "Worker" });
+
+export const workerListSchema = z.object({
+  workers: z.array(workerSchema),
+  unserved: z.array(z.object({ name: z.string(), queue: z.string(), waiting: z.int() }))
+    .meta({ description: "Due jobs that neither a worker nor a node handles." }),
+  unreachable: z.array(z.string())
+    .meta({ description: "Nodes that didn't answer: the jobs that they supervise are missing." }),
+}).meta({ id: "WorkerList" });
+
+export function workerListView({ workers, unserved, unreachable }: WorkerList) {
+  const iso = (ms: number) => new Date(ms).toISOString();
+  return {
+    workers: workers.map(({ worker, state, connectedAtMs, lastSeenAtMs, running, jobs }) => ({
+      ...worker,
+      key: worker.key.name,
+      state: state === "working" ? state : "stopping" as const,
+      connectedAt: iso(connectedAtMs),
+      lastSeenAt: iso(lastSeenAtMs),
+      running,
+      jobs: jobs.map(({ startedAtMs, ...job }) => ({ ...job, startedAt: iso(startedAtMs) })),
+    })),
+    unserved,
+    unreachable,
+  };
+}

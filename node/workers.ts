@@ -1,0 +1,55 @@
+/**
+ * Workers of a node: connects the attempts of remote workers with its metrics, traces and submissions.
+ * @module
+ */
+import { type ReadSubmission, SubmissionRefused } from "../actors/continuation/submit_call.ts";
+import { covers } from "../actors/ownership/ownership.ts";
+import type { AttemptHooks } from "../actors/worker/leases_driver.ts";
+import type { WorkerKey } from "../actors/worker/protocol.ts";
+import { Submissions } from "../executor/continuation/submissions.ts";
+import type { submissionsOf } from "./executor/submissions.ts";
+import type { Metrics } from "./metrics/metrics.ts";
+import { AttemptTraces } from "./traces/attempt_traces.ts";
+import type { NodeTraces } from "./traces/node_traces.ts";
+
+export function workerHooks(
+  { submissions, metrics, traces }: {
+    readonly submissions: ReturnType<typeof submissionsOf>;
+    readonly metrics?: Metrics | undefined;
+    readonly traces?: NodeTraces | undefined;
+  },
+): AttemptHooks {
+  const spans = traces && new AttemptTraces(traces);
+  return {
+    began: (order) => {
+      submissions.began(order);
+      metrics?.attempts.began(order);
+      return spans?.traced(order) ?? order;
+    },
+    reports: (reports) => {
+      const measured = metrics?.attempts.before(reports) ?? reports;
+      return spans?.reports(measured) ?? measured;
+    },
+    check: ({ key: { jobId }, submitter }, { call, number, key }) => {
+      if (submitter === undefined) throw new SubmissionRefused("this job can submit no others");
+      return withinKey(submissions.check, key)(call, { jobId, submitter, count: number }).id;
+    },
+    complete: (order, { result, calls, key }) =>
+      new Submissions(withinKey(submissions.read, key)).complete(order, { result, calls }),
+  };
+}
+
+/** A worker submits nothing beyond its own key, whatever the key behind its job allows. */
+function withinKey(read: ReadSubmission, { namespaces, handlers }: WorkerKey): ReadSubmission {
+  return (call, origin) => {
+    const submission = read(call, origin);
+    const { queue, name } = submission.job;
+    if (!covers(namespaces, queue)) {
+      throw new SubmissionRefused(`queue: ${queue} is outside the namespaces of the worker's key`);
+    }
+    if (handlers?.includes(name) === false) {
+      throw new SubmissionRefused(`name: the worker's key doesn't allow the handler ${name}`);
+    }
+    return submission;
+  };
+}

@@ -1,0 +1,314 @@
+/**
+ * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
+ *
+ * Intuition: this node only relays. A report goes to the node that its token names; if that one doesn't supervise the
+ * attempt, the store says which does, or that the attempt is over. A heartbeat goes to all nodes.
+ *
+ * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
+ * @module
+ */
+import { decodeStep, stepStream } from "../../actors/dispatch/step_journal.ts";
+import type { KeptStep } from "../../actors/executor/port.ts";
+import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
+import { covers } from "../../actors/ownership/ownership.ts";
+import type { VersionGate } from "../../actors/versions/version_gate.ts";
+import type { LeasedJob, LocalVerdict, Sender } from "../../actors/worker/leases_driver.ts";
+import { POLLS_MAX } from "../../actors/worker/limits.ts";
+import type { OpenPoll } from "../../actors/worker/polls_driver.ts";
+import {
+  type HandedAttempt,
+  type Heartbeat,
+  parseWorkerToken,
+  type Report,
+  type StopOrder,
+  type Verdict,
+  type WorkerInfo,
+} from "../../actors/worker/protocol.ts";
+import type { ConnectedWorker } from "../../actors/worker/registry_driver.ts";
+import { JOBS_LISTED_MAX, type RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
+import { deadline } from "../../runtime/async.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { Refused } from "../refused.ts";
+import { requireFeature } from "../versions/gated_services.ts";
+
+/** How long a heartbeat or a listing waits for another node, ms: one that hangs must not delay the next heartbeat. */
+const PEER_WAIT = { deadlineMs: 500 } as const;
+const LIST_WAIT = { deadlineMs: 2_000 } as const;
+/** Pairs of name and queue that are checked for a missing worker. */
+const UNSERVED_MAX = 1_000;
+
+const STALE: Verdict = {
+  verdict: "stale",
+  message: "the attempt is over, or this worker doesn't hold it",
+};
+const UNREACHED: Verdict = {
+  verdict: "retry",
+  message: "the node that supervises the attempt, or the store, can't be reached now",
+};
+
+export type { OpenPoll };
+
+export interface WorkRequest {
+  readonly worker: WorkerInfo;
+  readonly poll?: { number: number; free: number; waitMs: number } | undefined;
+  readonly reports: readonly Report[];
+  readonly heartbeat?: Heartbeat | undefined;
+}
+
+export interface WorkAnswer {
+  readonly attempts: readonly (HandedAttempt & { readonly steps?: readonly KeptStep[] })[];
+  readonly verdicts: readonly Verdict[];
+  readonly stop: readonly StopOrder[];
+}
+
+/** A worker, and what it runs. */
+export interface WorkerRecord extends ConnectedWorker {
+  readonly running: number;
+  /** Those that have run longest. */
+  readonly jobs: readonly LeasedJob[];
+}
+
+export interface WorkerList {
+  readonly workers: readonly WorkerRecord[];
+  /** Due jobs that neither a worker nor a node handles. */
+  readonly unserved: readonly { name: string; queue: string; waiting: number }[];
+  /** Names of the nodes that didn't answer. */
+  readonly unreachable: readonly string[];
+}
+
+export interface WorkerServiceDeps {
+  readonly clock: Clock;
+  readonly system: Pick<ActorSystem, "readAll" | "journal" | "labelCounts">;
+  readonly workers: RemoteWorkers;
+  readonly versions: VersionGate;
+  /** Tells whether nobody runs jobs of this name in this queue. */
+  readonly isMissing: (name: string, queue: string) => boolean;
+}
+
+export class WorkerService {
+  readonly #deps: WorkerServiceDeps;
+
+  constructor(deps: WorkerServiceDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Answers one request. `opened` gets its poll, so that the caller can end or abandon it. Rejects with `Refused`; then
+   * nothing was applied.
+   */
+  async exchange(request: WorkRequest, opened?: (poll: OpenPoll) => void): Promise<WorkAnswer> {
+    const { versions, workers: { registry } } = this.#deps;
+    const { worker, reports, heartbeat } = request;
+    // An older node that joins later must not cost running attempts their leases.
+    const isRunning = reports.length > 0 || heartbeat !== undefined;
+    const mayPoll = versions.allows("workers");
+    if (!mayPoll && !isRunning) await requireFeature(this.#deps, "workers");
+    this.#admit(request, { isRunning });
+    try {
+      const sender = { id: worker.id, key: worker.key };
+      const verdicts = this.#report(sender, reports);
+      const stop = heartbeat && this.#heartbeat(sender, heartbeat);
+      const applied = Promise.all([verdicts, stop]);
+      const attempts = mayPoll || !isRunning
+        ? await this.#poll(request, { until: isRunning ? applied : undefined, opened })
+        : [];
+      await applied;
+      return { attempts, verdicts: await verdicts, stop: await stop ?? [] };
+    } finally {
+      registry.requestEnded(worker.id);
+    }
+  }
+
+  /** The workers of the cluster, as a caller with these namespaces may see them. */
+  async list(namespaces: readonly string[] | null = null): Promise<WorkerList> {
+    const { nodes, loads, registry } = this.#deps.workers;
+    const unreachable: string[] = [];
+    const [unserved, ...answers] = await Promise.all([
+      this.#unserved(namespaces),
+      loads.ask(nodes.self, { namespaces }),
+      ...nodes.others().map(({ name, boot }) =>
+        loads.ask(boot, { namespaces }, LIST_WAIT).catch(() => (unreachable.push(name), []))
+      ),
+    ]);
+    const loadsOf = Map.groupBy(answers.flat(), ({ workerId }) => workerId);
+    const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
+      .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {
+        const own = loadsOf.get(worker.id) ?? [];
+        const running = own.reduce((sum, load) => sum + load.running, 0);
+        const jobs = own.flatMap((load) => load.jobs)
+          .sort((one, other) => one.startedAtMs - other.startedAtMs)
+          .slice(0, JOBS_LISTED_MAX.worker);
+        return { worker, state, connectedAtMs, lastSeenAtMs, running, jobs };
+      })
+      .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
+    return { workers, unserved, unreachable: unreachable.sort() };
+  }
+
+  async #unserved(namespaces: readonly string[] | null): Promise<WorkerList["unserved"]> {
+    const { system, isMissing } = this.#deps;
+    const prefix = HANDLER_LANE_LABELS;
+    const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: UNSERVED_MAX });
+    return [...counts].flatMap(([label, waiting]) => {
+      const [name = "", queue = ""] = label.slice(prefix.length).split(" ");
+      return covers(namespaces, queue) && isMissing(name, queue) ? [{ name, queue, waiting }] : [];
+    });
+  }
+
+  #admit({ worker, poll, heartbeat }: WorkRequest, { isRunning }: { isRunning: boolean }): void {
+    const { registry, polls } = this.#deps.workers;
+    const { id } = worker;
+    if (poll !== undefined && !isRunning) {
+      if (polls.size >= POLLS_MAX) throw new Refused("busy", "too many polls wait at this node");
+      const why = this.#whyNoPoll(id, poll.number);
+      if (why !== null) throw new Refused("worker-conflict", why);
+    }
+    const admitted = registry.requestBegan(worker, heartbeat?.state);
+    if (admitted === "full") throw new Refused("busy", "too many workers are connected");
+    if (admitted === "id-taken") {
+      throw new Refused("worker-conflict", `a worker with another key has the id ${id}`);
+    }
+  }
+
+  #whyNoPoll(id: string, number: number): string | null {
+    const { registry } = this.#deps.workers;
+    if ((registry.get(id)?.state ?? "working") !== "working") {
+      return `worker ${id} has said that it stops; a worker that starts again needs a new id`;
+    }
+    if (number > registry.heartbeatOf(id).finishedPoll) return null;
+    return `worker ${id} has said that its poll ${number} is finished; each poll needs a higher number`;
+  }
+
+  /** `until`: the poll waits as long as this instead of its `waitMs`, for jobs that the reported ends make room for. */
+  async #poll(
+    { worker, poll }: WorkRequest,
+    { until, opened }: {
+      readonly until: Promise<unknown> | undefined;
+      readonly opened: ((poll: OpenPoll) => void) | undefined;
+    },
+  ): Promise<WorkAnswer["attempts"]> {
+    const { clock, workers } = this.#deps;
+    if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return [];
+    const open = workers.polls.open({ worker, number: poll.number, free: poll.free });
+    const timer = until === undefined ? clock.after(poll.waitMs, open.stopWaiting) : undefined;
+    until?.then(open.stopWaiting, open.abandon);
+    opened?.(open);
+    const attempts = await open.attempts;
+    timer?.cancel();
+    if (!attempts.some(({ hasSteps }) => hasSteps)) return attempts;
+    try {
+      return await Promise.all(attempts.map((attempt) => this.#withSteps(attempt)));
+    } catch {
+      open.abandon();
+      return [];
+    }
+  }
+
+  /** Of two steps for the same use, the later one counts. */
+  async #withSteps(attempt: HandedAttempt): Promise<WorkAnswer["attempts"][number]> {
+    if (!attempt.hasSteps) return attempt;
+    const lines = await this.#deps.system.journal({
+      id: actorId(attempt.jobId),
+      stream: stepStream(attempt.run),
+      after: 0,
+      limit: JOURNAL_LINES_MAX,
+    });
+    const steps = lines.map(({ text }) => decodeStep(text));
+    const byUse = new Map(steps.map((step) => [`${step[2] ?? 1} ${step[0]}`, step]));
+    return { ...attempt, hasSteps: undefined, steps: [...byUse.values()] };
+  }
+
+  async #report(sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {
+    if (reports.length === 0) return [];
+    const { nodes } = this.#deps.workers;
+    const known = nodes.all();
+    const verdicts = await this.#relay(sender, reports, ({ token }) => {
+      const { startedOn } = parseWorkerToken(token);
+      return known.includes(startedOn) ? startedOn : nodes.self;
+    });
+    const rest = reports.filter((_, at) => verdicts[at] === null);
+    if (rest.length === 0) return verdicts as Verdict[];
+    const supervisors = await this.#supervisors(sender, rest.map(({ token }) => token));
+    const later = await this.#relay(
+      sender,
+      rest,
+      ({ token }) => supervisors.get(token) ?? undefined,
+    );
+    const final = rest.map(({ token }, at) =>
+      later[at] ?? (supervisors.get(token) === null ? STALE : UNREACHED)
+    ).values();
+    return verdicts.map((verdict) => verdict ?? final.next().value ?? UNREACHED);
+  }
+
+  /** Sends each report to the node that `nodeOf` names. The verdict is null where none answers for it. */
+  async #relay(
+    sender: Sender,
+    reports: readonly Report[],
+    nodeOf: (report: Report) => InstanceId | undefined,
+  ): Promise<LocalVerdict[]> {
+    const verdicts = reports.map((): LocalVerdict => null);
+    const groups = Map.groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
+    await Promise.all(Array.from(groups, async ([node, places]) => {
+      if (node === undefined) return;
+      const body = { sender, reports: places.map((at) => reports[at]!) };
+      const answers = await this.#deps.workers.reports.ask(node, body).catch(() => []);
+      answers.forEach((verdict, at) => verdicts[places[at]!] = verdict);
+    }));
+    return verdicts;
+  }
+
+  async #heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<StopOrder[]> {
+    const { nodes, heartbeats } = this.#deps.workers;
+    const answers = await Promise.all(
+      nodes.all().map((node) =>
+        heartbeats.ask(node, { sender, heartbeat }, PEER_WAIT).catch(() => ({
+          known: [],
+          stop: [],
+        }))
+      ),
+    );
+    const known = new Set(answers.flatMap((answer) => answer.known));
+    const unknown = heartbeat.held.filter((token) => !known.has(token));
+    const stop = answers.flatMap((answer): StopOrder[] => answer.stop);
+    for (const [token, node] of await this.#supervisors(sender, unknown)) {
+      if (node === null) stop.push({ token, reason: "stale" });
+    }
+    return stop;
+  }
+
+  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Empty if the store is away. */
+  async #supervisors(
+    sender: Sender,
+    tokens: readonly string[],
+  ): Promise<Map<string, InstanceId | null>> {
+    const { system, clock } = this.#deps;
+    const ids = [...new Set(tokens.map((token) => parseWorkerToken(token).jobId))].filter(
+      isActorId,
+    );
+    const snapshots = ids.length === 0
+      ? []
+      : await deadline(system.readAll(ids), PEER_WAIT.deadlineMs * 2, { clock }).catch(() => null);
+    if (snapshots === null) return new Map();
+    const jobs = new Map(snapshots.map((snapshot, at) => [
+      ids[at] as string,
+      snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined,
+    ]));
+    return new Map(tokens.map((text) => {
+      const { token, jobId } = parseWorkerToken(text);
+      const { running, spec } = jobs.get(jobId) ?? {};
+      const isHeld = running?.token === token && running.worker?.id === sender.id &&
+        covers(sender.key.namespaces, spec?.queue ?? "");
+      return [text, isHeld ? running.boot : null];
+    }));
+  }
+}
+
+/** A caller with namespaces sees the workers whose keys share one of them. */
+function isVisible({ key }: WorkerInfo, namespaces: readonly string[] | null): boolean {
+  if (namespaces === null) return true;
+  return key.namespaces?.some((one) => covers(namespaces, one)) === true ||
+    key.namespaces !== null && namespaces.some((one) => covers(key.namespaces, one));
+}
