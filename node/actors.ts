@@ -189,7 +189,7 @@ export function hostActors(options: ActorsOptions): {
 }
 
 /** A node's part in the work of remote workers; `slots` are the node's own. */
-function remoteWorkersOf(
+export function remoteWorkersOf(
   { slots, system, permits, ...options }:
     & Pick<RemoteWorkersOptions, "clock" | "log" | "self" | "slots" | "link">
     & { readonly system: () => NodeSystem; readonly permits: () => PermitsDriver },

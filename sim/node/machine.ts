@@ -34,6 +34,7 @@ export interface MachineOptions {
   readonly mutation: Mutation | null;
   /** The cluster; null: this machine is alone. */
   readonly cluster: Omit<ClusterNodeOptions, "random"> | null;
+  readonly hasRemoteWorkers?: boolean;
 }
 
 /** Outlives its processes. */
@@ -90,6 +91,7 @@ export class Machine {
       random: random.fork(boot),
       observe: (event) => this.#pass(event),
       mutation,
+      hasRemoteWorkers: this.#options.hasRemoteWorkers === true,
       limits: this.#limits,
       sharedLimits: plan.limits,
       knows: (handler) => this.#newcomerKnown || handler !== "newcomer",

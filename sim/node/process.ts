@@ -19,6 +19,7 @@ import type { AttemptDispatch } from "../../actors/dispatch/remote_executors.ts"
 import { type QueueSlotLimits, Slots } from "../../actors/dispatch/slots.ts";
 import { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
+import type { RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
 import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import {
@@ -28,6 +29,7 @@ import {
   performFlows,
   performKeys,
   permitsOf,
+  remoteWorkersOf,
   scheduleParts,
 } from "../../node/actors.ts";
 import { applyQueueSettings } from "../../node/queues.ts";
@@ -81,6 +83,7 @@ export interface SimProcessOptions {
   /** Cluster-wide limits. */
   readonly sharedLimits: readonly PlannedLimits[];
   readonly knows: (name: string) => boolean;
+  readonly hasRemoteWorkers: boolean;
   readonly healed: () => boolean;
   /** The number of the boundary at which it dies. */
   readonly dieAt: number;
@@ -94,6 +97,8 @@ export class SimProcess {
   readonly slots: Slots;
   readonly system: NodeSystem;
   readonly executor: SimExecutor;
+  /** Undefined: the run has none. */
+  readonly workers: RemoteWorkers | undefined;
   readonly #clusterNode: ClusterNode | null;
   readonly #dispatcher: Dispatcher;
   readonly #lanes: HandlerLanes;
@@ -151,7 +156,19 @@ export class SimProcess {
     });
     this.executor = this.#makeExecutor(this.#dispatcher);
     this.#dispatcher.join(this.executor);
+    this.workers = options.hasRemoteWorkers
+      ? remoteWorkersOf({
+        clock,
+        log,
+        self: claimant,
+        slots: this.slots,
+        link: this.#clusterNode?.link,
+        system: () => this.system,
+        permits: () => this.#permits,
+      })
+      : undefined;
     this.#lanes = new HandlerLanes({
+      remoteWorkers: this.workers,
       clock,
       chance: () => random.next(),
       slots: this.slots,
@@ -164,6 +181,7 @@ export class SimProcess {
       boot,
       slots: this.slots,
       call: (to, call) => this.#clusterNode?.callForClaims(to, call),
+      workers: this.workers,
       behaviour: mutation?.limiter?.(limiterBehaviour) ?? limiterBehaviour,
     });
     const [system, permits, dispatcher] = [this.system, this.#permits, this.#dispatcher];
@@ -193,6 +211,14 @@ export class SimProcess {
 
   /** Opens the session, and notifies jobs that waited for a handler. */
   start(): void {
+    if (this.workers === undefined || this.#clusterNode !== null) return this.#start();
+    this.workers.orphans.recover().then(
+      () => this.#start(),
+      () => this.clock.after(100, () => this.start()),
+    );
+  }
+
+  #start(): void {
     this.system.start();
     this.#clusterNode?.cluster.start();
     this.tellHandlers();
@@ -256,7 +282,7 @@ export class SimProcess {
     mutation?.directory?.(Reflect.get(this.system.router, "options").directory);
     const { boot } = this;
     const real: Perform<JobEffect> = (effect, snapshot) => {
-      if (!this.life.cross()) return;
+      if (!this.life.cross() || this.workers?.perform(effect, snapshot)) return;
       if (effect.kind === "run" && effect.boot === boot) {
         const { id, index: { lane } } = snapshot;
         const { key } = effect.order;
@@ -270,6 +296,7 @@ export class SimProcess {
     const perform = mutation?.perform?.(real) ?? real;
     const behaviour = jobBehaviour({
       executorOf: (id) => this.#lanes.executorOf(id),
+      workerOf: (id) => this.workers?.workerOf(id),
       hasHandler: (name, executor) => this.#lanes.hasHandler(name, executor),
       mayStartProvisionally: (_id, lane) => this.#dispatcher.mayStartProvisionally(lane),
     });
