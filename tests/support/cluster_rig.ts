@@ -261,7 +261,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
       args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...args],
       env: { LEDGER_NODE: name, ...this.site.envOf?.(name) },
       source: this.site.sourceOf?.(name),
-      http: http === undefined,
+      http: http === undefined && !args.includes("--http"),
       ...(machine !== undefined && { through: machine.through }),
     });
   }

@@ -3622,7 +3622,6 @@ export interface components {
             readonly poll?: {
                 readonly number: number;
                 readonly free: number;
-                /** @default 0 */
                 readonly waitMs?: number;
             };
             readonly heartbeat?: {
