@@ -3,10 +3,11 @@
  *
  * The front of the due index answers this while few jobs wait. Behind a long backlog, the lanes of the other queues are
  * read one by one. Lanes with keys are too many for that, and a job that waits for its unique key is in no lane: these
- * are found among the jobs that were submitted first.
+ * are found among the jobs that were submitted first. A schedule's job that was created after its due time, as in a
+ * backfill, has waited since its creation.
  * @module
  */
-import { LANE_READS_MAX, LANES_PAGE_MAX } from "../../runtime/limits.ts";
+import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
@@ -17,8 +18,11 @@ export const FRONT_MAX = 256;
 /** The jobs of a queue that are compared, of those that were submitted first. */
 const FIRST_JOBS_MAX = 8;
 
+/** A schedule's job that was created more than this after its due time is no punctual one, ms. */
+const BELATED_MS = 1_000;
+
 /** The reads that this takes. */
-export type DueReader = Pick<Store, "dueBetween" | "dueInLane" | "lanes" | "find">;
+export type DueReader = Pick<Store, "dueBetween" | "dueInLane" | "lanes" | "find" | "load">;
 
 export interface OldestDueQuery {
   /** Only jobs that were due before this time, ms. */
@@ -38,7 +42,13 @@ export async function oldestDue(
   const note = (queue: string | null, dueMs: number): void => {
     if (queue !== null && dueMs < (oldest.get(queue) ?? untilMs)) oldest.set(queue, dueMs);
   };
-  const noteEntry = ({ lane, wakeAtMs }: DueEntry) => note(queueOfLane(lane), wakeAtMs);
+  /** The earliest entry of each queue. */
+  const firsts = new Map<string, DueEntry>();
+  const noteEntry = (entry: DueEntry): void => {
+    const queue = queueOfLane(entry.lane);
+    if (queue === null || entry.wakeAtMs >= (firsts.get(queue)?.wakeAtMs ?? untilMs)) return;
+    firsts.set(queue, entry);
+  };
   const noteFirstJobs = async (queue: string, states: readonly JobStateName[]) => {
     const { snapshots } = await store.find({
       kind: JOB_KIND,
@@ -57,7 +67,7 @@ export async function oldestDue(
   const front = await store.dueBetween(span);
   front.entries.forEach(noteEntry);
   if (front.completeToMs < untilMs) {
-    const behind = new Set([...pending, ...planned].filter((queue) => !oldest.has(queue)));
+    const behind = new Set([...pending, ...planned].filter((queue) => !firsts.has(queue)));
     const { lanes, next } = await store.lanes({
       after: null,
       limit: LANES_PAGE_MAX,
@@ -73,8 +83,35 @@ export async function oldestDue(
       await inGroups(unsure, (queue) => noteFirstJobs(queue, ["scheduled", "retrying"]));
     }
   }
+  const belated: string[] = [];
+  const jobs = await loadIndexes(store, [...firsts.values()]);
+  [...firsts].forEach(([queue, { wakeAtMs }], at) => {
+    const sinceMs = waitingSince(jobs[at], wakeAtMs);
+    note(queue, sinceMs);
+    // Jobs that have waited longer may stand behind it.
+    if (sinceMs > wakeAtMs && planned.includes(queue)) belated.push(queue);
+  });
+  await inGroups(belated, (queue) => noteFirstJobs(queue, ["scheduled", "retrying"]));
   await inGroups(pending, (queue) => noteFirstJobs(queue, ["pending"]));
   return oldest;
+}
+
+async function loadIndexes(
+  store: DueReader,
+  entries: readonly DueEntry[],
+): Promise<(Snapshot | undefined)[]> {
+  const jobs: (Snapshot | undefined)[] = [];
+  for (let at = 0; at < entries.length; at += LOAD_IDS_MAX) {
+    const ids = entries.slice(at, at + LOAD_IDS_MAX).map(({ id }) => id);
+    jobs.push(...await store.load(ids, { indexOnly: true }));
+  }
+  return jobs;
+}
+
+function waitingSince(job: Snapshot | undefined, dueMs: number): number {
+  if (job === undefined || job.createdAtMs - dueMs <= BELATED_MS) return dueMs;
+  const isScheduled = job.index.labels.some((one) => one.startsWith(label.schedule("")));
+  return isScheduled ? job.createdAtMs : dueMs;
 }
 
 function queuesWith(
@@ -106,7 +143,7 @@ async function firstOfEachRank(
 /** Infinity for a job that can't be read: it must not hide the others. */
 function dueTimeOf(snapshot: Snapshot): number {
   try {
-    return snapshot.index.wakeAtMs ?? decodeJob(snapshot).runAtMs;
+    return waitingSince(snapshot, snapshot.index.wakeAtMs ?? decodeJob(snapshot).runAtMs);
   } catch {
     return Infinity;
   }

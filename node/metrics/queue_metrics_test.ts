@@ -29,6 +29,7 @@ function setup(configured: readonly string[] = ["default"]) {
       },
       dueBetween: (query) => memory.dueBetween(query),
       lanes: (query) => memory.lanes(query),
+      load: (ids, options) => memory.load(ids, options),
       find: (query) => memory.find(query),
       labelCounts: (query) => memory.labelCounts(query),
       dueInLane: (query) => {

@@ -101,4 +101,20 @@ Deno.test("the age alert fires for each stuck queue behind a long backlog, and r
   await ask("PUT /queue/key", { perKey: { rate: null } });
   await pass("10s");
   assert.deepEqual(await firing(), ["long"]);
+
+  // Backfilled jobs are due days ago, but have only just begun to wait.
+  await pause("backfill");
+  const job = { name: "work", queue: "backfill" };
+  await ask("PUT /schedule/job", { cron: "0 2 * * *", job });
+  await ask("PUT /schedule/flow", { cron: "0 2 * * *", flow: { jobs: [{ key: "first", job }] } });
+  for (const id of ["job", "flow"]) {
+    await ask(`POST /schedule/${id}/backfill`, {
+      from: "2029-12-01T00:00:00Z",
+      to: "2029-12-03T00:00:00Z",
+    });
+  }
+  await pass("15s");
+  assert.deepEqual(await firing(), ["long"]);
+  await pass("15s");
+  assert.deepEqual(await firing(), ["backfill", "long"]);
 });
