@@ -121,11 +121,7 @@ export async function editChannel({ channels, rules }, channel, tested) {
       await call("PUT", `/alerts/channels/${part(name)}`, {
         body: { ...body, ...(withoutSecret && { secret: null }) },
       });
-      if (withRule) {
-        await call("PUT", `/alerts/rules/${part(name)}`, {
-          body: { on: USUAL_EVENTS, channels: [name] },
-        });
-      }
+      if (withRule) await addUsualRule(name);
       return { name, withTest };
     },
   });
@@ -133,6 +129,24 @@ export async function editChannel({ channels, rules }, channel, tested) {
   toast(`Saved the channel ${saved.name}`);
   if (saved.withTest) testChannel(saved.name).then(tested);
   return true;
+}
+
+/**
+ * Adds a rule for the usual events, without `schedule.failing` while the cluster has a node that is too old for it.
+ *
+ * @param {string} name of the channel, and of the rule
+ */
+async function addUsualRule(name) {
+  /** @param {api.AlertRule["on"]} on */
+  const put = (on) =>
+    call("PUT", `/alerts/rules/${part(name)}`, { body: { on, channels: [name] } });
+  try {
+    await put(USUAL_EVENTS);
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 409) throw error;
+    await put(USUAL_EVENTS.filter((event) => event !== "schedule.failing"));
+    toast(`Add schedule.failing to the rule ${name} once all nodes are upgraded`);
+  }
 }
 
 /**
