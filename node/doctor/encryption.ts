@@ -15,14 +15,23 @@ import { error, type Findings, ok, reasonOf, warning } from "./finding.ts";
 
 const FIELD = "security.encryption";
 
-/** The keys themselves. `checkCredentials` reports a file or variable that is missing. */
-export function* checkEncryptionKeys({ security }: Config, env: ConfigSources["env"]): Findings {
+const UNENCRYPTED =
+  "secrets of webhooks and alert channels that are set through the API are stored " +
+  "unencrypted, also in backups: configure an encryption key, see docs/security.md";
+const NONE_YET = `no secrets are stored yet, but ${UNENCRYPTED}`;
+
+/**
+ * The keys themselves. `checkCredentials` reports a file or variable that is missing. A set-up without a key only gets a
+ * warning if its store has secrets (`checkStoredSecrets`) or can't be read: otherwise `--strict` would fail needlessly.
+ */
+export function* checkEncryptionKeys(
+  { security }: Config,
+  env: ConfigSources["env"],
+  store: "absent" | "read" | "unread",
+): Findings {
   if (security.encryption === null || security.encryption.decrypt) {
-    yield warning(
-      FIELD,
-      "secrets of webhooks and alert channels that are set through the API are stored " +
-        "unencrypted, also in backups: configure an encryption key, see docs/security.md",
-    );
+    if (store === "unread") yield warning(FIELD, UNENCRYPTED);
+    if (store === "absent") yield ok(FIELD, NONE_YET);
   }
   if (security.encryption === null) return;
   const ids = new Keyring(security.encryption.source, (name) => env[name]).ids();
@@ -65,7 +74,13 @@ export async function* checkStoredSecrets(
       yield error(FIELD, `the ${one.name} can't be used: ${reasonOf(thrown)}`);
     }
   }
-  if (encryption === null || encryption.decrypt || readable.length === 0) return;
+  if (encryption === null || encryption.decrypt) {
+    const plain = all.filter(({ ids }) => ids.includes(null)).map(({ name }) => name);
+    if (all.length === 0) yield ok(FIELD, NONE_YET);
+    if (plain.length > 0) yield warning(FIELD, `${plain.join(", ")}: ${UNENCRYPTED}`);
+    return;
+  }
+  if (readable.length === 0) return;
   const [first] = keyring.ids();
   const behind = readable.filter(({ ids }) => ids.some((id) => id !== first)).map(({ name }) =>
     name

@@ -44,7 +44,8 @@ export async function* examine(
   );
   yield* store;
   yield* about("security", checkCredentials(config, env));
-  yield* about("security.encryption", checkEncryptionKeys(config, env));
+  const content = store.includes(NO_STORE) ? "absent" : canOpen(store) ? "read" : "unread";
+  yield* about("security.encryption", checkEncryptionKeys(config, env, content));
   yield* about("node.http", checkApi(config));
   yield* about("security.curve", checkPeer(config));
   const { publicUrl } = config.node.hosts;
@@ -57,10 +58,10 @@ export async function* examine(
     yield error("rollback", `the version must be ${EARLIER_VERSIONS.join(" or ")}`);
   }
   // Opening a store that doesn't exist would create it.
-  if (store.includes(NO_STORE)) {
+  if (content === "absent") {
     if (rollback) yield error("rollback", "there is no store: is store.url right?");
   } else if (version !== undefined) yield* about("rollback", checkContent(config, env, version));
-  else if (canOpen(store)) yield* about("records", checkContent(config, env));
+  else if (content === "read") yield* about("records", checkContent(config, env));
 }
 
 /** By the findings about a store: it is intact, fits the configuration, and no node holds its file. */
