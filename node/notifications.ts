@@ -36,6 +36,7 @@ export function notificationsOf(
   const sealing = new Encryption({
     clock,
     system,
+    store: parts.store,
     log: parts.log,
     keyring: new Keyring(encryption?.source ?? null),
     mode: encryption === null ? "none" : encryption.decrypt ? "decrypt" : "encrypt",

@@ -1,6 +1,7 @@
 /** Secrets of webhooks and alert channels through a store's life: unencrypted, encrypted, rotated, locked, decrypted. */
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
+import { DatabaseSync } from "node:sqlite";
 import { examine } from "../node/doctor/examine.ts";
 import { readTextFileIfAny } from "../runtime/files/text_file_driver.ts";
 import { ask } from "./scenarios/mixed_traffic.ts";
@@ -16,6 +17,14 @@ const [FIRST, SECOND, WRONG] = ["1", "2", "3"].map((digit) => digit.repeat(32)) 
 ];
 const secretOf = (name: string) => `hush-the-signing-secret-of-${name}`;
 const pathOf = (name: string) => `/hush-address-of-${name}`;
+
+/** As version 0.2.0 leaves what it has deleted. */
+function leaveInFreePages(path: string, text: string): void {
+  const db = new DatabaseSync(path);
+  db.prepare("INSERT INTO body VALUES(-1, ?)").run(text.repeat(10_000));
+  db.exec("DELETE FROM body WHERE seq = -1");
+  db.close();
+}
 
 Deno.test("stored secrets get encrypted, keep working, and their keys can be rotated", async () => {
   await using receiver = Receiver.start();
@@ -47,6 +56,10 @@ Deno.test("stored secrets get encrypted, keep working, and their keys can be rot
     return all.map(({ level, message }) => `${level} ${message}`).join("\n");
   };
   await configure(null);
+  assert.match(await doctor(), /^ok no secrets are stored yet/m);
+  await (await workspace.start()).end();
+  assert.match(await doctor(), /^ok no secrets are stored yet/m);
+  assert.doesNotMatch(await doctor(), /^warning .*unencrypted/m);
   let node = await workspace.start();
   const client = new Client(() => node.url);
   const rewritten = (times: number) =>
@@ -84,7 +97,8 @@ Deno.test("stored secrets get encrypted, keep working, and their keys can be rot
   await ask(client, "DELETE /webhook/gone");
   assert.ok((await secretsInBackup()).includes(secretOf("old")));
   await node.end();
-  assert.match(await doctor(), /^warning .* stored unencrypted/m);
+  assert.match(await doctor(), /^warning channel old, .* stored unencrypted/m);
+  leaveInFreePages(path, secretOf("deleted"));
 
   await setKeys(FIRST);
   await configure({ keyFile });
@@ -94,6 +108,9 @@ Deno.test("stored secrets get encrypted, keep working, and their keys can be rot
   );
   node = await workspace.start();
   assert.equal((await rewritten(1))["count"], 4);
+  for (const file of [path, `${path}-wal`]) {
+    assert.ok(!Deno.readTextFileSync(file).includes("hush"));
+  }
   await create("new");
   await ask(client, "PUT /webhook/new", { url: receiver.url + pathOf("new"), batch: 2 });
   await ask(client, "PUT /alerts/channels/new", { type: "webhook" });

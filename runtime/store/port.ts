@@ -253,6 +253,11 @@ export interface Store {
   readonly commitWritesMax?: number;
   /** Begins a backup; null while another is under way. Absent unless the store is a file. */
   readonly backup?: (() => Promise<StoreBackup | null>) | undefined;
+  /**
+   * Removes from the store's files what was deleted or replaced. That is costly, so without `again` a store does it at
+   * most once in its life. Absent if the store has no files.
+   */
+  readonly eraseOldData?: ((request: { readonly again: boolean }) => Promise<void>) | undefined;
 
   /**
    * One durable commit of up to `BATCH_WRITES_MAX` writes; the outcomes are in the writes' order (store.S1–store.S5).

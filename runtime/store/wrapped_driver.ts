@@ -36,6 +36,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
       around("release", () => inner.release(claimant, shards, reservation)),
     fences: () => around("fences", () => inner.fences()),
     backup: inner.backup,
+    eraseOldData: inner.eraseOldData,
     close: () => inner.close(),
   };
 }

@@ -7,6 +7,7 @@
  *   encryption.EN2. A node goes through the stored secrets once for each content of its keyring, so nodes with different
  *     keys don't take turns at rewriting them.
  *   encryption.EN3. A secret that can't be decrypted is left as it is, and affects no other.
+ *   encryption.EN4. Once all secrets are encrypted, the store erases their earlier, unencrypted copies.
  * @module
  */
 import {
@@ -33,6 +34,7 @@ import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import type { Store } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
@@ -41,8 +43,7 @@ import { Refused } from "../refused.ts";
 /** How often the keys are checked for a change, and an unfinished pass is repeated, ms. */
 const CHECK_EVERY_MS = 1_000;
 
-const CLEAR_ADVICE =
-  "run orrery vacuum, or BGREWRITEAOF in Redis, to clear earlier copies from unused space";
+const ERASE_ADVICE = "run orrery vacuum for SQLite, or BGREWRITEAOF in Redis";
 
 /** What services need to store and use secrets. */
 export interface Sealing {
@@ -58,6 +59,7 @@ export interface EncryptionDeps {
   readonly mode: "none" | "encrypt" | "decrypt";
   readonly versions: VersionGate;
   readonly system: () => Pick<ActorSystem, "read" | "find" | "ref">;
+  readonly store: Pick<Store, "eraseOldData">;
   readonly clock: Pick<Clock, "after">;
   readonly log: Log;
 }
@@ -66,6 +68,8 @@ export class Encryption implements Sealing {
   /** The ids of the keys at the last check, or what was wrong with them. */
   #keys: string | undefined;
   #pending = false;
+  /** Secrets were found unencrypted, and their copies are not erased yet. */
+  #foundPlain = false;
 
   constructor(private readonly deps: EncryptionDeps) {}
 
@@ -124,6 +128,7 @@ export class Encryption implements Sealing {
     const settings = await system().read(SETTINGS_ID);
     const { channels = [] } = settings && ifReadable(() => decodeSettings(settings)) || {};
     for (const from of channels.filter(({ url }) => keyIdOf(url) !== wanted)) {
+      this.#foundPlain ||= keyIdOf(from.url) === null;
       count += await this.#rewrite(SETTINGS_KIND, SETTINGS_ID, () => {
         const plain = openChannel(from, this.open);
         return { kind: "reseal", from, to: seal ? sealChannel(plain, seal) : plain };
@@ -133,18 +138,38 @@ export class Encryption implements Sealing {
       for (const snapshot of page) {
         const { spec: from } = decodeWebhook(snapshot);
         if (keyIdsOfWebhook(from).every((id) => id === wanted)) continue;
+        this.#foundPlain ||= keyIdsOfWebhook(from).includes(null);
         count += await this.#rewrite(WEBHOOK_KIND, snapshot.id, () => {
           const plain = openWebhook(from.name, from, this.open);
           return { kind: "reseal", from, to: seal ? sealWebhook(from.name, plain, seal) : plain };
         });
       }
     }
-    if (count === 0) return true;
-    const done = seal === null ? "decrypted" : `encrypted with the key ${wanted}; ${CLEAR_ADVICE}`;
+    const isErased = seal === null || await this.#eraseOldCopies();
+    if (count === 0) return isErased;
+    const done = seal === null ? "decrypted" : `encrypted with the key ${wanted}`;
     log("info", `the secrets of ${count} channels and webhooks were ${done}`, {
       event: "secrets.rewritten",
       count,
     });
+    return isErased;
+  }
+
+  /** (encryption.EN4) False: it has to be repeated. */
+  async #eraseOldCopies(): Promise<boolean> {
+    const { store, log } = this.deps;
+    try {
+      await store.eraseOldData?.({ again: this.#foundPlain });
+    } catch (error) {
+      if (error instanceof Fault && error.code === "unavailable") return false;
+      const problem = (error as Error).message;
+      log(
+        "warn",
+        `unencrypted copies of secrets may remain in the store's files (${problem}); ${ERASE_ADVICE}`,
+        { event: "store.warning" },
+      );
+    }
+    this.#foundPlain = false;
     return true;
   }
 

@@ -25,6 +25,7 @@ Deno.test("secrets are not encrypted while a node can't decrypt them", () => {
     mode: "encrypt",
     versions: new VersionGate(() => others),
     system: () => new FakeSystem(0),
+    store: {},
     clock: new VirtualClock(),
     log: () => {},
   });

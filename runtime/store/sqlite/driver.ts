@@ -49,12 +49,14 @@ export class SqliteStore implements Store {
   readonly sessions = this.#remote("sessions");
   readonly fences = this.#remote("fences");
   readonly backup: Store["backup"];
+  readonly eraseOldData: Store["eraseOldData"];
   readonly #channel: ThreadClient;
   #closing: Promise<void> | undefined;
 
   private constructor(channel: ThreadClient, { path, warn }: SqliteOptions) {
     this.#channel = channel;
     this.backup = path === ":memory:" ? undefined : () => this.#backup(warn);
+    this.eraseOldData = path === ":memory:" ? undefined : this.#remote("eraseOldData");
   }
 
   /** Opens or creates the store; rejects with a `Fault` that names the problem. */

@@ -42,6 +42,7 @@ import type {
   WriteOutcome,
 } from "../../port.ts";
 import { BackupSource, type BackupStart } from "../backup_source.ts";
+import { UnusedSpace } from "../unused_space.ts";
 import { Database, type DatabaseOptions, type Statement } from "./database.ts";
 import { DueReads, type IsMine } from "./due.ts";
 import { TimeIndex } from "./time_index.ts";
@@ -67,6 +68,7 @@ export class Engine {
   readonly #due: DueReads;
   readonly #sweeper: ExpiryDeletion;
   readonly #backups: BackupSource;
+  readonly #unused: UnusedSpace;
   readonly #snapshot: Statement;
   readonly #index: Statement;
   readonly #lines: Statement;
@@ -87,6 +89,7 @@ export class Engine {
     this.#due = new DueReads(database, terms);
     this.#sweeper = new ExpiryDeletion(database, { terms, marks, postings });
     this.#backups = new BackupSource(database, options.path);
+    this.#unused = new UnusedSpace(database, options.path);
     this.#index = database.prepare(`SELECT ${INDEX_COLUMNS} FROM actor WHERE id = ?`);
     this.#snapshot = database.prepare(
       `SELECT ${SNAPSHOT_COLUMNS} FROM actor WHERE id = ?`,
@@ -267,8 +270,15 @@ export class Engine {
     this.#backups.end(id);
   }
 
+  eraseOldData({ again }: { readonly again: boolean }): void {
+    if (!again && this.#unused.wasErased()) return;
+    this.#backups.giveUp("it has secrets that are now encrypted; start a new one");
+    this.#unused.erase();
+  }
+
   close(): void {
     this.#database.close();
+    this.#unused.close();
     this.#backups.close();
   }
 
