@@ -13,6 +13,9 @@ import type { FoundPage } from "./store/port.ts";
 /** The parts of a snapshot that a transition can replace. */
 export type Content = Pick<Snapshot, "head" | "body" | "index">;
 
+/** The kind of a record that is so damaged that the store can't tell its kind. */
+export const UNKNOWN_KIND = "";
+
 /** Thrown by decoders. Its message quotes nothing of the record, which may hold secrets. */
 export class UnreadableRecord extends Fault {
   /** `what`: what it should hold, such as "a calendar". */
@@ -82,8 +85,9 @@ export interface StoredKind {
 /** By `Snapshot.kind`. */
 export type StoredKinds = Readonly<Record<string, StoredKind>>;
 
-/** Why a record can't be read; null if it can, or if its kind is unknown. */
+/** Why a record can't be read; null if it can, or if its kind is not in `kinds`. */
 export function faultOf(kinds: StoredKinds, snapshot: Snapshot): UnreadableRecord | null {
+  if (snapshot.kind === UNKNOWN_KIND) return new UnreadableRecord(snapshot.id, "a valid record");
   try {
     kinds[snapshot.kind]?.read(snapshot);
     return null;

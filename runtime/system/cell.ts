@@ -25,6 +25,7 @@ import { STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Snapshot } from "../snapshot.ts";
 import type { Transition, WriteOutcome } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
+import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
 import type { CellHost, IdleActor } from "./cell_host.ts";
 import { afterDrop, type OwedStep, performAll, transitionOf } from "../actor/steps.ts";
 
@@ -66,6 +67,9 @@ export class Cell<State, Message, Reply, Effect> {
   loaded(snapshot: Snapshot | undefined, isFresh = false, state?: unknown): void {
     if (this.#status !== "loading") return;
     this.#isFresh = isFresh;
+    if (snapshot?.kind === UNKNOWN_KIND) {
+      return this.#unreadable(snapshot, new UnreadableRecord(this.id, `a valid ${this.kind}`));
+    }
     // An actor of another kind counts as missing, and must not crash because of this message.
     if (snapshot?.kind !== this.behaviour.kind) return this.#absent();
     try {

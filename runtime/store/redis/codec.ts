@@ -195,13 +195,28 @@ export interface SeparateParts {
   readonly shape: Uint8Array | null;
 }
 
+/** The parts of a record. If its head or body is damaged, all its text comes as a head that no decoder accepts. */
+function partsOf(bytes: Uint8Array): RecordParts {
+  try {
+    const parts = unpack(bytes) as RecordParts;
+    const { 4: head, 5: body } = parts;
+    if (typeof head === "string" && (body === false || typeof body === "string")) return parts;
+  } catch {
+    // The scripts have checked the four values before the head.
+  }
+  const index: unknown[] = [];
+  UNPACKR.unpackMultiple(bytes.subarray(1), (value) => index.push(value) < 4);
+  return [...index, `damaged: ${TEXT.decode(bytes)}`, false] as RecordParts;
+}
+
 /** The snapshot of `id` from its record and its separate parts. */
 export function snapshotOf(id: ActorId, packed: Uint8Array, apart: SeparateParts): Snapshot {
   const header = new DataView(packed.buffer, packed.byteOffset, HEADER_BYTES);
   const createdAtMs = header.getUint16(CREATED_AT) * 2 ** 32 + header.getUint32(CREATED_AT + 2);
   const shard = header.getUint16(SHARD_AT) as ShardId;
-  const parts = unpack(packed.subarray(HEADER_BYTES)) as RecordParts;
-  const [version, wakeAfterMs, expire, shape, head, inline] = parts;
+  const [version, wakeAfterMs, expire, shape, head, inline] = partsOf(
+    packed.subarray(HEADER_BYTES),
+  );
   const [lane, rank, tally, labels, kind] = typeof shape === "number"
     ? unpack(apart.shape ?? new Uint8Array(0)) as KeptShape
     : shape;

@@ -65,6 +65,7 @@ import { clientFor, connectAll } from "./link/connection.ts";
 import { type CredentialFiles, credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
+import { rewriteAppendOnlyFiles } from "./link/old_data.ts";
 import { pageOf, serialBehind, summed } from "./found_parts.ts";
 import { LaneReader } from "./lane_reader.ts";
 import { checkParameters, checkStore } from "./link/store_check.ts";
@@ -104,7 +105,7 @@ export class RedisStore implements Store {
     this.#calls = calls;
     this.#connections = calls.connections;
     this.#options = options;
-    this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix));
+    this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix, shards));
     this.#laneReader = new LaneReader(this.#groups);
     this.#spread = new GroupMapping(shards, groups);
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
@@ -363,6 +364,11 @@ export class RedisStore implements Store {
     return (await this.#inAll("fences", (group) => group.fences())).flat()
       .sort((one, other) => one.shard - other.shard);
   }
+
+  /** Only on request: the store has no record of earlier rewrites, and Redis also makes them by itself. */
+  readonly eraseOldData = async ({ again }: { readonly again: boolean }): Promise<void> => {
+    if (again) await this.#calls.command("erase", rewriteAppendOnlyFiles);
+  };
 
   close(): Promise<void> {
     this.#calls.close();

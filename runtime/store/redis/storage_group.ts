@@ -5,7 +5,7 @@
  * The driver merges the answers of several groups.
  * @module
  */
-import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
+import { type ActorId, type InstanceId, type NodeName, type ShardId, shardOf } from "../../ids.ts";
 import {
   REDIS_ENTRIES_MAX,
   REDIS_FIND_VISITS_MAX,
@@ -37,6 +37,7 @@ import {
   pack,
   packWrites,
   renewalOf,
+  type SeparateParts,
   serialOf,
   snapshotOf,
 } from "./codec.ts";
@@ -68,7 +69,11 @@ export interface DuePart {
 
 export class StorageGroup implements LaneSource {
   /** `prefix`: see group_mapping.ts. */
-  constructor(private readonly calls: RedisCalls, private readonly prefix: string) {}
+  constructor(
+    private readonly calls: RedisCalls,
+    private readonly prefix: string,
+    private readonly shards: number,
+  ) {}
 
   /** Applies a batch; `newest`: the group's highest serial then. */
   async apply(
@@ -96,7 +101,7 @@ export class StorageGroup implements LaneSource {
       for (let at = 0; at < found.length; at += 3) {
         const [packed, body = null, shape = null] = found.slice(at, at + 3);
         const id = ids[snapshots.length] as ActorId;
-        snapshots.push(packed ? snapshotOf(id, packed, { body, shape }) : undefined);
+        snapshots.push(packed ? this.#snapshotOf(id, packed, { body, shape }) : undefined);
       }
     }
     return snapshots;
@@ -121,7 +126,7 @@ export class StorageGroup implements LaneSource {
         const [id, packed, body = null, shape = null] = fields.slice(at, at + 4);
         const record = packed as Uint8Array;
         const name = TEXT.decode(id as Uint8Array) as ActorId;
-        const snapshot = snapshotOf(name, record, { body, shape });
+        const snapshot = this.#snapshotOf(name, record, { body, shape });
         found.push({ serial: serialOf(record), snapshot });
       }
       bytesLeft -= read;
@@ -301,6 +306,12 @@ export class StorageGroup implements LaneSource {
     return Object.entries(found).map(([shard, packed]) =>
       fenceOf(Number(shard) as ShardId, packed)
     );
+  }
+
+  /** The stand-in of a damaged record (prelude.lua) doesn't know its shard. */
+  #snapshotOf(id: ActorId, packed: Uint8Array, apart: SeparateParts): Snapshot {
+    const snapshot = snapshotOf(id, packed, apart);
+    return snapshot.version === 0 ? { ...snapshot, shard: shardOf(id, this.shards) } : snapshot;
   }
 
   #run(op: string, name: ScriptName, args: readonly ScriptArgument[]): Promise<unknown> {

@@ -118,12 +118,31 @@ local function carry(id, inline, body, newIds, newFields, stream, lines, linesMa
   return inline
 end
 
+-- The serial of an actor whose record doesn't tell it. Cost: O(actors).
+local function serialByName(id)
+  for bucket = math.floor(last / BUCKET), 0, -1 do
+    local named = call('HGETALL', G .. 's:' .. digits(bucket))
+    for at = 1, #named, 2 do
+      if named[at + 1] == id then return bucket * BUCKET + named[at] end
+    end
+  end
+end
+
+-- A record that is damaged before its head has lost its kind, so a write to its stand-in can only delete it. That is
+-- what a write that expires at once asks for; any other learns that the record is gone.
+local function dropDamaged(id, expected, expire)
+  if expected ~= 0 then return CONFLICT, 0 end
+  if call('EXISTS', ACTOR .. id) == 0 then return MISSING end
+  deleteActor(id, serialByName(id))
+  if expire ~= 0 then return MISSING end
+end
+
 local function transition(id, key, record, shard, head, wake, expire, place, epoch, expected, carried)
   if epochOf(shard) ~= epoch then return FENCED, epochOf(shard) end
   if not record then return MISSING end
-  local seq, created, _, behind = struct.unpack(HEADER, record)
-  -- The values of the list, from behind its first byte.
-  local _, version, after, expired, kept, _, inline = cmsgpack.unpack_limit(record, #rest, behind)
+  local parts, seq, created = recordFrom(record, true)
+  if not parts then return dropDamaged(id, expected, expire) end
+  local version, after, expired, kept, inline = unpack(parts, 1, 5)
   if version ~= expected then return CONFLICT, version end
   if written[key] then
     writeRecords()

@@ -123,11 +123,15 @@ local answer, ids = { dealtWith, completeTo }, idsOfFound()
 for at, entry in ipairs(found) do
   local seq, time, name, rank = unpack(entry)
   if name == '' then
-    local shape = shapeOf(recordOf(ids[at])[4])
+    local record = recordOf(ids[at])
+    local shape = record and shapeOf(record[4]) or {}
     name, rank = shape[1], shape[2]
   end
-  local last = #answer
-  answer[last + 1], answer[last + 2], answer[last + 3] = ids[at], time, name
-  answer[last + 4], answer[last + 5] = tonumber(rank), seq
+  -- Either is missing only for a damaged record.
+  if ids[at] and name then
+    local last = #answer
+    answer[last + 1], answer[last + 2], answer[last + 3] = ids[at], time, name
+    answer[last + 4], answer[last + 5] = tonumber(rank), seq
+  end
 end
 return answer

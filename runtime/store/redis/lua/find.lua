@@ -128,6 +128,19 @@ local function isOutOfTime(chunk)
   return latest < from or (to >= 0 and earliest >= to)
 end
 
+-- The id, record, creation time and shape of an actor. A record that is damaged before its head leaves its serial in
+-- the index when it is deleted; until then, searches for whole records get a stand-in.
+local function actorAt(seq)
+  local id = idOf(seq)
+  local packed = id and (indexOnly and indexOf(id) or call('GET', G .. 'a:' .. id))
+  if not packed then return end
+  local record, _, created = recordFrom(packed)
+  if record then return id, packed, created, record[4] end
+  if indexOnly then return end
+  packed = standIn(seq, kind)
+  return id, packed, 0, recordFrom(packed)[4]
+end
+
 -- Looks at the actors of one chunk in order; true when the page is full.
 local function look(chunk, here)
   local rests = restsOf(chunk, here)
@@ -137,13 +150,11 @@ local function look(chunk, here)
     if after < 0 or (newest and seq < after) or (not newest and seq > after) then
       if got == limit or visits <= 0 or found[2] >= bytes then return true end
       visits = visits - 1
-      local id = idOf(seq)
-      local packed = indexOnly and indexOf(id) or call('GET', G .. 'a:' .. id)
-      local created, shape = createdOf(packed), recordFrom(packed)[4]
-      local inTime = (from < 0 or created >= from) and (to < 0 or created < to)
+      local id, packed, created, shape = actorAt(seq)
+      local inTime = id and (from < 0 or created >= from) and (to < 0 or created < to)
       local isMeant = inTime and isWanted(shape)
       local body = isMeant and not indexOnly and call('GET', G .. 'b:' .. id)
-      found[2] = found[2] + #packed + #(body or '')
+      found[2] = found[2] + #(packed or '') + #(body or '')
       if isMeant and hasText(packed, body) then
         got = got + 1
         found[#found + 1] = id

@@ -60,3 +60,10 @@ local function setExpiry(seq, expire, way)
   local seqs = expiries[way]
   seqs[#seqs + 1], ends[way][seq] = seq, expire
 end
+
+-- Deletes an actor's record, journals and name, but not what it is found by.
+local function deleteActor(id, seq)
+  for _, stream in ipairs(call('HKEYS', G .. 'n:' .. id)) do call('DEL', G .. 'j:' .. id .. ':' .. stream) end
+  call('DEL', G .. 'a:' .. id, G .. 'b:' .. id, G .. 'n:' .. id)
+  if seq then call('HDEL', G .. 's:' .. math.floor(seq / BUCKET), seq % BUCKET) end
+end

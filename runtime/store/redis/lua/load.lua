@@ -10,9 +10,10 @@ for at = 3, #ARGV do
     packed = call('GET', G .. 'a:' .. id)
     body = packed and call('GET', G .. 'b:' .. id)
   end
-  found[#found + 1] = packed
+  local record = packed and recordFrom(packed)
+  found[#found + 1] = record and packed or packed and standIn(0, '')
   found[#found + 1] = body
-  found[#found + 1] = packed and shapeText(recordFrom(packed)[4])
+  found[#found + 1] = record and shapeText(record[4]) or false
   bytes = bytes - #(packed or '') - #(body or '')
   if bytes <= 0 then break end
 end

@@ -24,7 +24,7 @@
 local G = KEYS[1]
 local call = redis.call
 local CHUNK, BUCKET = 512, 128
-local HEADER, HEADER_BYTES, CREATED_AT = '>I5I6I2', 13, 6
+local HEADER, HEADER_BYTES = '>I5I6I2', 13
 
 local function nowMs()
   local t = call('TIME')
@@ -45,33 +45,6 @@ local function idOf(seq)
   return call('HGET', G .. 's:' .. math.floor(seq / BUCKET), seq % BUCKET)
 end
 
-local function createdOf(packed) return (struct.unpack('>I6', packed, CREATED_AT)) end
-
--- What follows the header, and the header's parts.
-local function recordFrom(packed)
-  local seq, created, shard, behind = struct.unpack(HEADER, packed)
-  local _, rest = cmsgpack.unpack_one(packed, behind - 1)
-  return rest, seq, created, shard
-end
-
--- A record with an empty head and body; false if there is none. Only its beginning is read, unless its shape is long.
-local function indexOf(id)
-  local key = G .. 'a:' .. id
-  local start = call('GETRANGE', key, 0, 2047)
-  if start == '' then return false end
-  local isWhole, behind = pcall(cmsgpack.unpack_limit, start, 4, HEADER_BYTES + 1)
-  if not isWhole or behind < 0 then
-    start = call('GET', key)
-    behind = cmsgpack.unpack_limit(start, 4, HEADER_BYTES + 1)
-  end
-  return string.sub(start, 1, behind) .. '\160\160'
-end
-
-local function recordOf(id)
-  local packed = indexOf(id)
-  if packed then return recordFrom(packed) end
-end
-
 -- When an actor wakes; -1 for never. Its record holds how long after its creation: most often nothing, in one byte.
 local function wakeOf(record, created) return record[2] and created + record[2] or -1 end
 
@@ -88,4 +61,49 @@ local function shapeOf(shape)
   if type(shape) ~= 'number' then return shape end
   if not shapesRead[shape] then shapesRead[shape] = cmsgpack.unpack(shapeText(shape)) end
   return shapesRead[shape]
+end
+
+-- Raises an error if the record is damaged before its head. `count`: 4, or 6 to read its head and body too.
+local function readParts(packed, count)
+  local seq, created, shard, at = struct.unpack(HEADER, packed)
+  -- The values of the list, from behind its first byte.
+  local behind, version, after, expire, kept, _, inline = cmsgpack.unpack_limit(packed, count, at)
+  local shape = shapeOf(kept)
+  local isWhole = type(version) == 'number' and (after == false or type(after) == 'number') and
+    type(expire) == 'number' and type(shape[1]) == 'string' and type(shape[2]) == 'number' and
+    type(shape[3]) == 'string' and type(shape[4]) == 'table' and type(shape[5]) == 'string'
+  if not isWhole then error('damaged record') end
+  return { version, after, expire, kept, type(inline) == 'string' and inline }, seq, created, shard, behind
+end
+
+-- A record's {version, wake, expire, shape, body}, its header's parts, and the offset behind what was read; nil if it
+-- is damaged before its head. The body is false unless it is asked for, held by the record, and undamaged.
+local function recordFrom(packed, withBody)
+  local isWhole, record, seq, created, shard, behind = pcall(readParts, packed, withBody and 6 or 4)
+  if isWhole then return record, seq, created, shard, behind end
+  if withBody then return recordFrom(packed) end
+end
+
+-- What is answered for a record that is damaged before its head: version 0, and nothing that can be decoded.
+local function standIn(seq, kind)
+  return struct.pack(HEADER, seq, 0, 0) .. cmsgpack.pack({ 0, false, -1, { '', 0, '', {}, kind }, '', '' })
+end
+
+-- A record with an empty head and body, or all of one that is damaged before them; false if there is none. Only its
+-- beginning is read, unless its shape is long.
+local function indexOf(id)
+  local key = G .. 'a:' .. id
+  local start = call('GETRANGE', key, 0, 2047)
+  if start == '' then return call('GET', key) end
+  local behind = select(5, recordFrom(start))
+  if not behind or behind < 0 or behind > #start then
+    start = call('GET', key)
+    behind = select(5, recordFrom(start))
+  end
+  return behind and string.sub(start, 1, behind) .. '\160\160' or start
+end
+
+local function recordOf(id)
+  local packed = id and indexOf(id)
+  if packed then return recordFrom(packed) end
 end
