@@ -79,7 +79,7 @@ Deno.test("doctor names what is wrong with files, keys and the machine", {
     [/error secrets.s: .*ORRERY_S is not set/, secret({ env: "ORRERY_S" })],
     [/every user/, secret({ file: authority.caFile })],
     [/error handlers.dir/, { handlers: { dir: `${dir}/none` } }],
-    [/open files: 256/, {}, limited({ openFiles: 256 })],
+    [/open files: a limit of 256 /, {}, limited({ openFiles: 256 })],
     [/memory: .*of 512 MiB/, {}, limited({ memoryBytes: 2 ** 29 })],
     [/connect directly: set egress.useProxy/, {}, { env: { HTTPS_PROXY: "proxy.test:3128" } }],
     [/error egress.useProxy: .*is set/, { egress: { useProxy: true } }],

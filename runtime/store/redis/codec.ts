@@ -205,7 +205,7 @@ function partsOf(bytes: Uint8Array): RecordParts {
     // The scripts have checked the four values before the head.
   }
   const index: unknown[] = [];
-  UNPACKR.unpackMultiple(bytes.subarray(1), (value) => index.push(value) < 4);
+  UNPACKR.unpackMultiple(bytes.subarray(1), (value: unknown) => index.push(value) < 4);
   return [...index, `damaged: ${TEXT.decode(bytes)}`, false] as RecordParts;
 }
 
