@@ -1,4 +1,4 @@
-/** Damaged records and old data in Redis: a real server, no nodes. */
+/** Damaged records and old data in Redis: a real server. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Redis } from "../runtime/deps.ts";
@@ -17,8 +17,10 @@ import { systemClock } from "../runtime/system/system_clock.ts";
 import { UnreadableRecords } from "../runtime/system/unreadable_records.ts";
 import { faultOf, type StoredKinds } from "../runtime/unreadable.ts";
 import { hasRedis } from "../tools/redis.ts";
+import { ask } from "./scenarios/mixed_traffic.ts";
 import { eventually } from "./support/eventually.ts";
 import { RedisProcess } from "./support/redis_process.ts";
+import { Workspace } from "./support/workspace.ts";
 
 const KINDS: StoredKinds = { job: { read: ({ head, body }) => JSON.parse(`[${head},${body}]`) } };
 
@@ -81,6 +83,26 @@ Deno.test("redis: damaged records and old data", { ignore: !await hasRedis() }, 
       if (isIndexWhole) assert.equal((await store.tallies("job")).size, 0);
     });
   }
+
+  await t.step("a node starts with such records, reports them, and replaces them", async () => {
+    await using other = await RedisProcess.start();
+    await using workspace = await Workspace.create();
+    const calendar = { dates: ["2099-01-01"] };
+    const before = await workspace.serve({ store: other.url });
+    await ask(before.client, "POST /job", { id: "bad", name: "noop", delay: "1h" });
+    await ask(before.client, "PUT /calendar/h", calendar);
+    await before.node.end();
+    for (const id of ["bad", "h@calendar"]) await other.send(`SET {o0}a:${id} garbage`);
+    const { client } = await workspace.serve({ store: other.url });
+    assert.match(
+      JSON.stringify((await client.send("/job/bad", { method: "GET" })).body),
+      /unreadable-record/,
+    );
+    await ask(client, "DELETE /job/bad");
+    assert.equal((await client.send("/job/bad", { method: "GET" })).status, 404);
+    await ask(client, "PUT /calendar/h", calendar);
+    assert.deepEqual((await ask(client, "GET /calendar/h"))["dates"], calendar.dates);
+  });
 
   await t.step("replaced values leave the append-only file", async () => {
     const { 1: folder } = await client.config("GET", "dir") as string[];

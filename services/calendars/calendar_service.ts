@@ -58,7 +58,8 @@ class Calendars implements CalendarService {
     if (outcome.kind === "unreadable-record") {
       // In one commit, so that no schedule finds the calendar missing.
       const repaired = await system.repair(draft.id, draft);
-      return typeof repaired === "string" ? await this.#ask(name, set) : this.#done(repaired);
+      if (repaired === "missing") return await this.put(name, dates);
+      return repaired === "readable" ? await this.#ask(name, set) : this.#done(repaired);
     }
     if (outcome.kind !== "missing") return outcome;
     if (cache.storedCount >= CALENDARS_MAX) {

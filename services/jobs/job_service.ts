@@ -27,7 +27,7 @@ import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { ifReadable } from "../../runtime/unreadable.ts";
+import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
 import { unanswered } from "../refused.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -98,6 +98,7 @@ class Jobs implements JobService {
   async get(id: string): Promise<JobRecord | undefined> {
     if (!isJobId(id)) return undefined;
     const snapshot = await this.#system.read(id);
+    if (snapshot?.kind === UNKNOWN_KIND) throw new UnreadableRecord(snapshot.id, "a job");
     return snapshot === undefined ? undefined : recordOf(snapshot, this.#recordContext());
   }
 
