@@ -173,7 +173,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.deepEqual(labels, { schedule: "often" });
     assert.match(
       last!["message"]!,
-      /^\d+ fires? (was|were) missed, the latest at .*; 0 caught up$/,
+      /^\d+ runs? (was|were) missed, the latest at .*; 0 caught up$/,
     );
   },
 };

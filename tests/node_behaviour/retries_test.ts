@@ -123,7 +123,10 @@ nodeSuite("failed attempts", { handlers: ["flaky", "modest"] }, {
     const { body } = await client.request<{ lines: { text: string }[] }>(`/job/${id}/logs`);
     const edits = body.lines.filter(({ text }) => text.includes("payload edited for a retry"));
     assert.equal(edits.length, 1);
-    assert.ok(edits[0]?.text.endsWith('it was {"plan":[{"name":"BadAddress"}]}'), edits[0]?.text);
+    assert.ok(
+      edits[0]?.text.endsWith('the previous payload was {"plan":[{"name":"BadAddress"}]}'),
+      edits[0]?.text,
+    );
     const again = await client.send(`/job/${id}/retry`, { json: { payload: 1 } });
     assert.equal(again.status, 409, "it is completed");
   },
