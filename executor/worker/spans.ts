@@ -16,12 +16,18 @@ interface Registry {
 }
 
 const REGISTRY = Symbol.for("opentelemetry.js.api.1");
-const ACTIVE_SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
+/** The key of the active span in a context. */
+export const ACTIVE_SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
 const STATUS_ERROR = 2;
+
+/** The providers that are registered in this process or worker. */
+export function registry(): Registry {
+  return (globalThis as { [REGISTRY]?: Registry })[REGISTRY] ?? {};
+}
 
 /** The spans of this process or worker; undefined: it doesn't trace. Call it while no span is active. */
 export function codeSpans(): CodeSpans | undefined {
-  const { trace, context } = (globalThis as { [REGISTRY]?: Registry })[REGISTRY] ?? {};
+  const { trace, context } = registry();
   if (trace === undefined || context === undefined) return undefined;
   const tracer = trace.getTracer("orrery");
   const root = context.active();
@@ -35,31 +41,38 @@ export function codeSpans(): CodeSpans | undefined {
   return {
     within: (traceparent, run) =>
       context.with(root.setValue(ACTIVE_SPAN, remoteSpan(traceparent ?? unsampled())), run),
-    step: (name, run) =>
-      tracer.startActiveSpan(
-        `step ${name}`,
-        { attributes: { "orrery.step": name } },
-        (span) => ended(span, run),
-      ),
+    step: (name, run) => stepSpan(tracer, name, run),
   };
 }
 
-/** The result of `run`, with which the span ends. */
-async function ended<Result>(span: Telemetry.Span, run: () => Promise<Result>): Promise<Result> {
-  try {
-    return await run();
-  } catch (error) {
-    const { name, message } = reportOf(error);
-    span.setAttribute("error.type", name);
-    span.setStatus({ code: STATUS_ERROR, message });
-    throw error;
-  } finally {
-    span.end();
-  }
+/** Runs a step in a span of its own, a child of the active one. */
+export function stepSpan<Result>(
+  tracer: Telemetry.Tracer,
+  name: string,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  const options = { attributes: { "orrery.step": name } };
+  return tracer.startActiveSpan(`step ${name}`, options, async (span) => {
+    try {
+      return await run();
+    } catch (error) {
+      markFailed(span, error);
+      throw error;
+    } finally {
+      span.end();
+    }
+  });
+}
+
+/** Records that the span's code threw `error`. */
+export function markFailed(span: Telemetry.Span, error: unknown): void {
+  const { name, message } = reportOf(error);
+  span.setAttribute("error.type", name);
+  span.setStatus({ code: STATUS_ERROR, message });
 }
 
 /** A span that is recorded elsewhere: it can be a parent, and ignores changes. */
-function remoteSpan(traceparent: string): Telemetry.Span {
+export function remoteSpan(traceparent: string): Telemetry.Span {
   const [, traceId = "", spanId = "", flags = "0"] = traceparent.split("-");
   const context = { traceId, spanId, traceFlags: parseInt(flags, 16), isRemote: true };
   const ignore = () => span;

@@ -1,0 +1,43 @@
+/**
+ * Worker: runs jobs inside your own application, in Node.js 20 or later, Deno and Bun.
+ *
+ *     const worker = createWorker({ url, key, handlers: [sendInvoice], concurrency: 50 });
+ *     await worker.start();
+ *     process.once("SIGTERM", () => worker.stop());
+ *
+ * Handlers and their `ctx` are those of the handlers folder: both use the code in executor/attempt/.
+ * @module
+ */
+import type { Worker, WorkerOptions } from "./worker/options.ts";
+import { Session } from "./worker/session.ts";
+import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
+
+export * from "../../mod.ts";
+export type { StopOptions, Worker, WorkerOptions } from "./worker/options.ts";
+
+/** Creates a worker; it opens no connection before `start()`. Throws a `TypeError` if an option or a handler is invalid. */
+export function createWorker(options: WorkerOptions): Worker {
+  const settings = settingsOf(options);
+  let current: { readonly session: Session; readonly started: Promise<void> } | undefined;
+  let stopped: Promise<unknown> = Promise.resolve();
+  return {
+    start() {
+      if (current !== undefined) return current.started;
+      const session = new Session(settings);
+      const started = stopped.then(() => session.start());
+      current = { session, started };
+      started.catch(() => current?.session === session && (current = undefined));
+      return started;
+    },
+    async stop({ timeout } = {}) {
+      const timeoutMs = stopTimeoutMs(timeout);
+      if (current !== undefined) {
+        const { session, started } = current;
+        current = undefined;
+        session.stopPolling();
+        stopped = started.then(() => session.stop(timeoutMs), () => {});
+      }
+      await stopped;
+    },
+  };
+}

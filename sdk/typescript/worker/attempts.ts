@@ -1,0 +1,299 @@
+/**
+ * Attempts: the attempts that a worker holds, from a poll's answer until their end has its verdict.
+ *
+ * Their handlers run in the executor's inline runner, which provides `ctx`, time-outs and grace periods. This class
+ * turns what the runner reports into reports of the worker protocol.
+ *
+ * Invariant: worker.A1. An attempt with a refused submission does not complete.
+ * @module
+ */
+import {
+  type JobRequestCall,
+  SubmissionRefused,
+  type SubmitCall,
+} from "../../../actors/continuation/submit_call.ts";
+import type { AttemptOrder, AttemptOutcome, KeptStep } from "../../../actors/executor/port.ts";
+import { failureOf } from "../../../executor/attempt/failure.ts";
+import { type InlineRun, InlineRunner } from "../../../executor/inline.ts";
+import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
+import { CLOCK } from "./clock.ts";
+import type { Outbox, Sender } from "./outbox.ts";
+import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
+import type { Settings } from "./settings.ts";
+import { APPLICATION_SPANS, inJobSpan } from "./spans.ts";
+
+/** Lines in one report: even the longest fit into a batch. */
+const LOG_LINES_MAX = 30;
+const OVER = "the attempt is over";
+
+interface HeldAttempt extends Sender {
+  readonly jobId: string;
+  forgotten: boolean;
+  /** Its handler has ended, or its grace period has. */
+  ended: boolean;
+  /** The latest progress, while its report waits to be sent. */
+  percent: number | undefined;
+  /** Created with its first call of `ctx.submit`. */
+  submissions: Submissions | undefined;
+}
+
+interface Submissions {
+  readonly calls: Call[];
+  readonly verdicts: Promise<unknown>[];
+  /** Calls outside of steps. */
+  numbered: number;
+  refusal: SubmissionRefused | undefined;
+}
+
+export interface AttemptsParts {
+  readonly settings: Settings;
+  readonly outbox: Outbox;
+  /** A handler has ended. */
+  readonly onEnded: () => void;
+  readonly onForgotten: (token: string) => void;
+}
+
+export class Attempts {
+  readonly #parts: AttemptsParts;
+  readonly #held = new ChurnMap<string, HeldAttempt>();
+  readonly #runner = new InlineRunner({
+    clock: CLOCK,
+    spans: APPLICATION_SPANS,
+    reports: {
+      progress: ({ token }, percent) => this.#progress(token, percent),
+      log: ({ token }, lines) => this.#log(token, lines),
+      step: ({ token }, ...step) => this.#store(token, { kind: "step", ...stepOf(step) }),
+      checkpoint: ({ token }, value) => this.#store(token, { kind: "checkpoint", value }),
+      submit: ({ token }, call) => this.#submit(token, call),
+      ended: ({ token }, outcome) => this.#ended(token, outcome),
+    },
+  });
+
+  constructor(parts: AttemptsParts) {
+    this.#parts = parts;
+  }
+
+  /** Handlers that are running. */
+  get running(): number {
+    return this.#runner.load;
+  }
+
+  /** Attempts that are running, or whose end has no verdict yet. */
+  get held(): number {
+    return this.#held.size;
+  }
+
+  tokens(): string[] {
+    return Array.from(this.#held.values(), ({ token }) => token);
+  }
+
+  /** Calls the attempt's handler now. */
+  start(attempt: Attempt): void {
+    const { token, jobId, name, timeoutMs = null } = attempt;
+    this.#held.set(token, {
+      token,
+      jobId,
+      forgotten: false,
+      ended: false,
+      percent: undefined,
+      submissions: undefined,
+    });
+    const handler = this.#parts.settings.handlers.get(name);
+    const run: InlineRun = (ctx, payload) => {
+      if (handler === undefined) throw new Error(`this worker has no handler "${name}"`);
+      return inJobSpan(attempt, () => handler.definition.run(ctx, payload as never));
+    };
+    this.#runner.start(orderOf(attempt), {
+      run,
+      timeoutMs,
+      graceMs: handler?.description.graceMs ?? undefined,
+      bigint: handler?.definition.bigint,
+    });
+  }
+
+  /** A time-out needs no order: the runner has its own timer. */
+  obey({ token, reason }: StopOrder): void {
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return;
+    if (reason === "cancelled") this.#runner.abort(token, "cancelled");
+    else if (reason === "stale") this.#lose(attempt);
+  }
+
+  /** Signals all handlers; each attempt ends as interrupted, at the latest after its grace period. */
+  interrupt(): void {
+    for (const token of this.tokens()) this.#runner.abort(token, "drain");
+  }
+
+  /** Gives up the attempts whose ends could not be reported. */
+  forgetAll(): void {
+    for (const attempt of [...this.#held.values()]) this.#forget(attempt);
+  }
+
+  #progress(token: string, percent: number): void {
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return;
+    const isWaiting = attempt.percent !== undefined;
+    attempt.percent = percent;
+    if (isWaiting) return;
+    this.#send(attempt, () => {
+      const latest = attempt.percent ?? percent;
+      attempt.percent = undefined;
+      return { kind: "progress", percent: latest };
+    });
+  }
+
+  #log(token: string, lines: readonly string[]): void {
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return;
+    for (let at = 0; at < lines.length; at += LOG_LINES_MAX) {
+      this.#send(attempt, { kind: "log", lines: lines.slice(at, at + LOG_LINES_MAX) });
+    }
+  }
+
+  async #store(token: string, report: Report): Promise<void> {
+    const { verdict, message } = await this.#ask(token, report);
+    if (verdict !== "ok") throw new Error(`the ${report.kind} could not be kept: ${message}`);
+  }
+
+  #submit(token: string, asked: SubmitCall): Promise<string> {
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return Promise.reject(new Error(OVER));
+    const submissions = attempt.submissions ??= {
+      calls: [],
+      verdicts: [],
+      numbered: 0,
+      refusal: undefined,
+    };
+    const refuse = (message: string, retryable?: boolean) => {
+      const refusal = new SubmissionRefused(message, retryable);
+      submissions.refusal ??= refusal; // (worker.A1)
+      return Promise.reject(refusal);
+    };
+    if (asked.kind === "unfit") return refuse(asked.problem);
+    const call = callOf(asked);
+    if (call.restored) {
+      submissions.calls.push(call);
+      return Promise.resolve(""); // An earlier attempt got its id.
+    }
+    const numbered = call.step === undefined ? { ...call, number: ++submissions.numbered } : call;
+    submissions.calls.push(numbered);
+    const id = this.#ask(token, { kind: "submit", call: numbered })
+      .then(({ id, message = OVER, retryable }) => id ?? refuse(message, retryable));
+    submissions.verdicts.push(id);
+    return id;
+  }
+
+  #ended(token: string, outcome: AttemptOutcome): void {
+    this.#parts.onEnded();
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return;
+    attempt.ended = true;
+    const { submissions } = attempt;
+    if (submissions === undefined) return this.#sendEnd(attempt, endOf(outcome));
+    void Promise.allSettled(submissions.verdicts).then(() => {
+      const { refusal, calls } = submissions;
+      const isRefused = refusal !== undefined && outcome.kind === "ok"; // (worker.A1)
+      this.#sendEnd(attempt, endOf(isRefused ? failureOf(refusal) : outcome, calls));
+    });
+  }
+
+  #sendEnd(attempt: HeldAttempt, end: End, isReplacement = false): void {
+    this.#parts.outbox.add(attempt, end, ({ verdict, message = "" }) => {
+      if (verdict !== "refused") return this.#forget(attempt);
+      if (isReplacement) {
+        this.#parts.settings.warn(`the end of job ${attempt.jobId} was refused: ${message}`);
+        return this.#forget(attempt);
+      }
+      const error = { name: "ReportRefused", message: `the job's end was refused: ${message}` };
+      this.#sendEnd(attempt, { kind: "failed", error, retryable: false }, true);
+    });
+  }
+
+  #ask(token: string, report: Report): Promise<Verdict> {
+    const attempt = this.#held.get(token);
+    if (attempt === undefined) return Promise.resolve({ verdict: "stale", message: OVER });
+    return new Promise((resolve) => this.#send(attempt, report, resolve));
+  }
+
+  #send(
+    attempt: HeldAttempt,
+    report: Report | (() => Report),
+    settle?: (verdict: Verdict) => void,
+  ): void {
+    this.#parts.outbox.add(attempt, report, (verdict) => {
+      if (verdict.verdict === "stale") this.#lose(attempt);
+      settle?.(verdict);
+    });
+  }
+
+  /** The attempt is no longer its job's. Its handler keeps its slot until it ends, or its grace period does. */
+  #lose(attempt: HeldAttempt): void {
+    if (attempt.forgotten) return;
+    this.#forget(attempt);
+    if (attempt.ended) return;
+    this.#parts.settings.warn(
+      `job ${attempt.jobId} is no longer this worker's, probably because its lease ran out; ` +
+        "its handler is told to stop",
+    );
+    this.#runner.abort(attempt.token, "cancelled");
+  }
+
+  #forget(attempt: HeldAttempt): void {
+    if (attempt.forgotten) return;
+    attempt.forgotten = true;
+    this.#held.delete(attempt.token);
+    this.#parts.onForgotten(attempt.token);
+  }
+}
+
+function orderOf(attempt: Attempt): AttemptOrder {
+  const { token, jobId, name, queue, payload, fence, scheduledForMs, parents, run } = attempt;
+  return {
+    key: { jobId, attempt: attempt.attempt, token },
+    name,
+    payload,
+    timeoutMs: attempt.timeoutMs ?? null,
+    notBeforeMs: 0,
+    scheduledForMs,
+    fence,
+    checkpoint: attempt.checkpoint ?? "null",
+    steps: attempt.steps?.map(keptStepOf) ?? [],
+    exclusive: false,
+    // Also without a parent: the application may trace a job that the node doesn't.
+    trace: { parent: attempt.traceparent ?? "", queue },
+    ...(parents !== undefined && { parents }),
+    ...(run !== undefined && { run }),
+  };
+}
+
+function keptStepOf({ name, result, turn, submitted = [], inner = [] }: Step): KeptStep {
+  const calls = submitted.map((call): JobRequestCall => ({ ...call, kind: "submit" }));
+  return [name, result, turn, { submitted: calls, inner }];
+}
+
+function stepOf([name, result, turn = 1, effects]: KeptStep): Step {
+  return { name, turn, result, submitted: effects?.submitted.map(callOf), inner: effects?.inner };
+}
+
+function callOf({ kind: _, ...call }: JobRequestCall): Call {
+  return call;
+}
+
+function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
+  switch (outcome.kind) {
+    case "ok":
+      return { kind: "completed", result: outcome.result, submitted };
+    case "error": {
+      const { error, retryable, retryAfterMs } = outcome;
+      const wholeMs = retryAfterMs === undefined ? undefined : Math.ceil(retryAfterMs);
+      return { kind: "failed", error, retryable, retryAfterMs: wholeMs };
+    }
+    case "timeout":
+    case "cancelled":
+      return { kind: outcome.kind };
+    default:
+      return outcome.kind === "interrupted" && outcome.postponedToMs !== undefined
+        ? { kind: "postponed", untilMs: Math.ceil(outcome.postponedToMs) }
+        : { kind: "interrupted" };
+  }
+}

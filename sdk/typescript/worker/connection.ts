@@ -1,0 +1,128 @@
+/**
+ * Connection: sends `POST /work` over connections that stay open, and moves on to the next address after a failure.
+ *
+ * It uses `node:http`: `fetch` takes several times as much processor time and memory.
+ * @module
+ */
+import * as http from "node:http";
+import * as https from "node:https";
+import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
+import type { Answer } from "./protocol.ts";
+
+/** Where requests go and who sends them; plain data, because the heartbeat thread gets a copy. */
+export interface Endpoint {
+  readonly urls: readonly string[];
+  readonly key: string | undefined;
+  /** The `worker` field of every request, JSON text. */
+  readonly worker: string;
+}
+
+/** A request under way. */
+export interface Exchange {
+  /** Rejects with a `RefusedError` or an `UnreachableError`. */
+  readonly answer: Promise<Answer>;
+  /** Gives the request up; `answer` rejects. */
+  abort(): void;
+}
+
+interface Target {
+  readonly url: string;
+  readonly request: typeof http.request;
+  readonly address: URL;
+  readonly agent: http.Agent;
+}
+
+export class Connection {
+  readonly #targets: readonly Target[];
+  readonly #headers: Readonly<Record<string, string>>;
+  readonly #worker: string;
+  #current: number;
+
+  constructor({ urls, key, worker }: Endpoint) {
+    this.#targets = urls.map((url) => {
+      const address = new URL(`${url.replace(/\/+$/, "")}/work`);
+      const { Agent, request } = address.protocol === "https:" ? https : http;
+      return { url, address, request, agent: new Agent({ keepAlive: true }) };
+    });
+    this.#headers = {
+      "content-type": "application/json",
+      ...(key !== undefined && { authorization: `Bearer ${key}` }),
+    };
+    this.#worker = worker;
+    this.#current = 0;
+  }
+
+  /** `fields`: the request's other fields as JSON text, each after a comma. */
+  send(fields: string, timeoutMs: number): Exchange {
+    const at = this.#current;
+    const { url, address, request, agent } = this.#targets[at]!;
+    let abort = () => {};
+    const answer = new Promise<Answer>((resolve, reject) => {
+      let settled = false;
+      const settle = () => {
+        const isFirst = !settled;
+        settled = true;
+        clearTimeout(timer);
+        return isFirst;
+      };
+      const fail = (error: unknown) => {
+        if (!settle()) return;
+        if (this.#current === at) this.#current = (at + 1) % this.#targets.length;
+        reject(error instanceof RefusedError ? error : new UnreachableError(url, causeOf(error)));
+      };
+      const timer = setTimeout(() => {
+        fail(new Error(`timed out after ${timeoutMs} ms`));
+        outgoing.destroy();
+      }, timeoutMs);
+      const outgoing = request(address, { method: "POST", agent, headers: this.#headers });
+      outgoing.on("error", fail).on("response", (response) => {
+        let text = "";
+        response.setEncoding("utf8").on("data", (part) => text += part).on("error", fail);
+        response.on("end", () => {
+          try {
+            const read = answerOf(response, text);
+            if (settle()) resolve(read);
+          } catch (error) {
+            fail(error);
+          }
+        });
+      });
+      outgoing.end(`{"worker":${this.#worker}${fields}}`);
+      abort = () => {
+        if (!settle()) return;
+        reject(new UnreachableError(url, new Error("the request was given up")));
+        outgoing.destroy();
+      };
+    });
+    return { answer, abort };
+  }
+
+  close(): void {
+    for (const { agent } of this.#targets) agent.destroy();
+  }
+}
+
+/** When all addresses of a host refuse, Node's error has a code but no message. */
+function causeOf(error: unknown): unknown {
+  return error instanceof AggregateError && error.message === "" ? error.errors[0] : error;
+}
+
+function answerOf({ statusCode = 0, statusMessage }: http.IncomingMessage, text: string): Answer {
+  const body = parsed(text);
+  if (statusCode !== 200) {
+    const isProblem = typeof body?.type === "string";
+    const title = statusMessage || "Refused";
+    const made = { type: "about:blank", title, status: statusCode, detail: text.slice(0, 200) };
+    throw new RefusedError(isProblem ? body as ProblemDocument : made);
+  }
+  if (Array.isArray(body?.attempts) && Array.isArray(body.verdicts)) return body as Answer;
+  throw new Error("the answer is not Orrery's; check the url");
+}
+
+function parsed(text: string): Partial<Answer> & { type?: unknown } | undefined {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * The types that users of the worker see.
+ * @module
+ */
+import type { DurationLike, JobDefinition } from "../../../actors/executor/define.ts";
+
+export interface WorkerOptions {
+  /** The API's address, as in `http://127.0.0.1:8080`. Of several, the next is used when one fails. */
+  readonly url: string | readonly string[];
+  /** An API key with the scope `work`. */
+  readonly key?: string | undefined;
+  /** What `defineJob` returned, for each name of jobs that this worker runs. */
+  readonly handlers: readonly JobDefinition<never>[];
+  /** How many jobs run at once, 1 to 10,000. Default: 10. */
+  readonly concurrency?: number | undefined;
+  /** Takes jobs only from these queues. Default: from every queue that the key allows. */
+  readonly queues?: readonly string[] | undefined;
+  /** A job runs again elsewhere when this worker has been silent for so long, 1 s to 1 h. Default: 15 s. */
+  readonly lease?: DurationLike | undefined;
+  /** The application's name in the dashboard. */
+  readonly name?: string | undefined;
+  /** Gets the worker's own warnings, such as that no node answers. Default: `console.warn`. */
+  readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+export interface StopOptions {
+  /** How long running jobs may go on before their `ctx.signal` aborts. Default: 20 s. */
+  readonly timeout?: DurationLike | undefined;
+}
+
+export interface Worker {
+  /**
+   * Begins to take jobs. Rejects with a `RefusedError` if the key or the declaration is refused. If no node answers,
+   * it warns, resolves and keeps trying.
+   */
+  start(): Promise<void>;
+  /**
+   * Takes no more jobs, and resolves when the running ones have ended and their ends are stored. Jobs that need longer
+   * than `timeout` are interrupted, and run again without using up an attempt.
+   */
+  stop(options?: StopOptions): Promise<void>;
+}

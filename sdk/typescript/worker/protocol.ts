@@ -1,0 +1,96 @@
+/**
+ * The messages of `POST /work`, as docs/worker-protocol.md describes them.
+ * @module
+ */
+import type { HandlerRetry } from "../../../actors/executor/define.ts";
+import type { ErrorReport, StepEffects } from "../../../actors/executor/port.ts";
+
+/** Tokens in one heartbeat. */
+export const HELD_MAX = 10_000;
+
+export interface DeclaredHandler {
+  readonly name: string;
+  readonly retry: HandlerRetry | undefined;
+  readonly timeout: number | undefined;
+  readonly grace: number | undefined;
+}
+
+/** A call of `ctx.submit`. */
+export interface Call {
+  readonly request: string;
+  readonly payload: string;
+  readonly step?: readonly [name: string, turn: number, call: number];
+  readonly number?: number;
+  readonly restored?: true;
+}
+
+export interface Step {
+  readonly name: string;
+  readonly turn: number;
+  readonly result: string;
+  readonly submitted?: readonly Call[] | undefined;
+  readonly inner?: StepEffects["inner"] | undefined;
+}
+
+export interface Attempt {
+  readonly token: string;
+  readonly jobId: string;
+  readonly name: string;
+  readonly queue: string;
+  readonly payload: string;
+  readonly attempt: number;
+  readonly fence: number;
+  readonly scheduledForMs: number;
+  readonly timeoutMs?: number;
+  readonly checkpoint?: string;
+  readonly steps?: readonly Step[];
+  readonly parents?: string;
+  readonly run?: number;
+  readonly traceparent?: string;
+}
+
+/** The last report of an attempt. */
+export type End =
+  | {
+    readonly kind: "completed";
+    readonly result: string;
+    readonly submitted?: readonly Call[] | undefined;
+  }
+  | {
+    readonly kind: "failed";
+    readonly error: ErrorReport;
+    readonly retryable: boolean;
+    readonly retryAfterMs?: number | undefined;
+  }
+  | { readonly kind: "postponed"; readonly untilMs: number }
+  | { readonly kind: "timeout" | "cancelled" | "interrupted" };
+
+/** A report without its `token` and `seq`. */
+export type Report =
+  | End
+  | { readonly kind: "progress"; readonly percent: number }
+  | { readonly kind: "log"; readonly lines: readonly string[] }
+  | { readonly kind: "checkpoint"; readonly value: string }
+  | { readonly kind: "step" } & Step
+  | { readonly kind: "submit"; readonly call: Call };
+
+export interface Verdict {
+  readonly verdict: "ok" | "retry" | "stale" | "refused";
+  readonly message?: string;
+  /** The id of a submitted job. */
+  readonly id?: string;
+  readonly retryable?: boolean;
+}
+
+export interface StopOrder {
+  readonly token: string;
+  readonly reason: "cancelled" | "timeout" | "stale";
+}
+
+export interface Answer {
+  readonly attempts: readonly Attempt[];
+  readonly verdicts: readonly Verdict[];
+  readonly stop: readonly StopOrder[];
+  readonly heartbeatMs: number;
+  readonly waitedMs: number;
+}

@@ -1,0 +1,278 @@
+/**
+ * Session: a worker from one `start()` to its `stop()`. It decides when to poll and when to send reports.
+ *
+ * One poll and one batch of reports are under way at most. When both are due they share a request, so a busy worker
+ * needs one request for a whole batch of jobs.
+ *
+ * Invariant: worker.S1. A poll asks only for slots that are free.
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import process from "node:process";
+import { setImmediate } from "node:timers";
+import type { Timer } from "../../../runtime/clock.ts";
+import { VERSION } from "../../../version.ts";
+import { RefusedError } from "../client/failures.ts";
+import { Attempts } from "./attempts.ts";
+import { CLOCK } from "./clock.ts";
+import { Connection, type Exchange } from "./connection.ts";
+import { Heartbeats } from "./heartbeats.ts";
+import { Outbox } from "./outbox.ts";
+import { type Answer, HELD_MAX } from "./protocol.ts";
+import { declarationOf, type Settings } from "./settings.ts";
+import { untraced } from "./spans.ts";
+
+const POLL_WAIT_MS = 20_000;
+/** How long an answer may take, beyond a poll's wait. */
+const ANSWER_MS = 10_000;
+/** How long `start()` waits for its answer. */
+const START_MS = 5_000;
+const BACKOFF_MS = { first: 100, max: 1_000 };
+/** The pause after the verdict `retry`. */
+const RETRY_MS = 250;
+/** How long `stop()` tries to deliver reports after the last handler has ended and its time is up. */
+const LAST_REPORTS_MS = 4_000;
+/** A problem that lasts is repeated so often. */
+const WARN_AGAIN_MS = 60_000;
+
+export class Session {
+  readonly #settings: Settings;
+  readonly #connection: Connection;
+  readonly #heartbeats: Heartbeats;
+  readonly #outbox = new Outbox(() => this.#schedule());
+  readonly #attempts: Attempts;
+  #state: "working" | "stopping" | "stopped" = "working";
+  #isScheduled = false;
+  #isPolling = false;
+  /** The request of a poll that waits. */
+  #waitingPoll: Exchange | undefined;
+  #reporting: Exchange | undefined;
+  /** While these timers run, no poll or no report is sent. */
+  readonly #pauses: { polls?: Timer | undefined; reports?: Timer | undefined } = {};
+  /** Requests that have failed in a row. */
+  #failures = 0;
+  #warnedAtMs: number | undefined;
+  /** Called after each change; `stop()` waits with it. */
+  #onChange: (() => void) | undefined;
+
+  constructor(settings: Settings) {
+    const { urls, key, leaseMs } = settings;
+    const endpoint = { urls, key, worker: JSON.stringify(introductionOf(settings)) };
+    this.#settings = settings;
+    this.#connection = new Connection(endpoint);
+    this.#attempts = new Attempts({
+      settings,
+      outbox: this.#outbox,
+      onEnded: () => this.#schedule(),
+      onForgotten: (token) => {
+        this.#heartbeats.release(token);
+        this.#schedule();
+      },
+    });
+    this.#heartbeats = new Heartbeats({
+      endpoint,
+      leaseMs,
+      held: () => this.#attempts.tokens(),
+      onStopOrder: (order) => this.#attempts.obey(order),
+      onPollGivenUp: () => this.#giveUpPoll(),
+      onProblem: (problem) => this.#failed(problem),
+    });
+  }
+
+  async start(): Promise<void> {
+    try {
+      await Promise.all([this.#heartbeats.start(), this.#introduce()]);
+    } catch (error) {
+      this.#state = "stopped";
+      await this.#heartbeats.close();
+      this.#connection.close();
+      throw error;
+    }
+    this.#schedule();
+  }
+
+  /** From now on, no attempt is started. */
+  stopPolling(): void {
+    if (this.#state === "working") this.#state = "stopping";
+    this.#giveUpPoll();
+  }
+
+  async stop(timeoutMs: number): Promise<void> {
+    const attempts = this.#attempts;
+    const isDone = () => attempts.held + attempts.running === 0 && !this.#isPolling;
+    this.#heartbeats.announceStop();
+    await this.#until(isDone, timeoutMs);
+    attempts.interrupt();
+    await this.#until(() => attempts.running === 0);
+    await this.#until(isDone, LAST_REPORTS_MS);
+    if (attempts.held > 0) {
+      this.#settings.warn(
+        `stopped before the ends of ${attempts.held} job(s) could be reported; they will run again`,
+      );
+    }
+    this.#state = "stopped";
+    this.#pauses.polls?.cancel();
+    this.#pauses.reports?.cancel();
+    this.#reporting?.abort();
+    // Before they are forgotten: the node takes unlisted attempts for ones that never began.
+    await this.#heartbeats.stop();
+    attempts.forgetAll();
+    this.#outbox.clear();
+    this.#connection.close();
+  }
+
+  /** Checks the key and the declaration. */
+  async #introduce(): Promise<void> {
+    try {
+      await untraced(() => this.#connection.send("", START_MS)).answer;
+    } catch (error) {
+      const isFinal = error instanceof RefusedError && error.status < 500 &&
+        ![408, 409, 429].includes(error.status);
+      if (isFinal) throw error;
+      if (this.#state !== "stopped") this.#warn((error as Error).message);
+    }
+  }
+
+  /** Requests are sent after the present turn of the event loop, so that they carry all that it has brought. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      if (this.#state !== "stopped") this.#sendWhatIsDue();
+      this.#onChange?.();
+    });
+  }
+
+  #sendWhatIsDue(): void {
+    const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
+    const { running, held } = this.#attempts;
+    const mayPoll = this.#state === "working" && !this.#isPolling &&
+      this.#pauses.polls === undefined;
+    const free = mayPoll ? Math.min(this.#settings.concurrency - running, HELD_MAX - held) : 0; // (worker.S1)
+    this.#heartbeats.flush();
+    if (reports !== undefined || free > 0) void this.#exchange(reports, free);
+  }
+
+  /** Never rejects. */
+  async #exchange(reports: string | undefined, free: number): Promise<void> {
+    const waitMs = reports === undefined ? POLL_WAIT_MS : 0;
+    let fields = reports === undefined ? "" : `,"reports":${reports}`;
+    if (free > 0) {
+      this.#isPolling = true;
+      fields += `,"poll":${JSON.stringify({ number: this.#heartbeats.openPoll(), free, waitMs })}`;
+    }
+    const sentAtMs = CLOCK.monotonicMs();
+    const exchange = untraced(() => this.#connection.send(fields, waitMs + ANSWER_MS));
+    if (reports === undefined) this.#waitingPoll = exchange;
+    else this.#reporting = exchange;
+    let answer: Answer | undefined;
+    try {
+      answer = await exchange.answer;
+      this.#succeeded();
+      if (reports !== undefined && this.#outbox.settle(answer.verdicts)) {
+        this.#pause("reports", RETRY_MS);
+      }
+    } catch (error) {
+      if (this.#state === "stopped") return;
+      if (reports !== undefined) this.#reportsFailed(error as Error, { withPoll: free > 0 });
+      else if (this.#waitingPoll === exchange) this.#pause("polls", this.#backOff(error as Error));
+    }
+    if (reports === undefined) this.#waitingPoll = undefined;
+    this.#schedule();
+    if (free > 0) this.#finishPoll(answer, CLOCK.monotonicMs() - sentAtMs);
+  }
+
+  #reportsFailed(error: Error, { withPoll }: { readonly withPoll: boolean }): void {
+    if (error instanceof RefusedError && error.status === 413) return this.#outbox.settleTooLarge();
+    this.#outbox.settle([]);
+    const pauseMs = this.#backOff(error);
+    this.#pause("reports", pauseMs);
+    if (withPoll) this.#pause("polls", pauseMs);
+  }
+
+  #finishPoll(answer: Answer | undefined, tookMs: number): void {
+    this.#isPolling = false;
+    // After a pause of this process, the attempts may already run elsewhere.
+    const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
+      this.#state === "working" && tookMs - answer.waitedMs <= this.#settings.leaseMs / 2);
+    const attempts = isUsable ? answer.attempts : undefined;
+    if (!this.#heartbeats.finishPoll(attempts?.map(({ token }) => token))) return;
+    for (const attempt of attempts ?? []) this.#attempts.start(attempt);
+  }
+
+  #giveUpPoll(): void {
+    this.#waitingPoll?.abort();
+    this.#waitingPoll = undefined;
+  }
+
+  #pause(what: "polls" | "reports", ms: number): void {
+    this.#pauses[what] = CLOCK.after(ms, () => {
+      this.#pauses[what] = undefined;
+      this.#schedule();
+    });
+  }
+
+  /** Notes a failure; returns the pause before the next try, ms. */
+  #backOff(error: Error): number {
+    this.#failed(error.message);
+    return Math.min(BACKOFF_MS.max, BACKOFF_MS.first * 2 ** (this.#failures - 1));
+  }
+
+  /** A restart of one node fails the requests that are under way; that is no reason for a warning. */
+  #failed(problem: string): void {
+    if (++this.#failures > 3) this.#warn(problem);
+  }
+
+  #warn(problem: string): void {
+    const nowMs = CLOCK.monotonicMs();
+    if (this.#warnedAtMs !== undefined && nowMs - this.#warnedAtMs < WARN_AGAIN_MS) return;
+    this.#warnedAtMs = nowMs;
+    this.#settings.warn(`${problem}; the worker keeps trying`);
+  }
+
+  #succeeded(): void {
+    if (this.#warnedAtMs !== undefined) this.#settings.warn("connected again");
+    this.#warnedAtMs = undefined;
+    this.#failures = 0;
+  }
+
+  /** Resolves when `holds` is true, or after `timeoutMs`. */
+  #until(holds: () => boolean, timeoutMs?: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        timer?.cancel();
+        this.#onChange = undefined;
+        resolve();
+      };
+      const timer = timeoutMs === undefined ? undefined : CLOCK.after(timeoutMs, end);
+      this.#onChange = () => holds() && end();
+      this.#onChange();
+    });
+  }
+}
+
+/** The `worker` field of the session's requests. */
+function introductionOf({ handlers, queues, leaseMs, concurrency, name }: Settings): object {
+  return {
+    id: randomUUID(),
+    handlers: Array.from(handlers.values(), declarationOf),
+    queues,
+    leaseMs,
+    concurrency,
+    name,
+    host: hostIfAllowed(),
+    pid: process.pid,
+    sdk: `orrery-js/${VERSION}`,
+  };
+}
+
+/** Deno asks for a permission to read the host's name, which is only shown to people. */
+function hostIfAllowed(): string | undefined {
+  const { Deno } = globalThis as {
+    Deno?: { permissions: { querySync(permission: object): { state: string } } };
+  };
+  const permission = Deno?.permissions.querySync({ name: "sys", kind: "hostname" });
+  return permission === undefined || permission.state === "granted" ? hostname() : undefined;
+}

@@ -1,0 +1,130 @@
+/**
+ * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
+ * @module
+ */
+import type { JobDefinition } from "../../../actors/executor/define.ts";
+import { describe, type Description } from "../../../executor/catalog/description.ts";
+import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
+import type { WorkerOptions } from "./options.ts";
+import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";
+
+const CONCURRENCY_DEFAULT = 10;
+const LEASE_MS = { default: 15_000, min: 1_000, max: 3_600_000 };
+/** With a handler's grace period and the last reports, this fits into the 30 s that Kubernetes allows. */
+const STOP_TIMEOUT_MS = 20_000;
+const OPTIONS: readonly (keyof WorkerOptions)[] = [
+  "url",
+  "key",
+  "handlers",
+  "concurrency",
+  "queues",
+  "lease",
+  "name",
+  "onWarning",
+];
+
+/** A checked handler. */
+export interface Handler {
+  readonly definition: JobDefinition<never>;
+  readonly description: Description;
+}
+
+/** Checked options, with their defaults. */
+export interface Settings {
+  readonly urls: readonly string[];
+  readonly key: string | undefined;
+  readonly handlers: ReadonlyMap<string, Handler>;
+  readonly concurrency: number;
+  readonly queues: readonly string[] | undefined;
+  readonly leaseMs: number;
+  readonly name: string | undefined;
+  /** Never throws. */
+  readonly warn: (message: string) => void;
+}
+
+/** Throws a `TypeError` that says what is wrong. */
+export function settingsOf(options: WorkerOptions): Settings {
+  const { url, key, queues, name, concurrency = CONCURRENCY_DEFAULT } = options;
+  const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
+  check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
+  const urls = [url].flat();
+  check(
+    urls.length > 0 && urls.every((one) => /^https?:\/\//i.test(one) && URL.canParse(one)),
+    "`url` must be an address that begins with http:// or https://, or a list of them",
+  );
+  check(
+    key === undefined || typeof key === "string" && /^[ -~]*$/.test(key),
+    "`key` must be text without line breaks or other special characters",
+  );
+  check(
+    Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= HELD_MAX,
+    `\`concurrency\` must be a whole number from 1 to ${HELD_MAX}`,
+  );
+  const leaseMs = parseDuration(options.lease ?? LEASE_MS.default) ?? NaN;
+  check(
+    leaseMs >= LEASE_MS.min && leaseMs <= LEASE_MS.max,
+    '`lease` must be a duration from "1s" to "1h"',
+  );
+  const warn = (message: string) => {
+    try {
+      if (options.onWarning === undefined) console.warn(`orrery worker: ${message}`);
+      else options.onWarning(message);
+    } catch (error) {
+      console.warn(`orrery worker: ${message} (and onWarning threw)`, error);
+    }
+  };
+  const handlers = handlersOf(options.handlers, warn);
+  return { urls, key: key || undefined, handlers, concurrency, queues, leaseMs, name, warn };
+}
+
+/** The `timeout` of `stop()`, ms. */
+export function stopTimeoutMs(timeout: unknown): number {
+  const ms = parseDuration(timeout ?? STOP_TIMEOUT_MS);
+  if (ms !== undefined) return ms;
+  throw new TypeError(`worker.stop: \`timeout\` must be a duration (${DURATION_FORMS})`);
+}
+
+/** A handler as it is announced to the nodes. */
+export function declarationOf({ description }: Handler): DeclaredHandler {
+  const { name, retry, timeoutMs, graceMs } = description;
+  return {
+    name,
+    retry: retry ?? undefined,
+    timeout: timeoutMs ?? undefined,
+    grace: graceMs ?? undefined,
+  };
+}
+
+function handlersOf(
+  definitions: WorkerOptions["handlers"],
+  warn: Settings["warn"],
+): Map<string, Handler> {
+  check(
+    Array.isArray(definitions) && definitions.length > 0,
+    "`handlers` must be a list of at least one handler from defineJob",
+  );
+  const handlers = new Map<string, Handler>();
+  definitions.forEach((definition, at) => {
+    check(
+      typeof definition === "object" && definition !== null,
+      `handlers[${at}] must be a handler from defineJob, but is of type ${typeof definition}`,
+    );
+    const { run, ...fields } = definition;
+    const described = describe({ exportType: "object", runType: typeof run, fields });
+    const which = typeof fields.name === "string" ? `handler "${fields.name}"` : `handlers[${at}]`;
+    if (described.kind === "problems") fail(`${which}: ${described.problems.join("; ")}`);
+    const { description } = described;
+    check(!handlers.has(description.name), `two handlers have the name "${description.name}"`);
+    for (const warning of description.warnings) warn(`${which}: ${warning}`);
+    handlers.set(description.name, { definition, description });
+  });
+  return handlers;
+}
+
+function check(holds: boolean, problem: string): void {
+  if (!holds) fail(problem);
+}
+
+function fail(problem: string): never {
+  throw new TypeError(`createWorker: ${problem}`);
+}

@@ -1,0 +1,65 @@
+/**
+ * Spans of jobs in the application's own OpenTelemetry, if it has registered one. No package is imported for this.
+ * @module
+ */
+import { POSTPONED_NAME } from "../../../actors/continuation/postponement.ts";
+import { read } from "../../../executor/attempt/error_report.ts";
+import type { CodeSpans } from "../../../executor/attempt/spans.ts";
+import {
+  ACTIVE_SPAN,
+  markFailed,
+  registry,
+  remoteSpan,
+  stepSpan,
+} from "../../../executor/worker/spans.ts";
+import type { Attempt } from "./protocol.ts";
+
+const SUPPRESS_TRACING = Symbol.for("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
+const KIND_INTERNAL = 0;
+const KIND_CONSUMER = 4;
+
+/** The providers are looked up at each call, because an application may register them after the worker's start. */
+export const APPLICATION_SPANS: CodeSpans = {
+  within(traceparent, run) {
+    const { context } = registry();
+    if (context === undefined) return run();
+    const root = context.active().deleteValue(ACTIVE_SPAN).deleteValue(SUPPRESS_TRACING);
+    return context.with(traceparent ? root.setValue(ACTIVE_SPAN, remoteSpan(traceparent)) : root, run);
+  },
+  step(name, run) {
+    const tracer = registry().trace?.getTracer("orrery");
+    return tracer === undefined ? run() : stepSpan(tracer, name, run);
+  },
+};
+
+/** Calls a handler in a span of its own: a child of the node's span of the attempt, or else the root of a trace. */
+export function inJobSpan(attempt: Attempt, run: () => unknown): unknown {
+  const { trace, context } = registry();
+  if (trace === undefined || context === undefined) return run();
+  const kind = attempt.traceparent === undefined ? KIND_CONSUMER : KIND_INTERNAL;
+  const attributes = {
+    "messaging.system": "orrery",
+    "messaging.destination.name": attempt.queue,
+    "messaging.message.id": attempt.jobId,
+    "orrery.job.name": attempt.name,
+    "orrery.job.attempt": attempt.attempt,
+  };
+  const tracer = trace.getTracer("orrery");
+  return tracer.startActiveSpan(`run ${attempt.name}`, { kind, attributes }, async (span) => {
+    try {
+      return await run();
+    } catch (error) {
+      if (read(error, "name") !== POSTPONED_NAME) markFailed(span, error);
+      throw error;
+    } finally {
+      span.end();
+    }
+  });
+}
+
+/** Keeps the worker's own requests out of the application's traces. */
+export function untraced<Result>(run: () => Result): Result {
+  const { context } = registry();
+  if (context === undefined) return run();
+  return context.with(context.active().setValue(SUPPRESS_TRACING, true), run);
+}

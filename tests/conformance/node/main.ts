@@ -1,0 +1,229 @@
+/**
+ * The Node.js program of the conformance suite; ../README.md says what it does.
+ * @module
+ */
+import { writeSync } from "node:fs";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type Client,
+  createClient,
+  JobNotCompletedError,
+  RefusedError,
+  UnreachableError,
+} from "../../../sdk/typescript/client.ts";
+import { readJson, writeJson } from "../../../sdk/typescript/client/json_text.ts";
+import { createWorker, defineJob, type HandlerContext } from "../../../sdk/typescript/worker.ts";
+
+interface Settings {
+  readonly url: string;
+  readonly key?: string | null;
+  readonly prefix: string;
+  readonly queues: readonly string[];
+  readonly concurrency: number;
+  readonly leaseMs: number;
+  readonly stopMs: number;
+}
+
+/** Each `op` has only some of the fields. */
+interface Action extends Submission {
+  readonly op: string;
+  readonly attempt?: number;
+  readonly fresh?: boolean;
+  readonly value: unknown;
+  readonly text: string;
+  readonly times: number;
+  readonly percent: number;
+  readonly ms: number;
+  readonly message: string;
+  readonly retryable?: boolean;
+  readonly retryAfterMs?: number;
+  readonly do: readonly Action[];
+}
+
+interface Submission {
+  readonly name: string;
+  readonly payload: unknown;
+  readonly id?: string;
+  readonly key?: string;
+  readonly queue?: string;
+  readonly priority?: number;
+  readonly delayMs?: number;
+  readonly uniqueKey?: string;
+}
+
+interface Call extends Submission {
+  readonly call: string;
+  readonly id: string;
+  readonly jobs: readonly Submission[];
+}
+
+/** The value of an action that gives none. */
+const NOTHING = Symbol("nothing");
+
+function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission) {
+  return {
+    ...(id !== undefined && { id }),
+    ...(key !== undefined && { key }),
+    ...(queue !== undefined && { queue }),
+    ...(priority !== undefined && { priority }),
+    ...(delayMs !== undefined && { delay: delayMs }),
+    ...(uniqueKey !== undefined && { unique: { key: uniqueKey } }),
+  };
+}
+
+/** Unbuffered, because a handler may block the event loop next. */
+function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
+  writeSync(1, `${JSON.stringify({ event: "say", text, jobId, attempt, fence })}\n`);
+}
+
+function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unknown[]> {
+  const isResumed = ctx.lastCheckpoint !== null;
+  const all = async (actions: readonly Action[]): Promise<unknown[]> => {
+    const values = [];
+    for (const action of actions) {
+      if ((action.attempt ?? ctx.attempt) !== ctx.attempt || action.fresh && isResumed) continue;
+      const value = await perform(ctx, action, all);
+      if (value !== NOTHING) values.push(value);
+    }
+    return values;
+  };
+  return all(script.do);
+}
+
+async function perform(
+  ctx: HandlerContext,
+  action: Action,
+  all: (actions: readonly Action[]) => Promise<unknown[]>,
+): Promise<unknown> {
+  switch (action.op) {
+    case "value":
+      return action.value;
+    case "repeat":
+      return action.text.repeat(action.times);
+    case "context": {
+      const { jobId, attempt, idempotencyKey, fence, lastCheckpoint, parents } = ctx;
+      const scheduledForMs = ctx.scheduledFor.getTime();
+      return { jobId, attempt, idempotencyKey, fence, scheduledForMs, lastCheckpoint, parents };
+    }
+    case "say":
+      say(ctx, action.text);
+      break;
+    case "log":
+      ctx.log(action.text);
+      break;
+    case "progress":
+      await ctx.progress(action.percent);
+      break;
+    case "checkpoint":
+      await ctx.checkpoint(action.value);
+      break;
+    case "sleep":
+      await sleep(action.ms, undefined, { signal: ctx.signal }).catch((error) => {
+        say(ctx, "stopped");
+        throw error;
+      });
+      break;
+    case "ignore":
+      await sleep(action.ms);
+      break;
+    case "compute":
+      for (const endMs = Date.now() + action.ms; Date.now() < endMs;);
+      break;
+    case "fail": {
+      const { name, retryable, retryAfterMs } = action;
+      const retryAfter = retryAfterMs === undefined ? undefined : `${retryAfterMs}ms`;
+      throw Object.assign(new Error(action.message), { name, retryable, retryAfter });
+    }
+    case "postpone":
+      return ctx.postpone(action.ms);
+    case "submit":
+      return await ctx.submit(action.name, action.payload, optionsOf(action));
+    case "step":
+      return await ctx.step(action.name, () => all(action.do));
+    case "try":
+      return await all(action.do).catch(() => "caught");
+    default:
+      throw new Error(`unknown op ${action.op}`);
+  }
+  return NOTHING;
+}
+
+async function work(settings: Settings): Promise<void> {
+  const { url, key, prefix, queues, concurrency, leaseMs, stopMs } = settings;
+  const echo = (_ctx: HandlerContext, payload: unknown) => payload;
+  const handlers = [
+    defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
+    defineJob({ name: `${prefix}script`, bigint: true, grace: "1s", run: runScript }),
+    defineJob({
+      name: `${prefix}declared`,
+      bigint: true,
+      timeout: "1s",
+      retry: { attempts: 2, backoff: "fixed", base: 100 },
+      run: runScript,
+    }),
+    defineJob({ name: `${prefix}scheduled`, bigint: true, run: echo }),
+  ];
+  const worker = createWorker({
+    url,
+    key: key ?? undefined,
+    handlers,
+    queues,
+    concurrency,
+    lease: leaseMs,
+  });
+  process.once("SIGTERM", () => worker.stop({ timeout: stopMs }).then(() => process.exit(0)));
+  await worker.start();
+  writeSync(1, '{"event":"ready"}\n');
+}
+
+async function answer(client: Client, call: Call): Promise<unknown> {
+  switch (call.call) {
+    case "submit":
+      return (await client.submit(call.name, call.payload, optionsOf(call))).id;
+    case "submitMany": {
+      const jobs = call.jobs.map((job) => ({
+        name: job.name,
+        payload: job.payload,
+        ...optionsOf(job),
+      }));
+      return (await client.submitMany(jobs)).map(({ kind }) => kind);
+    }
+    case "get":
+      return await client.job(call.id).get();
+    case "result":
+      return await client.job(call.id).result();
+    case "cancel":
+      await client.job(call.id).cancel();
+      return null;
+    case "retry":
+      await client.job(call.id).retry();
+      return null;
+    case "logs":
+      return (await client.job(call.id).logs()).lines.map(({ text }) => text);
+    default:
+      throw new Error(`unknown call ${call.call}`);
+  }
+}
+
+function errorOf(error: unknown): object {
+  if (error instanceof RefusedError) return { error: "refused", status: error.status };
+  if (error instanceof UnreachableError) return { error: "unreachable" };
+  if (error instanceof JobNotCompletedError) {
+    return { error: "not-completed", state: error.job.state };
+  }
+  throw error;
+}
+
+async function serveCalls({ url, key }: Settings): Promise<void> {
+  const client = createClient({ url, key: key ?? undefined, bigint: true });
+  for await (const line of createInterface({ input: process.stdin })) {
+    const call = readJson(line, true) as Call;
+    const outcome = await answer(client, call).then((ok) => ({ ok }), errorOf);
+    process.stdout.write(`${writeJson(outcome)}\n`);
+  }
+}
+
+const [mode, settings = ""] = process.argv.slice(2);
+await (mode === "worker" ? work : serveCalls)(JSON.parse(settings));

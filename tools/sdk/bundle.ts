@@ -1,0 +1,44 @@
+/**
+ * Bundle: compiles the client and the worker, or a program that imports their source, for Node.js.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { esbuild } from "../bundle/deps.ts";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+const FOR_NODE: esbuild.BuildOptions = {
+  absWorkingDir: ROOT,
+  bundle: true,
+  platform: "node",
+  target: "node20",
+  logLevel: "warning",
+};
+
+/** Puts the code of the heartbeat thread into the bundle as text, so that the thread needs no file of its own. */
+const HEARTBEAT_THREAD: esbuild.Plugin = {
+  name: "heartbeat thread",
+  setup: (build) =>
+    build.onLoad({ filter: /[\\/]worker[\\/]thread_entry\.ts$/ }, async () => {
+      const { outputFiles } = await esbuild.build({
+        ...FOR_NODE,
+        entryPoints: ["sdk/typescript/worker/heartbeat_thread.ts"],
+        format: "cjs",
+        write: false,
+      });
+      return { contents: `export const THREAD_ENTRY = ${JSON.stringify(outputFiles[0]?.text)};` };
+    }),
+};
+
+/** Builds with `options`, which name the entry points and the output. */
+export async function bundle(options: esbuild.BuildOptions): Promise<void> {
+  try {
+    await esbuild.build({ ...FOR_NODE, ...options, plugins: [HEARTBEAT_THREAD] });
+  } finally {
+    await esbuild.stop();
+  }
+}
+
+/** Writes the program `entry` as one ES module. */
+export function bundleForNode(entry: string, outfile: string): Promise<void> {
+  return bundle({ entryPoints: [entry], outfile, format: "esm" });
+}
