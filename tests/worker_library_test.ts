@@ -39,7 +39,10 @@ nodeSuite("the worker library", {}, {
       },
     });
     const jobs = await Promise.all(
-      Array.from({ length: 40 }, (_, payload) => context.client.submit({ name: "double", payload })),
+      Array.from(
+        { length: 40 },
+        (_, payload) => context.client.submit({ name: "double", payload }),
+      ),
     );
     await using _ = await connect(context, { handlers: [double], concurrency: 7 });
     const results = (await context.client.complete(jobs)).map(({ result }) => result);
@@ -92,7 +95,9 @@ nodeSuite("the worker library", {}, {
     assert.equal((await job.get()).state, "cancelled");
   },
 
-  "keeps a job that blocks the event loop, and loses none that comes meanwhile": async (context) => {
+  "keeps a job that blocks the event loop, and loses none that comes meanwhile": async (
+    context,
+  ) => {
     let runs = 0;
     const crunch = defineJob({
       name: "crunch",

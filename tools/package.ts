@@ -9,7 +9,7 @@
  * @module
  */
 import { swaggerUiFile } from "../gateway/docs/deps.ts";
-import { ts } from "./rules/deps.ts";
+import { ENTRIES, withJsNames, writeEntries } from "./sdk/entries.ts";
 
 const DIST = "dist";
 const FOLDERS = [
@@ -21,7 +21,7 @@ const FOLDERS = [
   "gateway",
   "node",
   "runtime",
-  "sdk",
+  "sdk/typescript",
   "services",
 ];
 const MODULES = [
@@ -29,10 +29,6 @@ const MODULES = [
   "doctor.ts",
   "sim/world/virtual_time.ts",
 ];
-/** Modules that users import, whose types are written, too. */
-const IMPORTED = ["mod.ts", "gateway/client.ts"];
-/** The same; its types refer only to those of the others, although it contains a whole node. */
-const IMPORTED_ALONE = "testing.ts";
 /** Where gateway/docs/deps.ts looks for Swagger UI. */
 const SWAGGER_UI = `${DIST}/gateway/docs/swagger-ui`;
 const SWAGGER_FILES = [
@@ -44,8 +40,8 @@ const SWAGGER_FILES = [
 ];
 /** Tests, and modules that only tests use. */
 const FOR_TESTS = /_test\.ts$|\/testing\/|\/contract\.ts$/;
-/** Names of modules, in imports and in texts that become URLs. */
-const MODULE_NAME = /(["'])(\.{1,2}\/[^"'\n]*)\.ts\1/g;
+/** The worker is shipped as one bundle, which holds the code of its heartbeat thread. */
+const BUNDLED = /^sdk\/typescript\/worker[./]/;
 
 function* filesIn(folder: string): Generator<string> {
   for (const { name, isDirectory } of Deno.readDirSync(folder)) {
@@ -65,53 +61,18 @@ function transpile(modules: readonly string[]): void {
   if (!success) Deno.exit(1);
 }
 
-/** Writes the types of what users import. */
-function declare(): void {
-  const options: ts.CompilerOptions = {
-    declaration: true,
-    emitDeclarationOnly: true,
-    outDir: DIST,
-    rootDir: ".",
-    strict: true,
-    exactOptionalPropertyTypes: true,
-    skipLibCheck: true,
-    types: [],
-    lib: ["lib.esnext.d.ts", "lib.dom.d.ts", "lib.dom.iterable.d.ts", "lib.dom.asynciterable.d.ts"],
-    target: ts.ScriptTarget.ESNext,
-    module: ts.ModuleKind.ESNext,
-    moduleResolution: ts.ModuleResolutionKind.Bundler,
-    allowImportingTsExtensions: true,
-  };
-  const program = ts.createProgram(IMPORTED, options);
-  const alone = ts.transpileDeclaration(Deno.readTextFileSync(IMPORTED_ALONE), {
-    fileName: IMPORTED_ALONE,
-    compilerOptions: options,
-    reportDiagnostics: true,
-  });
-  Deno.writeTextFileSync(`${DIST}/${IMPORTED_ALONE.replace(".ts", ".d.ts")}`, alone.outputText);
-  const problems = [
-    ...ts.getPreEmitDiagnostics(program),
-    ...program.emit().diagnostics,
-    ...alone.diagnostics ?? [],
-  ];
-  if (problems.length === 0) return;
-  console.error(ts.formatDiagnostics(problems, {
-    getCanonicalFileName: (name) => name,
-    getCurrentDirectory: Deno.cwd,
-    getNewLine: () => "\n",
-  }));
-  Deno.exit(1);
-}
-
 Deno.chdir(new URL("..", import.meta.url));
 await Deno.remove(DIST, { recursive: true }).catch(() => {});
 const files = FOLDERS.flatMap((folder) => [...filesIn(folder)])
-  .filter((path) => !FOR_TESTS.test(path));
+  .filter((path) => !FOR_TESTS.test(path) && !BUNDLED.test(path));
 transpile([...MODULES, ...files.filter((path) => path.endsWith(".ts"))]);
-declare();
 for (const path of filesIn(DIST)) {
-  Deno.writeTextFileSync(path, Deno.readTextFileSync(path).replace(MODULE_NAME, "$1$2.js$1"));
+  Deno.writeTextFileSync(path, withJsNames(Deno.readTextFileSync(path)));
 }
+await writeEntries(DIST, {
+  esm: [ENTRIES.worker],
+  commonJs: [ENTRIES.main, "gateway/client.ts", ENTRIES.worker, ENTRIES.testing],
+});
 for (const path of files.filter((path) => !path.endsWith(".ts"))) {
   Deno.mkdirSync(`${DIST}/${path.slice(0, path.lastIndexOf("/"))}`, { recursive: true });
   Deno.copyFileSync(path, `${DIST}/${path}`);

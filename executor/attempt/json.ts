@@ -8,7 +8,7 @@
  * Invariant: executor.J1. The memory spent on a value beyond its bound is a small multiple of the bound.
  * @module
  */
-import { writtenNumber } from "../../runtime/json/numbers.ts";
+import { isWrittenNumber, writtenNumber } from "../../runtime/json/numbers.ts";
 import { entryCount, isLost, isOrdinary, plainValue, withoutRequest } from "./plain_value.ts";
 import { JSON } from "./primordials.ts";
 
@@ -75,6 +75,7 @@ function encodeLarge(value: unknown, options: EncodeOptions): string {
   const { charsMax, what, digits, lost } = options;
   let budget = charsMax;
   let told = false;
+  let mark: string | undefined;
   const spend = (key: string, given: unknown): unknown => {
     let part = given;
     let loss: Loss | undefined;
@@ -96,8 +97,10 @@ function encodeLarge(value: unknown, options: EncodeOptions): string {
       lost?.(`${what} contains ${loss.thing}${place}, which JSON writes as ${loss.written}`);
     }
     if (typeof part !== "bigint") return part;
-    if (digits === true) return writtenNumber(part);
-    throw new UnserializableError(`${what} contains ${BIGINT_REFUSED}`);
+    if (digits !== true) throw new UnserializableError(`${what} contains ${BIGINT_REFUSED}`);
+    const written = writtenNumber(part);
+    // Node.js 20 can't write digits as they are: they pass as marked text, which loses its quotes below.
+    return isWrittenNumber(written) ? written : `${mark ??= crypto.randomUUID()}${part}`;
   };
   let text: string | undefined;
   try {
@@ -107,6 +110,7 @@ function encodeLarge(value: unknown, options: EncodeOptions): string {
     throw new UnserializableError(`${what} cannot be written as JSON: ${reasonOf(error)}`);
   }
   if (text === undefined) return "null";
+  if (mark !== undefined) text = text.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1");
   // Escapes make the text longer than counted.
   if (text.length > charsMax) throw tooLong(options);
   return text;

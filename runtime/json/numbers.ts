@@ -17,11 +17,28 @@ export interface WrittenNumber {
 
 type Reviver = (key: string, value: unknown, context: { readonly source: string }) => unknown;
 
-/** Node.js 20, which users' tests may run on, lacks these functions: numbers are plain there. */
+/** Texts, so that digits within them are left alone, and numbers. */
+const TEXTS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** `JSON.parse` that gives its reviver the source of each number: the numbers pass through it as their indexes. */
+function parseWithSources(text: string, reviver: Reviver): unknown {
+  JSON.parse(text); // Throws for what is no JSON.
+  const sources: string[] = [];
+  const indexed = text.replace(
+    TEXTS_AND_NUMBERS,
+    (token) => token.startsWith('"') ? token : String(sources.push(token) - 1),
+  );
+  return JSON.parse(indexed, (key, value) => {
+    const source = typeof value === "number" ? sources[value]! : "";
+    return reviver(key, source === "" ? value : Number(source), { source });
+  });
+}
+
+/** Node.js 20, which workers and users' tests may run on, lacks these functions: written numbers are plain there. */
 const WITHOUT = {
   rawJSON: Number,
   isRawJSON: () => false,
-  parse: (text: string) => JSON.parse(text),
+  parse: parseWithSources,
 };
 // TypeScript's types do not have them yet.
 const { rawJSON, isRawJSON, parse } = ("rawJSON" in JSON ? JSON : WITHOUT) as unknown as {

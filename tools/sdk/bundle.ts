@@ -32,7 +32,8 @@ const HEARTBEAT_THREAD: esbuild.Plugin = {
 /** Builds with `options`, which name the entry points and the output. */
 export async function bundle(options: esbuild.BuildOptions): Promise<void> {
   try {
-    await esbuild.build({ ...FOR_NODE, ...options, plugins: [HEARTBEAT_THREAD] });
+    const plugins = [HEARTBEAT_THREAD, ...options.plugins ?? []];
+    await esbuild.build({ ...FOR_NODE, ...options, plugins });
   } finally {
     await esbuild.stop();
   }

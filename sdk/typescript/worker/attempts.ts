@@ -101,7 +101,7 @@ export class Attempts {
     const handler = this.#parts.settings.handlers.get(name);
     const run: InlineRun = (ctx, payload) => {
       if (handler === undefined) throw new Error(`this worker has no handler "${name}"`);
-      return inJobSpan(attempt, () => handler.definition.run(ctx, payload as never));
+      return inJobSpan(attempt, () => handler.run(ctx, payload));
     };
     this.#runner.start(orderOf(attempt), {
       run,

@@ -10,6 +10,8 @@ export const HELD_MAX = 10_000;
 
 export interface DeclaredHandler {
   readonly name: string;
+  readonly queue: string | undefined;
+  readonly schedule: object | undefined;
   readonly retry: HandlerRetry | undefined;
   readonly timeout: number | undefined;
   readonly grace: number | undefined;

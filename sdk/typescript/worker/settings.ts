@@ -3,6 +3,7 @@
  * @module
  */
 import type { JobDefinition } from "../../../actors/executor/define.ts";
+import { checkedRun } from "../../../executor/attempt/payload_schema.ts";
 import { describe, type Description } from "../../../executor/catalog/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
 import type { WorkerOptions } from "./options.ts";
@@ -27,6 +28,8 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
 export interface Handler {
   readonly definition: JobDefinition<never>;
   readonly description: Description;
+  /** Checks the payload against the handler's schema, and calls the handler. */
+  readonly run: ReturnType<typeof checkedRun>;
 }
 
 /** Checked options, with their defaults. */
@@ -85,10 +88,12 @@ export function stopTimeoutMs(timeout: unknown): number {
 }
 
 /** A handler as it is announced to the nodes. */
-export function declarationOf({ description }: Handler): DeclaredHandler {
+export function declarationOf({ definition, description }: Handler): DeclaredHandler {
   const { name, retry, timeoutMs, graceMs } = description;
   return {
     name,
+    queue: definition.queue,
+    schedule: definition.schedule,
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,
     grace: graceMs ?? undefined,
@@ -116,7 +121,7 @@ function handlersOf(
     const { description } = described;
     check(!handlers.has(description.name), `two handlers have the name "${description.name}"`);
     for (const warning of description.warnings) warn(`${which}: ${warning}`);
-    handlers.set(description.name, { definition, description });
+    handlers.set(description.name, { definition, description, run: checkedRun(definition) });
   });
   return handlers;
 }

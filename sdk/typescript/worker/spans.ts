@@ -24,7 +24,10 @@ export const APPLICATION_SPANS: CodeSpans = {
     const { context } = registry();
     if (context === undefined) return run();
     const root = context.active().deleteValue(ACTIVE_SPAN).deleteValue(SUPPRESS_TRACING);
-    return context.with(traceparent ? root.setValue(ACTIVE_SPAN, remoteSpan(traceparent)) : root, run);
+    return context.with(
+      traceparent ? root.setValue(ACTIVE_SPAN, remoteSpan(traceparent)) : root,
+      run,
+    );
   },
   step(name, run) {
     const tracer = registry().trace?.getTracer("orrery");

@@ -7,6 +7,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type AnyHandlers,
   type Client,
   createClient,
   JobNotCompletedError,
@@ -152,6 +153,7 @@ async function perform(
 
 async function work(settings: Settings): Promise<void> {
   const { url, key, prefix, queues, concurrency, leaseMs, stopMs } = settings;
+  const [queue = "default"] = queues;
   const echo = (_ctx: HandlerContext, payload: unknown) => payload;
   const handlers = [
     defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
@@ -159,11 +161,12 @@ async function work(settings: Settings): Promise<void> {
     defineJob({
       name: `${prefix}declared`,
       bigint: true,
+      queue,
       timeout: "1s",
       retry: { attempts: 2, backoff: "fixed", base: 100 },
       run: runScript,
     }),
-    defineJob({ name: `${prefix}scheduled`, bigint: true, run: echo }),
+    defineJob({ name: `${prefix}scheduled`, bigint: true, queue, schedule: { cron: "0 3 1 1 *" }, run: echo }),
   ];
   const worker = createWorker({
     url,
@@ -178,7 +181,7 @@ async function work(settings: Settings): Promise<void> {
   writeSync(1, '{"event":"ready"}\n');
 }
 
-async function answer(client: Client, call: Call): Promise<unknown> {
+async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown> {
   switch (call.call) {
     case "submit":
       return (await client.submit(call.name, call.payload, optionsOf(call))).id;

@@ -1,0 +1,108 @@
+/**
+ * Entries: writes the modules that users import, as ES modules and as CommonJS, each with its types.
+ *
+ * Paths mirror the source: `X.ts` becomes `X.js` and `X.d.ts`, and the same again below `cjs/`. That folder has a
+ * package.json of its own, so Node.js and TypeScript take its files for CommonJS.
+ * @module
+ */
+import { dirname } from "node:path";
+import type { esbuild } from "../bundle/deps.ts";
+import { ts } from "../rules/deps.ts";
+import { bundle } from "./bundle.ts";
+
+export const ENTRIES = {
+  main: "mod.ts",
+  client: "sdk/typescript/client.ts",
+  worker: "sdk/typescript/worker.ts",
+  testing: "testing.ts",
+} as const;
+
+/** Their types are written without reading their imports, which would bring in code that users never see. */
+const DECLARED_ALONE: readonly string[] = [ENTRIES.worker, ENTRIES.testing];
+/** What the types of the worker refer to. */
+const WORKER_TYPES = "sdk/typescript/worker/options.ts";
+/** Names of modules, in imports and in texts that become URLs. */
+const MODULE_NAME = /(["'])(\.{1,2}\/[^"'\n]*)\.ts\1/g;
+
+const OPTIONS: ts.CompilerOptions = {
+  declaration: true,
+  emitDeclarationOnly: true,
+  outDir: ".",
+  rootDir: ".",
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  skipLibCheck: true,
+  types: [],
+  lib: ["lib.esnext.d.ts", "lib.dom.d.ts", "lib.dom.iterable.d.ts", "lib.dom.asynciterable.d.ts"],
+  target: ts.ScriptTarget.ESNext,
+  module: ts.ModuleKind.ESNext,
+  moduleResolution: ts.ModuleResolutionKind.Bundler,
+  allowImportingTsExtensions: true,
+};
+
+/** The test node in CommonJS, for Jest. It uses the package's client, so that `instanceof` works for its errors. */
+const TESTING: esbuild.BuildOptions = {
+  banner: { js: '"use strict"; const moduleUrl = require("node:url").pathToFileURL(__filename).href;' },
+  define: { "import.meta.url": "moduleUrl", "import.meta.resolve": "undefined" },
+  plugins: [{
+    name: "shared client",
+    setup: (build) =>
+      build.onResolve(
+        { filter: /^\.\/sdk\/typescript\/client\.ts$/ },
+        () => ({ path: "./gateway/client.js", external: true }),
+      ),
+  }],
+};
+
+/** `text` with `.js` in place of `.ts` in the names of modules. */
+export function withJsNames(text: string): string {
+  return text.replace(MODULE_NAME, "$1$2.js$1");
+}
+
+/** Writes bundles of the entries to `folder`, and the types of `commonJs` for both kinds. Run it in the root. */
+export async function writeEntries(
+  folder: string,
+  { esm, commonJs }: { readonly esm: readonly string[]; readonly commonJs: readonly string[] },
+): Promise<void> {
+  const common = { outbase: ".", packages: "external" } as const;
+  await bundle({ ...common, entryPoints: [...esm], outdir: folder, format: "esm" });
+  for (const entry of commonJs) {
+    const own = entry === ENTRIES.testing ? TESTING : {};
+    await bundle({ ...common, ...own, entryPoints: [entry], outdir: `${folder}/cjs`, format: "cjs" });
+  }
+  write(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n');
+  for (const [path, text] of declarationsOf(commonJs)) {
+    write(`${folder}/${path}`, withJsNames(text));
+    write(`${folder}/cjs/${path}`, withJsNames(text));
+  }
+}
+
+/** The texts of the `.d.ts` files by their paths. */
+function declarationsOf(entries: readonly string[]): Map<string, string> {
+  const texts = new Map<string, string>();
+  const read = entries.filter((entry) => !DECLARED_ALONE.includes(entry));
+  const program = ts.createProgram([...read, WORKER_TYPES], OPTIONS);
+  const problems = [
+    ...ts.getPreEmitDiagnostics(program),
+    ...program.emit(undefined, (path, text) => texts.set(path, text)).diagnostics,
+  ];
+  for (const fileName of entries.filter((entry) => DECLARED_ALONE.includes(entry))) {
+    const { outputText, diagnostics = [] } = ts.transpileDeclaration(
+      Deno.readTextFileSync(fileName),
+      { fileName, compilerOptions: OPTIONS, reportDiagnostics: true },
+    );
+    texts.set(fileName.replace(/\.ts$/, ".d.ts"), outputText);
+    problems.push(...diagnostics);
+  }
+  if (problems.length === 0) return texts;
+  throw new Error(ts.formatDiagnostics(problems, {
+    getCanonicalFileName: (name) => name,
+    getCurrentDirectory: Deno.cwd,
+    getNewLine: () => "\n",
+  }));
+}
+
+function write(path: string, text: string): void {
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  Deno.writeTextFileSync(path, text);
+}
