@@ -7,7 +7,9 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isInstalled } from "../tools/programs.ts";
+import { VERSION } from "../version.ts";
 import { eventually, HANGS_AFTER_MS } from "./support/eventually.ts";
+import { checkBundles, checkModuleKinds } from "./support/installed_library.ts";
 import { OtlpCollector } from "./support/otlp_collector.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
@@ -22,6 +24,13 @@ await pass("2m");
 const { cursor } = await client.jobs({ limit: 2 });
 const { jobs } = await client.jobs({ limit: 2, cursor });
 console.log(jobs.length, (await client.history()).total.completed);`;
+/** As Jest loads it. */
+const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
+const { createTestNode } = require("orrery/testing");
+const { defineJob } = require("orrery/worker");
+const handlers = [defineJob({ name: "no", run: () => Promise.reject(new Error("no")) })];
+createTestNode({ handlers }).client.submit("no").then((job) => job.result())
+  .catch((error) => console.log(error instanceof JobNotCompletedError));`;
 const HANDLER = `import { greet } from "greet";
 import { defineJob } from "orrery";
 import "@/service";
@@ -68,6 +77,7 @@ async function writeProject(dir: string): Promise<void> {
     "src/service.ts": "const note = () => {};\n@note class Service {}",
     "paging.js": TEST_NODE,
     "client.js": CLIENT,
+    "common.cjs": COMMON_JS_TEST,
   };
   for (const [name, text] of Object.entries(files)) {
     await Deno.writeTextFile(`${dir}/${name}`, text);
@@ -159,6 +169,35 @@ Deno.test({
       });
       await test.step("a test node has pages and a history in Node.js", async () => {
         assert.equal(await run(dir, "node", "paging.js"), "1 3\n");
+      });
+      await test.step("a test node runs a worker's handler from CommonJS", async () => {
+        assert.equal(await run(dir, "node", "common.cjs"), "true\n");
+      });
+      await using node = new Deno.Command(orrery, {
+        args: ["node", "--http", "127.0.0.1:0"],
+        cwd: dir,
+        stdin: "null",
+        stdout: "piped",
+      }).spawn();
+      const url = await readyUrl(node.stdout);
+      const library = (dir: string, name: string) => ({
+        dir,
+        name,
+        url,
+        node: (...args: string[]) => run(dir, "node", ...args),
+      });
+      await test.step("client and worker compile and run under each module setting", async () => {
+        await checkModuleKinds(library(dir, "orrery"));
+      });
+      await test.step("orrery-sdk has them without the server, also for bundles", async () => {
+        const app = `${dir}/application`;
+        await Deno.mkdir(app);
+        await Deno.writeTextFile(`${app}/package.json`, "{}");
+        await run(`${ROOT}sdk/npm`, "npm", "pack", "--pack-destination", app);
+        await run(app, "npm", "install", ...INSTALL, `orrery-sdk-${VERSION}.tgz`);
+        assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
+        await checkModuleKinds(library(app, "orrery-sdk"));
+        await checkBundles(library(app, "orrery-sdk"));
       });
       assert.equal(await stampsOf(`${dir}/node_modules/orrery`), installed);
     } finally {

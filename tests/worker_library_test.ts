@@ -70,7 +70,8 @@ nodeSuite("the worker library", {}, {
     assert.deepEqual([checkpoint, charges], [{ row: 3 }, 1]);
     const results = await Promise.all(children.map((id) => app.client.job(id).result()));
     assert.deepEqual(results, ["receipt", "mail"]);
-    assert.deepEqual((await job.logs()).lines.map(({ text }) => text), ["attempt 1", "attempt 2"]);
+    const logged = (await job.logs()).lines.map(({ text }) => text).join("\n");
+    assert.match(logged, /^\S+ attempt 1\n\S+ attempt 2$/);
   },
 
   "fails a job whose submission is refused, even if it doesn't wait for it": async (context) => {

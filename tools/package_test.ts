@@ -29,3 +29,10 @@ Deno.test("package.json has the version of deno.json, and the packages that the 
   assert.ok(!(COPIED in dependencies));
   assert.deepEqual(named, pins);
 });
+
+Deno.test("orrery-sdk has the version of orrery, and the same version of its one dependency", () => {
+  const { version, dependencies } = read("package.json");
+  const sdk = read("sdk/npm/package.json");
+  assert.equal(sdk.version, version);
+  assert.deepEqual(sdk.dependencies, { "eventsource-parser": dependencies["eventsource-parser"] });
+});

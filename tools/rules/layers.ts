@@ -58,6 +58,24 @@ export const LAYERS: readonly Layer[] = [
     mayImport: ["actors/schedule/**", DEPS],
   },
   { name: "actors", files: ["actors/**"], mayImport: [...SURFACE, "actors/**"] },
+  {
+    name: "worker library",
+    files: ["sdk/typescript/worker.ts", "sdk/typescript/worker/**"],
+    // What runs a handler is shared with the handlers folder. The packages get it as a bundle, without the server.
+    mayImport: [
+      "sdk/**",
+      "executor/attempt/**",
+      "executor/inline.ts",
+      "executor/catalog/description.ts",
+      "executor/worker/spans.ts",
+      "actors/continuation/*.ts",
+      "actors/executor/*.ts",
+      "runtime/*.ts",
+      "runtime/memory/**",
+      "mod.ts",
+      "version.ts",
+    ],
+  },
   { name: "client", files: ["sdk/**"], mayImport: ["sdk/**"] },
   {
     name: "imported files",

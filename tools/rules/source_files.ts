@@ -10,8 +10,8 @@ import { ts } from "./deps.ts";
 import { factsOf, type FileFacts, type SourceFile } from "./facts.ts";
 
 const FOLDERS_SKIPPED: ReadonlySet<string> = new Set(["node_modules", "data", "dist", "coverage"]);
-/** Handlers with packages of their own, which this program has not. */
-const OTHER_PROJECT = "bench/packages/handlers";
+/** Projects with packages of their own, which this program has not. */
+const OTHER_PROJECTS: readonly string[] = ["bench/packages/handlers", "examples/nestjs"];
 /** What finds facts. */
 const FINDERS = ["facts.ts", "impurity.ts"].map((name) => new URL(name, import.meta.url));
 
@@ -25,7 +25,7 @@ export function readSourceFiles(root: string, endings: readonly string[] = [".ts
     for (const entry of Deno.readDirSync(`${root}/${folder}`)) {
       const path = folder === "" ? entry.name : `${folder}/${entry.name}`;
       if (entry.name.startsWith(".")) continue;
-      if (path === OTHER_PROJECT) continue;
+      if (OTHER_PROJECTS.includes(path)) continue;
       if (entry.isDirectory && !FOLDERS_SKIPPED.has(entry.name)) walk(path);
       if (entry.isFile && endings.some((ending) => entry.name.endsWith(ending))) {
         files.push({ path, text: Deno.readTextFileSync(`${root}/${path}`) });
