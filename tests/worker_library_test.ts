@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { createClient, JobNotCompletedError } from "../sdk/typescript/client.ts";
 import { createWorker, defineJob, type WorkerOptions } from "../sdk/typescript/worker.ts";
+import { bundleForNode } from "../tools/sdk/bundle.ts";
 import { eventually } from "./support/eventually.ts";
 import { nodeSuite, type SuiteContext } from "./support/suite.ts";
 
@@ -113,6 +114,23 @@ nodeSuite("the worker library", {}, {
     const long = await app.client.submit("crunch", 2_200, { delivery: "at-most-once" });
     await Promise.all([long.result(), next.result()]);
     assert.equal(runs, 2);
+  },
+
+  "keeps all digits of long numbers in Node.js": async ({ workspace, node }) => {
+    const program = workspace.path("worker.mjs");
+    await bundleForNode("tests/conformance/node/main.ts", program);
+    const settings = { url: node().url, prefix: "node.", queues: ["default"], stopMs: 0 };
+    await using _ = new Deno.Command("node", {
+      args: [program, "worker", JSON.stringify(settings)],
+      stdout: "null",
+    }).spawn();
+    const payload = {
+      ids: [2n ** 63n + 1n, -(2n ** 60n) - 1n],
+      text: '"9007199254740993"',
+      n: 0.5,
+    };
+    const job = await createClient({ url: node().url }).submit("node.echo", payload);
+    assert.deepEqual(await job.result(), payload);
   },
 
   "stop() waits for jobs, and interrupts those that take too long": async (context) => {

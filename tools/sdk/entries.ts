@@ -42,7 +42,9 @@ const OPTIONS: ts.CompilerOptions = {
 
 /** The test node in CommonJS, for Jest. It uses the package's client, so that `instanceof` works for its errors. */
 const TESTING: esbuild.BuildOptions = {
-  banner: { js: '"use strict"; const moduleUrl = require("node:url").pathToFileURL(__filename).href;' },
+  banner: {
+    js: '"use strict"; const moduleUrl = require("node:url").pathToFileURL(__filename).href;',
+  },
   define: { "import.meta.url": "moduleUrl", "import.meta.resolve": "undefined" },
   plugins: [{
     name: "shared client",
@@ -68,7 +70,13 @@ export async function writeEntries(
   await bundle({ ...common, entryPoints: [...esm], outdir: folder, format: "esm" });
   for (const entry of commonJs) {
     const own = entry === ENTRIES.testing ? TESTING : {};
-    await bundle({ ...common, ...own, entryPoints: [entry], outdir: `${folder}/cjs`, format: "cjs" });
+    await bundle({
+      ...common,
+      ...own,
+      entryPoints: [entry],
+      outdir: `${folder}/cjs`,
+      format: "cjs",
+    });
   }
   write(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n');
   for (const [path, text] of declarationsOf(commonJs)) {

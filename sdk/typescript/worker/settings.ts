@@ -2,7 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
-import type { JobDefinition } from "../../../actors/executor/define.ts";
+import type { HandlerContext, JobDefinition } from "../../../actors/executor/define.ts";
 import { checkedRun } from "../../../executor/attempt/payload_schema.ts";
 import { describe, type Description } from "../../../executor/catalog/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
@@ -29,7 +29,7 @@ export interface Handler {
   readonly definition: JobDefinition<never>;
   readonly description: Description;
   /** Checks the payload against the handler's schema, and calls the handler. */
-  readonly run: ReturnType<typeof checkedRun>;
+  readonly run: (ctx: HandlerContext, payload: unknown) => unknown;
 }
 
 /** Checked options, with their defaults. */

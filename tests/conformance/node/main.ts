@@ -166,7 +166,13 @@ async function work(settings: Settings): Promise<void> {
       retry: { attempts: 2, backoff: "fixed", base: 100 },
       run: runScript,
     }),
-    defineJob({ name: `${prefix}scheduled`, bigint: true, queue, schedule: { cron: "0 3 1 1 *" }, run: echo }),
+    defineJob({
+      name: `${prefix}scheduled`,
+      bigint: true,
+      queue,
+      schedule: { cron: "0 3 1 1 *" },
+      run: echo,
+    }),
   ];
   const worker = createWorker({
     url,
