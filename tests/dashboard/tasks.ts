@@ -355,5 +355,9 @@ export async function doesTasks(
   for (const [name, task] of Object.entries(TASKS)) {
     if (!await test.step(name, () => task(user))) break;
   }
-  assert.deepEqual(complaints.splice(0).filter((text) => !text.includes("status of 400")), []);
+  const others = complaints.splice(0).filter((text) => !text.includes("status of 400"));
+  // The one conflict is that of the rule in `seesBrokenChannel`.
+  assert.deepEqual(others.map((text) => /status of 409/.exec(text)?.[0] ?? text), [
+    "status of 409",
+  ]);
 }
