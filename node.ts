@@ -288,19 +288,6 @@ function assemble(
   workers.leases.join(workerHooks({ submissions, metrics, traces }));
   applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
   if (others !== undefined) pollSettings(queues, { clock, system });
-  metrics?.join({
-    config,
-    store,
-    system,
-    slots,
-    permits,
-    dispatcher,
-    lanes,
-    workers,
-    queues,
-    cluster: others?.cluster,
-    alerts: told.watch,
-  });
   const parts = { clock, system, workers, queues, executor, others, metrics, keys: guard.keys };
   const refusalOf = (lane: string) => permits.refusalOf(lane);
   const made = servicesOf({
@@ -313,6 +300,20 @@ function assemble(
     quotas,
     calendars: calendars.cache,
     lanes,
+  });
+  metrics?.join({
+    config,
+    store,
+    system,
+    slots,
+    permits,
+    dispatcher,
+    lanes,
+    workers,
+    listWorkers: () => made.workers.list(),
+    queues,
+    cluster: others?.cluster,
+    alerts: told.watch,
   });
   const services = traces?.services(made) ?? made;
   return { ...parts, slots, permits, dispatcher, retries, calendars, services, ...told, guard };

@@ -42,6 +42,7 @@ import { NODE_COMMANDS } from "./requests/node_commands.ts";
 import { QUEUE_COMMAND, QUEUES_COMMAND } from "./requests/queue_command.ts";
 import { SCHEDULE_COMMANDS } from "./requests/schedule_commands.ts";
 import { WEBHOOK_COMMANDS } from "./requests/webhook_commands.ts";
+import { WORKER_COMMANDS } from "./requests/worker_commands.ts";
 import { RUN_COMMANDS } from "./runs/run_commands.ts";
 
 /** Why there is no plan: wrong arguments, or a wish for help or the version. */
@@ -81,7 +82,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Flows", commands: FLOW_COMMANDS },
   { title: "Alerts", commands: { ...ALERT_COMMANDS, ...ALERT_SETTINGS_COMMANDS } },
   { title: "Webhooks", commands: WEBHOOK_COMMANDS },
-  { title: "Nodes", commands: { ...NODE_COMMANDS, bench } },
+  { title: "Nodes and workers", commands: { ...NODE_COMMANDS, ...WORKER_COMMANDS, bench } },
   { title: "Backups", commands: BACKUP_COMMANDS },
   {
     title: "API keys and tools",

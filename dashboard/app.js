@@ -28,6 +28,7 @@ import { overviewPage } from "./pages/overview.js";
 import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
+import { workersPage } from "./pages/workers.js";
 import { settings } from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
 import { goTo } from "./browse/go_to.js";
@@ -59,6 +60,7 @@ const NAV = [
   ["/schedules", "Schedules", "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2"],
   ["/calendars", "Calendars", "M2.500 3.500h11v10h-11zM2.500 7h11M5.500 2v3M10.500 2v3"],
   ["/handlers", "Handlers", "M5 4.500 1.500 8 5 11.500M11 4.500 14.500 8 11 11.500M9 3 7 13"],
+  ["/workers", "Workers", "M2 3h12v7H2zM5.500 13.500h5M8 10v3.500"],
   ["/queues", "Queues", "M2 3h12v3H2zM2 10h12v3H2z"],
   ["/flows", "Flows", "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6"],
   [
@@ -99,6 +101,7 @@ const ROUTES = [
   [/^\/webhooks$/, webhooksPage, "/webhooks"],
   [/^\/handlers$/, handlersPage, "/handlers"],
   [/^\/handlers\/([^/]+)$/, handlerPage, "/handlers"],
+  [/^\/workers$/, workersPage, "/workers"],
   [/^\/queues$/, queuesPage, "/queues"],
   [/^\/flows$/, flowsPage, "/flows"],
   [/^\/flows\/([^/]+)$/, flowPage, "/flows"],

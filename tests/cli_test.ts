@@ -116,6 +116,27 @@ nodeSuite("the command line", {
     assert.match(await done(context, "calendar", "events", file), /Christmas/);
   },
 
+  "shows workers, and jobs that wait without one": async (context) => {
+    assert.match(await done(context, "workers"), /^No worker is connected/);
+    for (const name of ["remote", "absent"]) await done(context, "submit", name, "--id", name);
+    const worker = { id: "w1", name: "billing", concurrency: 5, handlers: [{ name: "remote" }] };
+    const work = (request: object) =>
+      fetch(`${context.node().url}/work`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ worker, ...request }),
+      }).then((response) => response.json());
+    const { attempts } = await work({ poll: { number: 1, free: 1, waitMs: 20_000 } });
+    const shown = await eventually(async () => {
+      const text = await done(context, "workers");
+      return /^absent +default +1$/m.test(text) ? text : undefined;
+    }, { what: "the job without a worker" });
+    assert.match(shown, /^billing \(w1\) +working .* 1\/5 +remote +all$/m);
+    assert.match(shown, /^remote +remote +default +\S+ +billing \(w1\)$/m);
+    await work({ reports: [{ token: attempts[0].token, kind: "completed", result: "1" }] });
+    await done(context, "cancel", "absent");
+  },
+
   "refuses to delete a readable record as unreadable": async (context) => {
     assert.equal((await cli(context, "delete-unreadable", "j1")).code, 1);
     assert.match(await done(context, "get", "j1"), /completed/);

@@ -31,6 +31,7 @@ const VIEWS: Readonly<Record<string, readonly [path: string, seen: string, opens
   calendar: [`/calendars/${NAME}`, ".facts"],
   queues: ["/queues", ".card tbody tr"],
   "queue-limits": ["/queues", "tbody tr", "Limits of mail"],
+  workers: ["/workers", "text=Running jobs, longest first"],
   webhooks: ["/webhooks", ".facts"],
   "webhook-edit": ["/webhooks", ".facts", `Edit ${NAME}`],
   "channel-new": ["/alerts", "tbody tr", "New channel…"],
@@ -60,6 +61,15 @@ async function fill(client: Client, receiver: Receiver): Promise<void> {
   for (const id of [NAME, "orders"]) await send(client, `POST /schedule/${id}/trigger`, {});
   await send(client, "PUT /queue/mail", { keys: { [NAME]: { concurrency: 2 } } });
   await send(client, "POST /webhook", { id: NAME, url: `${receiver.url}/${ID}`, description: ODD });
+  for (const name of [NAME, "absent"]) await send(client, "POST /job", { name });
+  const worker = {
+    id: "w1",
+    name: NAME,
+    host: HOSTILE,
+    leaseMs: 300_000,
+    handlers: [{ name: NAME }],
+  };
+  await send(client, "POST /work", { worker, poll: { number: 1, free: 1, waitMs: 20_000 } });
   await client.reach(ID, "failed");
 }
 

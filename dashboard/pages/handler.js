@@ -24,7 +24,7 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { count, moment, span } from "../parts/format.js";
+import { count, many, moment, span } from "../parts/format.js";
 import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -76,7 +76,12 @@ export function handlerPage(page) {
   });
   const load = async () => {
     try {
-      refresh(about, aboutCards(name, await get("/handlers", {}, page.signal)));
+      const [loaded, { workers }] = await Promise.all([
+        get("/handlers", {}, page.signal),
+        get("/workers", {}, page.signal),
+      ]);
+      const serving = workers.filter(({ handlers }) => handlers.some((one) => one.name === name));
+      refresh(about, aboutCards(name, loaded, serving.length));
       refresh(jobs, await Promise.all([runsCard(page, filter), waitingCard(page, filter)]));
     } catch (error) {
       if (page.signal.aborted) return;
@@ -110,16 +115,20 @@ function tilesOf(total) {
 /**
  * @param {string} name
  * @param {api.Handlers} loaded
+ * @param {number} workers how many connected workers have the handler
  */
-function aboutCards(name, loaded) {
+function aboutCards(name, loaded, workers) {
   const problems = problemsOf(name, loaded).map((one) => problemNote(one, loaded.node));
   const handler = loaded.handlers.find((one) => one.name === name);
   /** @param {string} text */
   const note = (text) => el("p", { class: "note wrap" }, text);
   if (handler === undefined) {
+    if (workers > 0) {
+      return [problems, el("p", {}, "Runs in ", link("/workers", many(workers, "worker")), ".")];
+    }
     if (problems.length > 0 || name.startsWith("orrery.")) return problems;
     return note(
-      `Node ${loaded.node} has no handler with this name. Its jobs wait until a node has it.`,
+      `Node ${loaded.node} has no handler with this name. Its jobs wait until a node or a worker has it.`,
     );
   }
   const { file, isolation, timeout, warnings = [] } = handler;

@@ -58,11 +58,20 @@ export function handlersPage(page) {
   const { picker, problem, load } = followHistory(page, {
     query: { by: "name", queue },
     draw: async ({ groups }) => {
-      const loaded = await get("/handlers", {}, page.signal);
-      const idle = new Set(queue === undefined ? namesOf(loaded) : []);
+      const [loaded, { workers }] = await Promise.all([
+        get("/handlers", {}, page.signal),
+        get("/workers", {}, page.signal),
+      ]);
+      const remote = new Set(workers.flatMap(({ handlers }) => handlers.map(({ name }) => name)));
+      /** @param {string} name */
+      const noteOf = (name) =>
+        remote.has(name) && !namesOf(loaded).includes(name)
+          ? el("span", { class: "tag" }, "in workers")
+          : statusBadge(name, loaded);
+      const idle = new Set(queue === undefined ? [...namesOf(loaded), ...remote] : []);
       for (const { key } of groups) if (key !== null) idle.delete(key);
       rows = [...groups, ...[...idle].map((key) => ({ key }))]
-        .map((row) => ({ ...row, note: row.key === null ? null : statusBadge(row.key, loaded) }));
+        .map((row) => ({ ...row, note: row.key === null ? null : noteOf(row.key) }));
       refresh(
         problems,
         loaded.problems.map((one) => problemNote(one, loaded.node)),

@@ -8,6 +8,7 @@ import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { Config } from "../../config/schema.ts";
 import type { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
+import type { WorkerList } from "../../services/workers/worker_service.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { type ExposedMetrics, Exposition } from "../../runtime/telemetry/exposition.ts";
@@ -24,6 +25,7 @@ import { type Build, ProcessMetrics } from "./process_metrics.ts";
 import { QueueMetrics } from "./queue_metrics.ts";
 import { ScheduleMetrics } from "./schedule_metrics.ts";
 import { StoreMetrics } from "./store_metrics.ts";
+import { workerMetrics } from "./worker_metrics.ts";
 
 /** What is needed before any part of the node exists. */
 export interface MetricsOptions extends Build {
@@ -40,6 +42,7 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly lanes: Pick<HandlerLanes, "isMissing">;
   /** Absent: there are no remote workers. */
   readonly workers?: RemoteWorkers;
+  readonly listWorkers: () => Promise<WorkerList>;
   readonly queues: Pick<QueueSettingsCache, "isPaused" | "settings">;
   readonly permits: Pick<PermitsDriver, "held">;
 }
@@ -114,6 +117,7 @@ export class Metrics {
     });
     return [
       ...readings.metrics(),
+      ...workerMetrics(parts.listWorkers, clock),
       ...limitMetrics({ registry, queues, slots, permits }),
       ...this.jobs.metrics(),
       ...this.attempts.metrics(),

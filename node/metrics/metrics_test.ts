@@ -31,6 +31,12 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
   );
   metrics.join({
     lanes: { isMissing: () => false },
+    listWorkers: () => {
+      const worker = { name: "billing", concurrency: 5, handlers: [{ name: "send" }] };
+      const workers = [{ worker, running: 2 }, { worker, running: 1 }] as never;
+      const unserved = ["a", "b"].map((queue) => ({ name: "resize", queue, waiting: 4 }));
+      return Promise.resolve({ workers, unserved, unreachable: [] });
+    },
     config: { shards: SHARDS },
     store,
     slots,
@@ -182,4 +188,14 @@ Deno.test("docs/metrics.md has every metric with its own description", async () 
   const told = page.split("\n").filter((line) => line.startsWith("| `"))
     .map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()));
   assert.deepEqual(told, rows);
+});
+
+Deno.test("the metrics of workers add up those of one name, and jobs of one handler", async () => {
+  const all = await everything();
+  const value = (name: string) => all.get(name)?.samples.map(({ value }) => value);
+  assert.deepEqual(value("orrery_workers"), [2]);
+  assert.deepEqual(value("orrery_worker_slots"), [10]);
+  assert.deepEqual(value("orrery_worker_running"), [3]);
+  assert.deepEqual(value("orrery_handler_workers"), [2]);
+  assert.deepEqual(value("orrery_handler_unserved_jobs"), [8]);
 });

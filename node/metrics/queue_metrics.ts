@@ -11,13 +11,13 @@
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
-import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
 import { withZeros } from "./job_metrics.ts";
 import type { JobSeriesRegistry } from "./job_series.ts";
-import { HANDLER_LANES_COUNTED_MAX, READING_EVERY_MS, READING_WAIT_MS } from "./limits.ts";
+import { HANDLER_LANES_COUNTED_MAX } from "./limits.ts";
+import { sharedReading } from "./shared_reading.ts";
 
 export interface QueueMetricsOptions {
   readonly clock: Clock;
@@ -41,11 +41,12 @@ interface Reading {
 /** Reads the store at most once per `READING_EVERY_MS`, however many requests arrive. */
 export class QueueMetrics {
   readonly #options: QueueMetricsOptions;
-  #reading: Promise<Reading> | undefined;
-  #readAtMs = -Infinity;
+  /** The latest reading, or a new one (node.QM1, node.QM2). */
+  readonly #read: () => Promise<Reading>;
 
   constructor(options: QueueMetricsOptions) {
     this.#options = options;
+    this.#read = sharedReading(() => this.#readStore(), options.clock);
   }
 
   metrics(): Metric[] {
@@ -111,19 +112,6 @@ export class QueueMetrics {
 
   async #samples(of: (reading: Reading) => Sample[]): Promise<readonly Sample[]> {
     return of(await this.#read());
-  }
-
-  /** The latest reading, or a new one (node.QM1, node.QM2). */
-  #read(): Promise<Reading> {
-    const { clock } = this.#options;
-    const nowMs = clock.monotonicMs();
-    if (this.#reading === undefined || nowMs - this.#readAtMs >= READING_EVERY_MS) {
-      this.#readAtMs = nowMs;
-      this.#reading = deadline(this.#readStore(), READING_WAIT_MS, { clock });
-      // Callers get the failure; without one it must not be an unhandled rejection.
-      this.#reading.catch(() => {});
-    }
-    return this.#reading;
   }
 
   async #readStore(): Promise<Reading> {

@@ -1,0 +1,56 @@
+/**
+ * The command that shows remote workers.
+ * @module
+ */
+import type { Worker, WorkerList } from "../../sdk/typescript/client/api_types.ts";
+import type { Commands } from "../command.ts";
+import { table } from "../table.ts";
+
+export const WORKER_COMMANDS: Commands = {
+  "workers": {
+    summary: "list the connected workers, their running jobs, and jobs that wait without a worker",
+    examples: ["workers"],
+    request: () => ({ path: "/workers", show: (answer) => workerTables(answer as WorkerList) }),
+  },
+};
+
+function workerTables({ workers, unserved, unreachable }: WorkerList): string {
+  const parts = [
+    workers.length === 0 ? "No worker is connected." : table(
+      workers.map(workerRow),
+      ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES"],
+    ),
+  ];
+  const running = workers.flatMap((worker) =>
+    worker.jobs.map((job) => [job.id, job.name, job.queue, job.startedAt, nameOf(worker)])
+  );
+  if (running.length > 0) {
+    parts.push(table(running, ["RUNNING JOB", "NAME", "QUEUE", "STARTED", "WORKER"]));
+  }
+  if (unserved.length > 0) {
+    const rows = unserved.map(({ name, queue, waiting }) => [name, queue, String(waiting)]);
+    parts.push(table(rows, ["NO WORKER FOR", "QUEUE", "WAITING"]));
+  }
+  if (unreachable.length > 0) {
+    parts.push(`Some running jobs are missing: no answer from node ${unreachable.join(", ")}.`);
+  }
+  return parts.join("\n\n");
+}
+
+function workerRow(worker: Worker): string[] {
+  const { state, host, sdk, running, concurrency, handlers, queues } = worker;
+  return [
+    nameOf(worker),
+    state,
+    host ?? "-",
+    sdk ?? "-",
+    concurrency === null ? String(running) : `${running}/${concurrency}`,
+    handlers.map(({ name }) => name).join(","),
+    queues?.join(",") ?? "all",
+  ];
+}
+
+/** Many workers have one name, so the start of the id tells them apart. */
+function nameOf({ id, name }: Worker): string {
+  return name === null ? id : `${name} (${id.slice(0, 8)})`;
+}
