@@ -60,7 +60,9 @@ export interface ServicesOptions {
   readonly metrics: Metrics | undefined;
 }
 
-export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "node"> {
+type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerService };
+
+export function servicesOf(options: ServicesOptions): NodeServices {
   const plain = ungatedServices(options);
   const services = { ...plain, records: createRecordService(options.system, () => refresh(plain)) };
   if (options.others === undefined) return services;
@@ -79,7 +81,7 @@ export function servicesOf(options: ServicesOptions): Omit<GatewayServices, "nod
 }
 
 /** Each of these calls fills a cache of the node from the store. */
-function refresh({ jobs, calendars, webhooks, keys, alerts }: Omit<GatewayServices, "node">) {
+function refresh({ jobs, calendars, webhooks, keys, alerts }: NodeServices) {
   return Promise.all([
     jobs.queueSettings(),
     calendars.list(),
@@ -89,7 +91,7 @@ function refresh({ jobs, calendars, webhooks, keys, alerts }: Omit<GatewayServic
   ]);
 }
 
-function ungatedServices(options: ServicesOptions): Omit<GatewayServices, "node"> {
+function ungatedServices(options: ServicesOptions): NodeServices {
   const { system, clock, feed, queues, recurrences, calendars, executor, watch, others } = options;
   const { refusalOf, metrics, quotas } = options;
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));

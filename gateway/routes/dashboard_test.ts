@@ -61,7 +61,7 @@ Deno.test("GET /dashboard/settings tells of the node, of where traces are, and o
   assert.deepEqual([settings.version, settings.traceUrl], ["1.2.3", traceUrl]);
   const key = {
     name: "anyone",
-    scopes: ["read", "write", "admin", "metrics", "alerts"],
+    scopes: ["read", "write", "admin", "metrics", "alerts", "work"],
     namespaces: null,
   };
   assert.deepEqual(settings.key, key);
