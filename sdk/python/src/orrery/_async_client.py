@@ -1,0 +1,191 @@
+"""The client for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+
+from ._calls import Call, Calls, Outcome, Request, Submitted, job_path
+from ._errors import UnreachableError
+from ._handler import Handler
+from ._http import Transport
+from ._job import Job, JobState
+from ._options import JobChanges, NewJob, SubmitOptions, job_request
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+
+class AsyncClient:
+    """`Client` for asyncio, with the same arguments and calls.
+
+    Up to 32 requests are under way at once, in threads. Waiting for a job uses no thread.
+    """
+
+    def __init__(
+        self,
+        url: str | None = None,
+        key: str | None = None,
+        *,
+        attempts: int = 6,
+        ca_file: str | None = None,
+    ) -> None:
+        self._transport = Transport(url, key, ca_file)
+        self._calls = Calls(attempts)
+        self._threads = ThreadPoolExecutor(32, "orrery-client")
+
+    @overload
+    async def submit(
+        self,
+        job: Handler[P, R],
+        payload: P,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> AsyncJobHandle[R]: ...
+    @overload
+    async def submit(
+        self,
+        job: str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> AsyncJobHandle[Any]: ...
+    async def submit(
+        self,
+        job: Handler[Any, Any] | str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> AsyncJobHandle[Any]:
+        """Submits a job for a handler or a name, and returns when it is stored."""
+        request = job_request(job, {**options, "payload": payload})
+        submitted = await self._run(self._calls.submit(request, idempotency_key))
+        return AsyncJobHandle(self, submitted, None if isinstance(job, str) else job)
+
+    async def submit_many(self, jobs: Iterable[NewJob]) -> list[Outcome]:
+        """Submits jobs with few requests, and returns an outcome for each, in their order."""
+        return await self._run(self._calls.submit_many(jobs))
+
+    async def submit_flow(self, flow: Mapping[str, Any]) -> Any:
+        """Submits the body of `POST /flow`, and returns the flow."""
+        return await self._run(self._calls.submit_flow(flow))
+
+    def job(self, job_id: str) -> AsyncJobHandle[Any]:
+        """The handle of an existing job. Sends no request."""
+        return AsyncJobHandle(self, Submitted(job_id), None)
+
+    async def jobs(
+        self,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+    ) -> AsyncIterator[Job]:
+        """The jobs that match, read page by page."""
+        query = {"state": state, "name": name, "queue": queue, "tag": tag}
+        cursor = None
+        while True:
+            jobs, cursor = await self._run(self._calls.page_of_jobs(query, cursor))
+            for job in jobs:
+                yield job
+            if cursor is None:
+                return
+
+    async def request(self, method: str, path: str, body: object = None) -> Any:
+        """Sends any request of the HTTP API, and returns the parsed answer."""
+        return await self._run(self._calls.request(method, path, body))
+
+    def close(self) -> None:
+        """Closes the idle connections."""
+        self._transport.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+    async def _run(self, call: Call[R]) -> R:
+        loop = asyncio.get_running_loop()
+        try:
+            step = next(call)
+            while True:
+                if not isinstance(step, Request):
+                    await asyncio.sleep(step)
+                    step = next(call)
+                    continue
+                try:
+                    response = await loop.run_in_executor(
+                        self._threads, self._transport.send, *step
+                    )
+                except UnreachableError as error:
+                    step = call.throw(error)
+                else:
+                    step = call.send(response)
+        except StopIteration as end:
+            return cast(R, end.value)
+
+
+class AsyncJobHandle(Generic[R]):
+    """One job, whose result is an `R`."""
+
+    def __init__(
+        self, client: AsyncClient, submitted: Submitted, handler: Handler[Any, R] | None
+    ) -> None:
+        self.id = submitted.id
+        self.deduplicated = submitted.deduplicated
+        """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
+        self.warnings = submitted.warnings
+        """Possible mistakes in the submission."""
+        self._client = client
+        self._calls = client._calls
+        self._handler = handler
+
+    def __repr__(self) -> str:
+        return f"<AsyncJobHandle {self.id}>"
+
+    async def get(self) -> Job:
+        """The job as it is now."""
+        return await self._client._run(self._calls.job("GET", self.id))
+
+    async def wait(self, timeout: float | None = None) -> Job:
+        """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""
+        return await self._client._run(self._calls.wait(self.id, timeout))
+
+    async def result(self, timeout: float | None = None) -> R:
+        """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
+        value = await self._client._run(self._calls.result(self.id, timeout))
+        return cast(R, value) if self._handler is None else self._handler.read_result(value)
+
+    async def logs(self) -> list[str]:
+        """The lines of its log."""
+        return await self._client._run(self._calls.logs(self.id))
+
+    async def cancel(self) -> Job:
+        """Cancels it. A running attempt is stopped afterwards."""
+        return await self._client._run(self._calls.cancel(self.id))
+
+    async def retry(self, payload: object = ..., *, from_start: bool = False) -> Job:
+        """Runs a finished job again. `from_start` discards its steps and its checkpoint."""
+        return await self._client._run(self._calls.retry(self.id, payload, from_start))
+
+    async def run_now(self) -> Job:
+        """Runs a scheduled or retrying job now."""
+        return await self._client._run(self._calls.job("POST", self.id, "/run"))
+
+    async def update(self, **changes: Unpack[JobChanges]) -> Job:
+        """Changes a job that waits."""
+        return await self._client._run(self._calls.update(self.id, changes))
+
+    async def purge(self) -> None:
+        """Deletes a finished job for good."""
+        await self._client._run(self._calls.request("POST", f"{job_path(self.id)}/purge"))

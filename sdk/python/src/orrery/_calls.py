@@ -1,0 +1,315 @@
+"""What the client's calls do, and what they repeat.
+
+Each call is a generator that yields a request, or seconds to wait, and is sent the response. So the
+synchronous and the asynchronous client share them.
+"""
+
+import json
+import random
+import secrets
+import time
+from collections.abc import Generator, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from email.utils import parsedate_to_datetime
+from typing import Any, Literal, NamedTuple, TypeVar
+from urllib.parse import quote, urlencode
+
+from ._errors import JobNotCompletedError, RefusedError, UnreachableError, UnsendableError
+from ._http import Response, check_header
+from ._job import Job, read_job
+from ._json import to_bytes, to_text
+from ._options import NewJob, for_api, job_request
+
+T = TypeVar("T")
+
+_RESPONSE_SECONDS_MAX = 30
+_RETRY_AFTER_SECONDS_MAX = 60
+_BULK_JOBS_MAX = 1_000
+_BULK_BYTES_MAX = 1_000_000
+_SHARED_KEYS = ("unique", "debounce", "throttle")
+_UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
+_UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
+
+
+class Request(NamedTuple):
+    """The arguments of `Transport.send`."""
+
+    method: str
+    path: str
+    body: bytes | None
+    timeout: float
+    headers: Mapping[str, str]
+
+
+Call = Generator[Request | float, Any, T]
+
+
+@dataclass(frozen=True)
+class Submitted:
+    id: str
+    deduplicated: str | None = None
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What became of one job of `submit_many`.
+
+    `exists`: another job of yours has its id. `unknown`: it may have been accepted; submit it again
+    with this `id`.
+    """
+
+    kind: Literal["accepted", "exists", "refused", "unknown"]
+    id: str | None
+    problem: Mapping[str, Any] | None = None
+
+
+@dataclass
+class _BulkItem:
+    request: dict[str, Any]
+    has_own_id: bool
+    body: bytes
+    doubtful: bool = False
+    outcome: Outcome = field(default=Outcome("unknown", None))
+
+
+def job_path(job_id: str) -> str:
+    if not isinstance(job_id, str) or job_id in ("", ".", ".."):
+        raise UnsendableError(f"this call needs a job's id, but got {job_id!r}")
+    # A slash goes as a comma, because proxies decode or refuse %2F.
+    return "/job/" + quote(job_id, safe="").replace("%2F", ",")
+
+
+def _with_query(path: str, query: Mapping[str, object]) -> str:
+    given = {
+        name: value.isoformat() if isinstance(value, datetime) else value
+        for name, value in query.items()
+        if value is not None
+    }
+    return f"{path}?{urlencode(given)}" if given else path
+
+
+def _backoff(attempt: int) -> float:
+    return random.random() * min(10, 0.2 * 2.0 ** min(attempt - 1, 10))
+
+
+def _retry_after(response: Response) -> float:
+    text = response.headers.get("retry-after", "")
+    try:
+        return (
+            int(text) if text.isdigit() else parsedate_to_datetime(text).timestamp() - time.time()
+        )
+    except ValueError:
+        return 0
+
+
+def _new_ids() -> Iterator[str]:
+    """Ids that sort in the order in which they were made, as jobs of equal due time start."""
+    digits = "0123456789abcdefghjkmnpqrstvwxyz"
+    number = time.time_ns() // 1_000_000 << 20
+    while True:
+        prefix = "".join(digits[number >> shift & 31] for shift in range(60, -1, -5))
+        yield prefix + secrets.token_hex(10)[:19]
+        number += 1
+
+
+class Calls:
+    def __init__(self, attempts: int) -> None:
+        self._attempts = max(1, attempts)
+
+    def request(self, method: str, path: str, body: object = None) -> Call[Any]:
+        data = None if body is None else to_bytes(body)
+        response, _ = yield from self._send(method.upper(), path, data)
+        return response.body
+
+    def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
+        if key is None and not any(name in request for name in ("id", *_SHARED_KEYS)):
+            key = secrets.token_hex(16)
+        headers = {"prefer": "return=minimal"}
+        if key is not None:
+            headers["idempotency-key"] = check_header(key, "the idempotency key")
+        # With these options, a repetition would count as another submission.
+        replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
+        repeatable = not (replaces or "debounce" in request or "throttle" in request)
+        body = to_bytes(request, "the payload")
+        try:
+            response, _ = yield from self._send("POST", "/job", body, headers, repeatable)
+        except RefusedError as error:
+            if error.doubtful and error.status == 409 and "takenBy" not in error.problem:
+                taken = request.get("id") or error.problem.get("id")
+                if taken and (yield from self._is_same(taken, request)):
+                    return Submitted(taken)
+            raise
+        warnings = tuple(response.body.get("warnings", ()))
+        return Submitted(response.body["id"], response.headers.get("deduplicated"), warnings)
+
+    def submit_many(self, jobs: Iterable[NewJob]) -> Call[list[Outcome]]:
+        # All are written before the first is sent, so that an invalid one doesn't leave half.
+        ids = _new_ids()
+        batches: list[list[_BulkItem]] = []
+        size = 0
+        for at, job in enumerate(jobs):
+            request = job_request(job["name"], {**job, "name": None})
+            has_own_id = "id" in request
+            alone = any(name in request for name in _SHARED_KEYS)
+            if not has_own_id and not alone:
+                request["id"] = next(ids)
+            item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
+            size += len(item.body) + 1
+            if not batches or alone or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
+                batches.append([])
+                size = _BULK_BYTES_MAX if alone else len(item.body)
+            batches[-1].append(item)
+        for batch in batches:
+            if any(name in batch[0].request for name in _SHARED_KEYS):
+                batch[0].outcome = yield from self._submit_alone(batch[0].request)
+            else:
+                yield from self._submit_batch(batch)
+        return [item.outcome for batch in batches for item in batch]
+
+    def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
+        headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
+        response, _ = yield from self._send("POST", "/flow", to_bytes(flow), headers, bool(headers))
+        return response.body
+
+    def page_of_jobs(
+        self, query: Mapping[str, object], cursor: str | None
+    ) -> Call[tuple[list[Job], str | None]]:
+        path = _with_query("/jobs", {**query, "cursor": cursor})
+        page = yield from self.request("GET", path)
+        return [read_job(job) for job in page["jobs"]], page["cursor"]
+
+    def job(self, method: str, job_id: str, action: str = "", body: object = None) -> Call[Job]:
+        return read_job((yield from self.request(method, job_path(job_id) + action, body)))
+
+    def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
+        return self.job("PATCH", job_id, body=for_api(changes))
+
+    def retry(self, job_id: str, payload: object, from_start: bool) -> Call[Job]:
+        body = {"fromStart": from_start} | ({} if payload is ... else {"payload": payload})
+        return self.job("POST", job_id, "/retry", body)
+
+    def cancel(self, job_id: str) -> Call[Job]:
+        try:
+            return (yield from self.job("DELETE", job_id))
+        except RefusedError as error:
+            if error.status == 409 and error.doubtful:
+                job = yield from self.job("GET", job_id)
+                if job.state == "cancelled":
+                    return job
+            raise
+
+    def logs(self, job_id: str) -> Call[list[str]]:
+        texts: list[str] = []
+        after = 0
+        while True:
+            page = yield from self.request("GET", f"{job_path(job_id)}/logs?after={after}")
+            if not page["lines"]:
+                return texts
+            texts += (line["text"] for line in page["lines"])
+            after = page["next"]
+
+    def wait(self, job_id: str, timeout: float | None) -> Call[Job]:
+        began = time.monotonic()
+        while not (job := (yield from self.job("GET", job_id))).finished:
+            waited = time.monotonic() - began
+            if timeout is not None and waited >= timeout:
+                raise TimeoutError(f"job {job_id} is still {job.state} after {timeout} s")
+            pause = min(1, max(0.01, waited / 4))
+            yield pause if timeout is None else min(pause, timeout - waited)
+        return job
+
+    def result(self, job_id: str, timeout: float | None) -> Call[Any]:
+        job = yield from self.wait(job_id, timeout)
+        if job.state != "completed":
+            raise JobNotCompletedError(job)
+        return job.result
+
+    def _send(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        headers: Mapping[str, str] | None = None,
+        repeatable: bool = False,
+    ) -> Call[tuple[Response, bool]]:
+        """Returns the response, and whether an earlier attempt may have been applied too."""
+        request = Request(method, path, body, _RESPONSE_SECONDS_MAX, headers or {})
+        repeatable = repeatable or method in ("GET", "PUT", "DELETE")
+        doubtful = False
+        attempt = 0
+        while True:
+            attempt += 1
+            error: RefusedError | UnreachableError
+            try:
+                response: Response = yield request
+            except UnreachableError as unreachable:
+                error, untouched, again, wait = unreachable, False, repeatable, 0.0
+            else:
+                if response.ok:
+                    return response, doubtful
+                untouched = response.status in (429, 503)
+                again = untouched or (repeatable and response.status in (502, 504))
+                wait = _retry_after(response)
+                # "Nothing was accepted" would be wrong after an attempt without an answer.
+                hides_doubt = untouched and doubtful
+                error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
+            if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
+                error.idempotency_key = request.headers.get("idempotency-key")
+                raise error
+            doubtful = doubtful or (not untouched and method != "GET")
+            yield max(wait, _backoff(attempt))
+
+    def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool]:
+        job = yield from self.job("GET", job_id)
+        payload = json.loads(to_text(request.get("payload"), "the payload"))
+        return bool(job.name == request["name"] and job.payload == payload)
+
+    def _submit_alone(self, request: Mapping[str, Any]) -> Call[Outcome]:
+        try:
+            return Outcome("accepted", (yield from self.submit(request)).id)
+        except RefusedError as error:
+            return Outcome("unknown" if error.doubtful else "refused", None, error.problem)
+
+    def _submit_batch(self, items: list[_BulkItem]) -> Call[None]:
+        """Sets the outcome of each. All have ids, so a repetition creates no second job."""
+        for attempt in range(1, self._attempts + 1):
+            body = b"[" + b",".join(item.body for item in items) + b"]"
+            try:
+                response, doubtful = yield from self._send("POST", "/jobs", body, repeatable=True)
+            except RefusedError as error:
+                if attempt == 1 and not error.doubtful:
+                    raise
+                for item in items:
+                    kind: Any = "unknown" if error.doubtful or item.doubtful else "refused"
+                    item.outcome = Outcome(kind, item.request["id"], error.problem)
+                return
+            accepted = {job["index"] for job in response.body["jobs"]}
+            problems = {problem["index"]: problem for problem in response.body["errors"]}
+            again = []
+            for at, item in enumerate(items):
+                problem = None if at in accepted else problems.get(at, _UNLISTED)
+                status = problem and problem["status"]
+                item.doubtful = item.doubtful or doubtful or status == 504
+                item.outcome = yield from self._outcome(item, problem)
+                if status in (429, 503, 504):
+                    again.append(item)
+            if not again or attempt == self._attempts:
+                return
+            items = again
+            yield _backoff(attempt)
+
+    def _outcome(self, item: _BulkItem, problem: Mapping[str, Any] | None) -> Call[Outcome]:
+        job_id = item.request["id"]
+        if problem is None:
+            return Outcome("accepted", job_id)
+        if problem["status"] == 409 and "takenBy" not in problem:
+            ours = not item.has_own_id or (
+                item.doubtful and (yield from self._is_same(job_id, item.request))
+            )
+            return Outcome("accepted", job_id) if ours else Outcome("exists", job_id, problem)
+        invalid = problem is not _UNLISTED and problem["status"] in (400, 409, 413, 422)
+        if item.doubtful and not invalid:
+            return Outcome("unknown", job_id, _UNKNOWN)
+        return Outcome("refused", job_id, problem)

@@ -1,0 +1,189 @@
+"""The synchronous client."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+
+from ._calls import Call, Calls, Outcome, Request, Submitted, job_path
+from ._errors import UnreachableError
+from ._handler import Handler
+from ._http import Transport
+from ._job import Job, JobState
+from ._options import JobChanges, NewJob, SubmitOptions, job_request
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+
+class Client:
+    """Submits and reads jobs. Make one and share it between threads.
+
+    Args:
+        url: of any node. Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
+        key: the API key. Default: `ORRERY_KEY`.
+        attempts: how often a call is tried, if it is safe to repeat.
+        ca_file: the certificates to trust for HTTPS, instead of the system's.
+    """
+
+    def __init__(
+        self,
+        url: str | None = None,
+        key: str | None = None,
+        *,
+        attempts: int = 6,
+        ca_file: str | None = None,
+    ) -> None:
+        self._transport = Transport(url, key, ca_file)
+        self._calls = Calls(attempts)
+
+    @overload
+    def submit(
+        self,
+        job: Handler[P, R],
+        payload: P,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[R]: ...
+    @overload
+    def submit(
+        self,
+        job: str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[Any]: ...
+    def submit(
+        self,
+        job: Handler[Any, Any] | str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[Any]:
+        """Submits a job for a handler or a name, and returns when it is stored."""
+        request = job_request(job, {**options, "payload": payload})
+        submitted = self._run(self._calls.submit(request, idempotency_key))
+        return JobHandle(self, submitted, None if isinstance(job, str) else job)
+
+    def submit_many(self, jobs: Iterable[NewJob]) -> list[Outcome]:
+        """Submits jobs with few requests, and returns an outcome for each, in their order."""
+        return self._run(self._calls.submit_many(jobs))
+
+    def submit_flow(self, flow: Mapping[str, Any]) -> Any:
+        """Submits the body of `POST /flow`, and returns the flow."""
+        return self._run(self._calls.submit_flow(flow))
+
+    def job(self, job_id: str) -> JobHandle[Any]:
+        """The handle of an existing job. Sends no request."""
+        return JobHandle(self, Submitted(job_id), None)
+
+    def jobs(
+        self,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+    ) -> Iterator[Job]:
+        """The jobs that match, read page by page."""
+        query = {"state": state, "name": name, "queue": queue, "tag": tag}
+        cursor = None
+        while True:
+            jobs, cursor = self._run(self._calls.page_of_jobs(query, cursor))
+            yield from jobs
+            if cursor is None:
+                return
+
+    def request(self, method: str, path: str, body: object = None) -> Any:
+        """Sends any request of the HTTP API, and returns the parsed answer."""
+        return self._run(self._calls.request(method, path, body))
+
+    def close(self) -> None:
+        """Closes the idle connections."""
+        self._transport.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _run(self, call: Call[R]) -> R:
+        try:
+            step = next(call)
+            while True:
+                if not isinstance(step, Request):
+                    time.sleep(step)
+                    step = next(call)
+                    continue
+                try:
+                    response = self._transport.send(*step)
+                except UnreachableError as error:
+                    step = call.throw(error)
+                else:
+                    step = call.send(response)
+        except StopIteration as end:
+            return cast(R, end.value)
+
+
+class JobHandle(Generic[R]):
+    """One job, whose result is an `R`."""
+
+    def __init__(
+        self, client: Client, submitted: Submitted, handler: Handler[Any, R] | None
+    ) -> None:
+        self.id = submitted.id
+        self.deduplicated = submitted.deduplicated
+        """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
+        self.warnings = submitted.warnings
+        """Possible mistakes in the submission."""
+        self._client = client
+        self._calls = client._calls
+        self._handler = handler
+
+    def __repr__(self) -> str:
+        return f"<JobHandle {self.id}>"
+
+    def get(self) -> Job:
+        """The job as it is now."""
+        return self._client._run(self._calls.job("GET", self.id))
+
+    def wait(self, timeout: float | None = None) -> Job:
+        """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""
+        return self._client._run(self._calls.wait(self.id, timeout))
+
+    def result(self, timeout: float | None = None) -> R:
+        """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
+        value = self._client._run(self._calls.result(self.id, timeout))
+        return cast(R, value) if self._handler is None else self._handler.read_result(value)
+
+    def logs(self) -> list[str]:
+        """The lines of its log."""
+        return self._client._run(self._calls.logs(self.id))
+
+    def cancel(self) -> Job:
+        """Cancels it. A running attempt is stopped afterwards."""
+        return self._client._run(self._calls.cancel(self.id))
+
+    def retry(self, payload: object = ..., *, from_start: bool = False) -> Job:
+        """Runs a finished job again. `from_start` discards its steps and its checkpoint."""
+        return self._client._run(self._calls.retry(self.id, payload, from_start))
+
+    def run_now(self) -> Job:
+        """Runs a scheduled or retrying job now."""
+        return self._client._run(self._calls.job("POST", self.id, "/run"))
+
+    def update(self, **changes: Unpack[JobChanges]) -> Job:
+        """Changes a job that waits."""
+        return self._client._run(self._calls.update(self.id, changes))
+
+    def purge(self) -> None:
+        """Deletes a finished job for good."""
+        self._client._run(self._calls.request("POST", f"{job_path(self.id)}/purge"))

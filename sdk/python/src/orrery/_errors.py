@@ -1,0 +1,94 @@
+"""The exceptions of the client and of handlers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from ._job import Job
+
+
+class OrreryError(Exception):
+    """The base of this library's errors."""
+
+    idempotency_key: str | None = None
+    """Of a submission that failed: pass it to `submit` to try again without a second job."""
+
+
+class RefusedError(OrreryError):
+    """The node refused a request. `problem` is its whole answer."""
+
+    def __init__(self, status: int, problem: Mapping[str, Any], doubtful: bool = False) -> None:
+        super().__init__(status, problem, doubtful)
+        self.status = status
+        self.problem = problem
+        self.doubtful = doubtful or status in (502, 504)
+        """The request may have been applied, because an answer to it was lost."""
+
+    def __str__(self) -> str:
+        text = f"{self.status} {self.problem.get('detail') or self.problem.get('title', '')}"
+        fields = (f"{e.get('path')}: {e.get('message')}" for e in self.problem.get("errors", ()))
+        return "; ".join([text, *(field for field in fields if field not in text)])
+
+
+class UnreachableError(OrreryError):
+    """There was no response. The request may have been applied."""
+
+
+class UnsendableError(OrreryError, ValueError):
+    """Nothing was sent, because a value isn't JSON or an argument is invalid."""
+
+
+class JobNotCompletedError(OrreryError):
+    """The job whose result was asked for has failed or was cancelled."""
+
+    def __init__(self, job: Job) -> None:
+        super().__init__(job)
+        self.job = job
+
+    def __str__(self) -> str:
+        job = self.job
+        ending = "failed" if job.state == "failed" else "was cancelled"
+        reason = f": {job.error['name']}: {job.error['message']}" if job.error else ""
+        return f"job {job.id} {ending}{reason}"
+
+
+class JobError(OrreryError):
+    """Raise it in a handler to say whether and when the job is retried.
+
+    `name` is what the retry rules `on` and `not_on` match. The default is the class's name.
+    """
+
+    def __init__(
+        self,
+        message: str,
+        *,
+        name: str | None = None,
+        retryable: bool = True,
+        retry_after: timedelta | datetime | str | None = None,
+    ) -> None:
+        super().__init__(message)
+        self.name = name or type(self).__name__
+        self.retryable = retryable
+        self.retry_after = retry_after
+
+
+class InvalidPayloadError(JobError):
+    """The payload doesn't fit the handler's annotation. The job fails without a retry."""
+
+
+class StepRefusedError(JobError):
+    """A step can't be matched with those of earlier attempts, or its name is in use."""
+
+
+class ReportRefusedError(JobError):
+    """The node refused a step, checkpoint or submission, for example because it is too large."""
+
+
+class Stopped(BaseException):
+    """The attempt timed out, was cancelled or postponed, or the worker is shutting down.
+
+    Like `asyncio.CancelledError`, it passes through `except Exception`.
+    """

@@ -1,0 +1,121 @@
+"""The worker's side of the heartbeat process. `_heartbeat_process` explains their messages."""
+
+import contextlib
+import json
+import logging
+import os
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+from ._errors import OrreryError
+from ._json import to_bytes
+
+logger = logging.getLogger("orrery")
+
+# The application's own modules must not hide those of the standard library.
+_PROGRAM = (
+    "import sys; sys.path[:] = [p for p in sys.path if p] + [sys.argv[1]];"
+    "from orrery._heartbeat_process import main; main()"
+)
+
+
+class Heartbeat:
+    """Starts the process, and starts it again if it dies. The session's lock guards `tell`."""
+
+    def __init__(
+        self,
+        settings: Mapping[str, Any],
+        on_stop_order: Callable[[str, str], None],
+        on_restart: Callable[[], None],
+    ) -> None:
+        self.given_up_poll = 0
+        """The process may have declared the polls up to this number lost."""
+        self._settings = settings
+        self._on_stop_order = on_stop_order
+        self._on_restart = on_restart
+        self._silence_max: float = settings["silenceSeconds"]
+        self._told_at = time.monotonic()
+        self._told_poll = 0
+        self._closing = False
+        self._input_lock = threading.Lock()
+        self._process = self._spawn()
+        self._listener = threading.Thread(target=self._listen, name="orrery-stops", daemon=True)
+        self._listener.start()
+
+    def tell(self, message: Mapping[str, Any]) -> None:
+        before = time.monotonic()
+        with self._input_lock:
+            _write(self._process, message)
+        # Measured around both writes, this is never shorter than the silence that the process saw.
+        if time.monotonic() - self._told_at >= self._silence_max:
+            self.given_up_poll = self._told_poll
+        self._told_at = before
+        self._told_poll = message["startedPoll"]
+
+    def expect_exit(self) -> None:
+        self._closing = True
+
+    def close(self, timeout: float) -> None:
+        """Waits for the process to send its last heartbeat and exit."""
+        self._listener.join(timeout)
+        self._process.kill()
+        self._listener.join()
+
+    def _spawn(self) -> "subprocess.Popen[bytes]":
+        process = subprocess.Popen(
+            [sys.executable, "-S", "-c", _PROGRAM, str(Path(__file__).parent.parent)],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            env={name: value for name, value in os.environ.items() if name != "PYTHONPATH"},
+        )
+        # Through the pipe, because other users can read a command line, and this has the key.
+        _write(process, {**self._settings, "parent": os.getpid()})
+        assert process.stdout is not None
+        if process.stdout.readline() != b"ready\n":
+            process.kill()
+            self._reap(process)
+            raise OrreryError(f"the heartbeat process didn't start with {sys.executable}")
+        return process
+
+    def _reap(self, process: "subprocess.Popen[bytes]") -> None:
+        with self._input_lock, process:
+            pass
+
+    def _listen(self) -> None:
+        while True:
+            assert self._process.stdout is not None
+            for line in self._process.stdout:
+                if not line.endswith(b"\n"):
+                    break
+                message = json.loads(line)
+                if "problem" in message:
+                    logger.warning("A heartbeat failed: %s", message["problem"])
+                else:
+                    self._on_stop_order(message["token"], message["reason"])
+            self._reap(self._process)
+            while not self._closing:
+                logger.warning("The heartbeat process has ended. Starting another")
+                try:
+                    self._process = self._spawn()
+                    break
+                except (OSError, OrreryError):
+                    time.sleep(1)
+            if self._closing:
+                self._process.kill()
+                self._reap(self._process)
+                return
+            self._on_restart()
+
+
+def _write(process: "subprocess.Popen[bytes]", message: Mapping[str, Any]) -> None:
+    assert process.stdin is not None
+    data = to_bytes(message) + b"\n"
+    # If the process has died, the listener starts another.
+    with contextlib.suppress(OSError, ValueError):
+        while data:
+            data = data[os.write(process.stdin.fileno(), data) :]

@@ -1,0 +1,146 @@
+"""HTTP requests to a node, on connections that are kept open."""
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import selectors
+import socket
+import ssl
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import urlsplit
+
+from ._errors import RefusedError, UnreachableError, UnsendableError
+from ._version import SDK_NAME
+
+_IDLE_CONNECTIONS_MAX = 32
+_Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+
+
+@dataclass(frozen=True)
+class Response:
+    status: int
+    headers: http.client.HTTPMessage
+    body: Any
+    """Parsed JSON. For an error it is always a problem document."""
+
+    @property
+    def ok(self) -> bool:
+        return 200 <= self.status < 300
+
+    def refusal(self, doubtful: bool = False) -> RefusedError:
+        return RefusedError(self.status, self.body, doubtful)
+
+
+def check_header(value: str, what: str) -> str:
+    """`http.client` would quote an invalid value in its error, and so show the key."""
+    if not re.fullmatch(r"[ -~]*", value):
+        raise UnsendableError(f"{what} has a character that an HTTP header can't carry")
+    return value
+
+
+class Transport:
+    """Safe to share between threads, and to use after a fork."""
+
+    def __init__(self, url: str | None, key: str | None, ca_file: str | None) -> None:
+        self.url = url or os.environ.get("ORRERY_URL") or "http://127.0.0.1:8080"
+        self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
+        self.ca_file = ca_file
+        parts = urlsplit(self.url)
+        if parts.scheme not in ("http", "https") or not parts.hostname:
+            raise UnsendableError("the url must begin with http:// or https://")
+        if parts.username is not None:
+            raise UnsendableError("the url can't have a user or password: pass a key instead")
+        self._host = parts.netloc
+        self._prefix = parts.path.rstrip("/")
+        self._tls = ssl.create_default_context(cafile=ca_file) if parts.scheme == "https" else None
+        self._headers = {"user-agent": SDK_NAME}
+        if self.key:
+            self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
+        self._pid = os.getpid()
+        self._idle: list[http.client.HTTPConnection] = []
+        self._busy: set[http.client.HTTPConnection] = set()
+        self._aborted = False
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float,
+        headers: Mapping[str, str] | None = None,
+    ) -> Response:
+        """Sends one request, once. Raises an `UnreachableError` if there is no response."""
+        all_headers = {**self._headers, **(headers or {})}
+        if body is not None:
+            all_headers["content-type"] = "application/json"
+        connection = self._take_connection()
+        self._busy.add(connection)
+        try:
+            if connection.sock is None:
+                connection.timeout = min(timeout, 10)
+                connection.connect()
+            if self._aborted:
+                raise ConnectionAbortedError("the request was given up")
+            connection.sock.settimeout(timeout)
+            connection.request(method, self._prefix + path, body, all_headers)
+            response = connection.getresponse()
+            data = response.read()
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, OSError | http.client.HTTPException):
+                raise UnreachableError(f"no response from {self.url}: {error}") from error
+            raise
+        finally:
+            self._busy.discard(connection)
+        if len(self._idle) < _IDLE_CONNECTIONS_MAX:
+            self._idle.append(connection)
+        else:
+            connection.close()
+        return Response(response.status, response.headers, self._parse(response, data))
+
+    def abort(self) -> None:
+        """Makes the requests that are under way fail, and all later ones."""
+        self._aborted = True
+        for connection in list(self._busy):
+            if (sock := connection.sock) is not None:
+                with contextlib.suppress(OSError):
+                    socket.socket.shutdown(sock, socket.SHUT_RDWR)
+
+    def close(self) -> None:
+        idle, self._idle = self._idle, []
+        for connection in idle:
+            connection.close()
+
+    def _take_connection(self) -> http.client.HTTPConnection:
+        if self._pid != os.getpid():
+            self.close()
+            self._pid = os.getpid()
+        try:
+            connection = self._idle.pop()
+        except IndexError:
+            if self._tls is None:
+                return http.client.HTTPConnection(self._host)
+            return http.client.HTTPSConnection(self._host, context=self._tls)
+        if connection.sock is not None:
+            # An idle connection is readable only if the other end has closed it.
+            with _Selector() as selector:
+                selector.register(connection.sock, selectors.EVENT_READ)
+                if selector.select(0):
+                    connection.close()
+        return connection
+
+    def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
+        ok = 200 <= response.status < 300
+        try:
+            body = json.loads(data) if data else None
+        except ValueError:
+            if ok:
+                raise UnreachableError(f"the response from {self.url} isn't JSON") from None
+            body = None
+        if ok or isinstance(body, dict):
+            return body
+        return {"status": response.status, "title": response.reason}

@@ -1,0 +1,57 @@
+"""A job as the API shows it."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, Literal
+
+JobState = Literal[
+    "scheduled", "pending", "running", "retrying", "completed", "failed", "cancelled"
+]
+
+
+@dataclass(frozen=True)
+class Job:
+    """A job at the moment when it was read. `raw` has all fields of `GET /job/{id}`."""
+
+    id: str
+    name: str
+    queue: str
+    state: JobState
+    attempt: int
+    progress: float | None
+    created_at: datetime
+    run_at: datetime
+    started_at: datetime | None
+    finished_at: datetime | None
+    payload: Any = field(repr=False)
+    result: Any = field(repr=False)
+    error: Mapping[str, Any] | None = field(repr=False)
+    raw: Mapping[str, Any] = field(repr=False)
+
+    @property
+    def finished(self) -> bool:
+        return self.state in ("completed", "failed", "cancelled")
+
+
+def _time(text: str) -> datetime:
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+
+def read_job(raw: Mapping[str, Any]) -> Job:
+    return Job(
+        id=raw["id"],
+        name=raw["name"],
+        queue=raw["queue"],
+        state=raw["state"],
+        attempt=raw["attempt"],
+        progress=raw["progress"],
+        created_at=_time(raw["createdAt"]),
+        run_at=_time(raw["runAt"]),
+        started_at=_time(raw["startedAt"]) if raw["startedAt"] else None,
+        finished_at=_time(raw["finishedAt"]) if raw["finishedAt"] else None,
+        payload=raw.get("payload"),
+        result=raw.get("result"),
+        error=raw["error"],
+        raw=raw,
+    )

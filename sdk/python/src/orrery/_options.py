@@ -1,0 +1,131 @@
+"""The options of jobs, and their translation to the API's names and units."""
+
+import re
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any, Literal, Protocol, TypedDict
+
+from ._durations import Duration, milliseconds, with_time_zone
+
+
+class Named(Protocol):
+    """What a submission needs of a handler."""
+
+    name: str
+    queue: str | None
+
+
+class Retry(TypedDict, total=False):
+    attempts: int
+    backoff: Literal["exponential", "fixed"]
+    base: Duration
+    factor: float
+    max: Duration
+    jitter: float
+    on: Sequence[str]
+    not_on: Sequence[str]
+
+
+class Unique(TypedDict, total=False):
+    key: str
+    window: Duration
+    on_conflict: Literal["reject", "keep", "replace", "queue-one"]
+
+
+class Debounce(TypedDict, total=False):
+    key: str
+    wait: Duration
+    max_wait: Duration
+
+
+class Throttle(TypedDict):
+    key: str
+    every: Duration
+
+
+class Sla(TypedDict, total=False):
+    start_within: Duration
+    finish_within: Duration
+    succeed_within: Duration
+
+
+class Retention(TypedDict, total=False):
+    completed: Duration
+    failed: Duration
+
+
+class JobSettings(TypedDict, total=False):
+    """What can be changed while a job waits."""
+
+    queue: str
+    priority: int
+    run_at: datetime
+    delay: Duration
+    retry: Retry
+    timeout: Duration | None
+    expires: Duration | datetime | None
+    tags: Sequence[str]
+    concurrency_key: str | None
+
+
+class JobChanges(JobSettings, total=False):
+    payload: object
+
+
+class JobOptions(JobSettings, total=False):
+    id: str
+    sla: Sla
+    delivery: Literal["at-least-once", "at-most-once"]
+    retention: Retention
+    unique: Unique
+
+
+class SubmitOptions(JobOptions, total=False):
+    """The fields of `POST /job`, in snake case."""
+
+    debounce: Debounce
+    throttle: Throttle
+
+
+class _HasName(TypedDict):
+    name: str | Named
+
+
+class NewJob(_HasName, SubmitOptions, total=False):
+    """One job of `submit_many`. `name` may be a handler."""
+
+    payload: object
+
+
+_DURATIONS = frozenset(
+    {"delay", "timeout", "expires", "base", "max", "window", "wait", "max_wait", "every"}
+    | {*Sla.__annotations__, *Retention.__annotations__}
+)
+
+
+def camel_case(name: str) -> str:
+    return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
+
+
+def for_api(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Renames the fields, and writes durations and times. A payload stays as it is."""
+    return {camel_case(name): _value(name, value) for name, value in options.items()}
+
+
+def _value(name: str, value: Any) -> object:
+    if name == "payload" or value is None or isinstance(value, str):
+        return value
+    if isinstance(value, datetime):
+        return with_time_zone(value, name).isoformat()
+    if name in _DURATIONS or isinstance(value, timedelta):
+        return f"{milliseconds(value, name)}ms"
+    return for_api(value) if isinstance(value, Mapping) else value
+
+
+def job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:
+    """The body of a submission. A handler supplies its name and its queue."""
+    request = for_api({name: value for name, value in options.items() if value is not None})
+    request["name"] = job if isinstance(job, str) else job.name
+    if not isinstance(job, str) and job.queue is not None:
+        request.setdefault("queue", job.queue)
+    return request

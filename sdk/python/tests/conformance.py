@@ -1,0 +1,238 @@
+"""The program that tests/conformance/ drives. With the setting `async`, it uses asyncio."""
+
+import asyncio
+import contextlib
+import ctypes
+import inspect
+import json
+import os
+import signal
+import sys
+import time
+from datetime import timedelta
+from typing import Any
+
+import orrery
+
+Action = dict[str, Any]
+AnyContext = orrery.Context | orrery.AsyncContext
+
+
+def write(line: object) -> None:
+    data = json.dumps(line).encode() + b"\n"
+    while data:
+        data = data[os.write(1, data) :]
+
+
+def say(ctx: AnyContext, text: str) -> None:
+    who = {"jobId": ctx.job_id, "attempt": ctx.attempt, "fence": ctx.fence}
+    write({"event": "say", "text": text, **who})
+
+
+def options_of(fields: Action) -> Any:
+    options: Action = {name: fields[name] for name in ("id", "queue", "priority", "key") if name in fields}
+    if "delayMs" in fields:
+        options["delay"] = timedelta(milliseconds=fields["delayMs"])
+    if "uniqueKey" in fields:
+        options["unique"] = {"key": fields["uniqueKey"]}
+    return options
+
+
+def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
+    return [
+        action
+        for action in actions
+        if action.get("attempt", ctx.attempt) == ctx.attempt
+        and not (action.get("fresh") and ctx.last_checkpoint is not None)
+    ]
+
+
+def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
+    """The actions that are the same with and without asyncio."""
+    match action["op"]:
+        case "value":
+            return [action["value"]]
+        case "repeat":
+            return [action["text"] * action["times"]]
+        case "context":
+            return [
+                {
+                    "jobId": ctx.job_id,
+                    "attempt": ctx.attempt,
+                    "idempotencyKey": ctx.idempotency_key,
+                    "fence": ctx.fence,
+                    "scheduledForMs": round(ctx.scheduled_for.timestamp() * 1000),
+                    "lastCheckpoint": ctx.last_checkpoint,
+                    "parents": ctx.parents,
+                }
+            ]
+        case "say":
+            say(ctx, action["text"])
+        case "log":
+            ctx.log(action["text"])
+        case "progress":
+            ctx.progress(action["percent"])
+        case "compute":
+            # Calls through PyDLL keep the interpreter's lock, as one long sorted() does.
+            ctypes.PyDLL(None).poll(None, 0, action["ms"])
+        case "postpone":
+            ctx.postpone(timedelta(milliseconds=action["ms"]))
+        case "fail":
+            after = action.get("retryAfterMs")
+            raise orrery.JobError(
+                action["message"],
+                name=action["name"],
+                retryable=action.get("retryable", True),
+                retry_after=None if after is None else timedelta(milliseconds=after),
+            )
+        case unknown:
+            raise ValueError(f"unknown action {unknown}")
+    return []
+
+
+def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
+    values: list[Any] = []
+    for action in due(ctx, actions):
+        match action["op"]:
+            case "checkpoint":
+                ctx.checkpoint(action["value"])
+            case "sleep":
+                try:
+                    ctx.sleep(action["ms"] / 1000)
+                except orrery.Stopped:
+                    say(ctx, "stopped")
+                    raise
+            case "ignore":
+                time.sleep(action["ms"] / 1000)
+            case "submit":
+                values.append(ctx.submit(action["name"], action["payload"], **options_of(action)))
+            case "step":
+                values.append(ctx.step(action["name"], perform, ctx, action["do"]))
+            case "try":
+                try:
+                    values.append(perform(ctx, action["do"]))
+                except BaseException:
+                    values.append("caught")
+            case _:
+                values += perform_plain(ctx, action)
+    return values
+
+
+async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list[Any]:
+    values: list[Any] = []
+    for action in due(ctx, actions):
+        match action["op"]:
+            case "checkpoint":
+                await ctx.checkpoint(action["value"])
+            case "sleep":
+                try:
+                    await asyncio.sleep(action["ms"] / 1000)
+                except asyncio.CancelledError:
+                    say(ctx, "stopped")
+                    raise
+            case "ignore":
+                until = time.monotonic() + action["ms"] / 1000
+                while time.monotonic() < until:
+                    with contextlib.suppress(asyncio.CancelledError):
+                        await asyncio.sleep(until - time.monotonic())
+            case "submit":
+                options = options_of(action)
+                values.append(await ctx.submit(action["name"], action["payload"], **options))
+            case "step":
+                values.append(await ctx.step(action["name"], perform_async, ctx, action["do"]))
+            case "try":
+                try:
+                    values.append(await perform_async(ctx, action["do"]))
+                except BaseException:
+                    values.append("caught")
+            case _:
+                values += perform_plain(ctx, action)
+    return values
+
+
+def echo(ctx: orrery.Context, payload: Any) -> Any:
+    return payload
+
+
+async def echo_async(ctx: orrery.AsyncContext, payload: Any) -> Any:
+    return payload
+
+
+def script(ctx: orrery.Context, payload: Any) -> list[Any]:
+    return perform(ctx, payload["do"])
+
+
+async def script_async(ctx: orrery.AsyncContext, payload: Any) -> list[Any]:
+    return await perform_async(ctx, payload["do"])
+
+
+async def work(settings: dict[str, Any]) -> None:
+    prefix, queue = settings["prefix"], settings["queues"][0]
+    echoes: Any = echo_async if settings.get("async") else echo
+    scripts: Any = script_async if settings.get("async") else script
+    retry: orrery.Retry = {"attempts": 2, "backoff": "fixed", "base": "100ms"}
+    handlers = [
+        orrery.handler(f"{prefix}echo")(echoes),
+        orrery.handler(f"{prefix}script", grace="1s")(scripts),
+        orrery.handler(f"{prefix}declared", queue=queue, timeout="1s", retry=retry)(scripts),
+        orrery.handler(f"{prefix}scheduled", queue=queue, schedule={"cron": "0 3 1 1 *"})(echoes),
+    ]
+    terminated = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminated.set)
+    async with orrery.Worker(
+        handlers,
+        url=settings["url"],
+        key=settings["key"],
+        queues=settings["queues"],
+        concurrency=settings["concurrency"],
+        lease=timedelta(milliseconds=settings["leaseMs"]),
+        stop_timeout=timedelta(milliseconds=settings["stopMs"]),
+    ):
+        write({"event": "ready"})
+        await terminated.wait()
+    os._exit(0)  # asyncio.run would wait for tasks that ignore their cancellation.
+
+
+async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> Any:
+    async def done(value: Any) -> Any:
+        return await value if inspect.isawaitable(value) else value
+
+    match call["call"]:
+        case "submit":
+            return (await done(client.submit(call["name"], call["payload"], **options_of(call)))).id
+        case "submitMany":
+            jobs: Any = [
+                {"name": job["name"], "payload": job["payload"], **options_of(job)}
+                for job in call["jobs"]
+            ]
+            return [outcome.kind for outcome in await done(client.submit_many(jobs))]
+        case "get":
+            job = await done(client.job(call["id"]).get())
+            return {"id": job.id, "name": job.name, "queue": job.queue, "state": job.state}
+        case "result":
+            return await done(client.job(call["id"]).result())
+        case "logs":
+            return await done(client.job(call["id"]).logs())
+        case "cancel":
+            await done(client.job(call["id"]).cancel())
+        case "retry":
+            await done(client.job(call["id"]).retry())
+    return None
+
+
+async def serve_calls(settings: dict[str, Any]) -> None:
+    kind = orrery.AsyncClient if settings.get("async") else orrery.Client
+    client = kind(settings["url"], settings["key"])
+    for line in sys.stdin.buffer:
+        try:
+            write({"ok": await answer(client, json.loads(line))})
+        except orrery.RefusedError as error:
+            write({"error": "refused", "status": error.status})
+        except orrery.UnreachableError:
+            write({"error": "unreachable"})
+        except orrery.JobNotCompletedError as error:
+            write({"error": "not-completed", "state": error.job.state})
+
+
+if __name__ == "__main__":
+    asyncio.run({"worker": work, "client": serve_calls}[sys.argv[1]](json.loads(sys.argv[2])))
