@@ -1,0 +1,70 @@
+/**
+ * Balancer: an HTTP proxy on loopback that sends each request to the next node, and fails on demand.
+ * @module
+ */
+import { once } from "node:events";
+import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+
+/** A request that reached the balancer. */
+export interface Seen {
+  readonly method: string;
+  readonly path: string;
+  readonly body: string;
+}
+
+export class Balancer implements AsyncDisposable {
+  readonly seen: Seen[] = [];
+  /** Returns the status to answer with, instead of asking a node. */
+  refuses: (request: Seen) => number | undefined = () => undefined;
+  /** Returns true to close the connection instead of passing on the node's answer. */
+  drops: (request: Seen, answer: string) => boolean = () => false;
+  readonly #server = createServer((incoming, outgoing) => {
+    this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
+  });
+
+  private constructor(private readonly nodes: readonly string[]) {}
+
+  static async start(nodes: readonly string[]): Promise<Balancer> {
+    const balancer = new Balancer(nodes);
+    await once(balancer.#server.listen(0, "127.0.0.1"), "listening");
+    return balancer;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.port}`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const closed = once(this.#server.close(), "close");
+    this.#server.closeAllConnections();
+    await closed;
+  }
+
+  async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    const { method = "GET", url: path = "/", headers } = incoming;
+    const body = await buffer(incoming);
+    const seen = { method, path, body: body.toString() };
+    const node = this.nodes[this.seen.push(seen) % this.nodes.length];
+    const status = this.refuses(seen);
+    if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
+
+    const forwarded = request(node + path, { method, headers, agent: false });
+    forwarded.on("error", () => outgoing.destroy());
+    outgoing.on("close", () => forwarded.destroy());
+    const [answer] = await once(forwarded.end(body), "response") as [IncomingMessage];
+    const { connection: _connection, ...answerHeaders } = answer.headers;
+    if (answerHeaders["content-type"]?.includes("event-stream")) {
+      answer.on("error", () => outgoing.destroy());
+      return void answer.pipe(outgoing.writeHead(answer.statusCode!, answerHeaders));
+    }
+    const text = await buffer(answer);
+    if (this.drops(seen, text.toString())) outgoing.destroy();
+    else outgoing.writeHead(answer.statusCode!, answerHeaders).end(text);
+  }
+}

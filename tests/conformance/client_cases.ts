@@ -1,0 +1,127 @@
+/**
+ * ClientCases: the client's calls, and what it repeats when answers are lost.
+ * @module
+ */
+import assert from "node:assert/strict";
+import type { Balancer } from "./balancer.ts";
+import type { Program } from "./program.ts";
+import { AWKWARD, FAIL, type Scene, UNTIL_STOPPED } from "./scene.ts";
+
+/** The cases of a language run one after another, with one client and one worker. */
+export interface ClientScene {
+  readonly scene: Scene;
+  readonly client: Program;
+  readonly balancer: Balancer;
+}
+
+async function ok<Value = string>({ client }: ClientScene, call: object): Promise<Value> {
+  const answer = await client.call(call);
+  assert.deepEqual(Object.keys(answer), ["ok"], Deno.inspect(answer));
+  return answer.ok as Value;
+}
+
+function job({ scene }: ClientScene, handler: string, payload: unknown, options: object = {}) {
+  return { name: scene.name(handler), payload, queue: scene.queue, ...options };
+}
+
+function submit(...args: Parameters<typeof job>): Promise<string> {
+  return ok(args[0], { call: "submit", ...job(...args) });
+}
+
+/** Drops the answer to the next request. Returns a count of the requests of its kind since. */
+function dropNextAnswer({ balancer }: ClientScene): () => number {
+  const from = balancer.seen.length;
+  balancer.drops = (request) => request === balancer.seen[from];
+  return () => {
+    const seen = balancer.seen.slice(from);
+    return seen.filter(({ method, path }) => method === seen[0]?.method && path === seen[0].path)
+      .length;
+  };
+}
+
+async function countWith({ scene }: ClientScene, payload: string): Promise<number> {
+  return (await scene.jobs()).filter((job) => job.payload === payload).length;
+}
+
+export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = {
+  async "the client submits a job and waits for its result"(at) {
+    const id = await submit(at, "echo", AWKWARD);
+    assert.deepEqual(await ok(at, { call: "result", id }), AWKWARD);
+    const { name, queue, state } = await ok<Record<string, string>>(at, { call: "get", id });
+    assert.deepEqual([name, queue, state], [at.scene.name("echo"), at.scene.queue, "completed"]);
+  },
+
+  async "the client passes options, and ids with a slash"(at) {
+    const id = `${at.scene.queue}/own:1+2`;
+    assert.equal(await submit(at, "echo", 1, { id, priority: 7, delayMs: 600_000 }), id);
+    const { state, priority, runAt } = await at.scene.job(id);
+    assert.deepEqual([state, priority], ["scheduled", 7]);
+    assert.ok(Math.abs(Date.parse(runAt) - Date.now() - 600_000) < 100_000);
+    assert.equal((await ok<{ id: string }>(at, { call: "get", id })).id, id);
+    const again = await at.client.call({ call: "submit", ...job(at, "echo", 1, { id }) });
+    assert.deepEqual(again, { error: "refused", status: 409 });
+  },
+
+  async "the client reports refusals, and jobs that didn't complete"(at) {
+    const missing = await at.client.call({ call: "get", id: "missing" });
+    assert.deepEqual(missing, { error: "refused", status: 404 });
+    const actions = [{ op: "log", text: "läuft" }, { ...FAIL, retryable: false }];
+    const id = await submit(at, "script", { do: actions });
+    const failed = await at.client.call({ call: "result", id });
+    assert.deepEqual(failed, { error: "not-completed", state: "failed" });
+    assert.equal((await ok<string[]>(at, { call: "logs", id }))[0], "läuft");
+    await ok(at, { call: "retry", id });
+    await at.scene.reach(id, ({ attempts }) => attempts.length === 2);
+  },
+
+  async "the client cancels a job"(at) {
+    const id = await submit(at, "script", { do: [UNTIL_STOPPED] });
+    await ok(at, { call: "cancel", id });
+    const cancelled = await at.client.call({ call: "result", id });
+    assert.deepEqual(cancelled, { error: "not-completed", state: "cancelled" });
+  },
+
+  async "the client submits many jobs, with an outcome for each"(at) {
+    const id = await submit(at, "echo", "first");
+    const jobs = [{}, { id }, { priority: 99 }, { uniqueKey: at.scene.name("many") }, {}]
+      .map((options) => job(at, "echo", "many", options));
+    const kinds = await ok(at, { call: "submitMany", jobs });
+    assert.deepEqual(kinds, ["accepted", "exists", "refused", "accepted", "accepted"]);
+    assert.equal(await countWith(at, "many"), 3);
+  },
+
+  async "a submission whose answer is lost creates one job"(at) {
+    const uniqueKey = at.scene.name("lost");
+    for (const options of [{}, { id: uniqueKey }, { uniqueKey, delayMs: 600_000 }]) {
+      const payload = `lost ${Object.keys(options)}`;
+      const requests = dropNextAnswer(at);
+      const id = await submit(at, "echo", payload, options);
+      assert.equal((await at.scene.job(id)).payload, payload);
+      assert.deepEqual([requests(), await countWith(at, payload)], [2, 1]);
+    }
+  },
+
+  async "many submissions whose answer is lost create each job once"(at) {
+    const requests = dropNextAnswer(at);
+    const jobs = [{}, { id: at.scene.name("bulk") }, {}].map((own) => job(at, "echo", "bulk", own));
+    assert.deepEqual(await ok(at, { call: "submitMany", jobs }), jobs.map(() => "accepted"));
+    assert.deepEqual([requests(), await countWith(at, "bulk")], [2, 3]);
+  },
+
+  async "cancel is repeated after a lost answer, and retry only after a 503"(at) {
+    const id = await submit(at, "unserved", null);
+    const cancels = dropNextAnswer(at);
+    await ok(at, { call: "cancel", id });
+    assert.equal(cancels(), 2);
+
+    const retries = dropNextAnswer(at);
+    assert.deepEqual(await at.client.call({ call: "retry", id }), { error: "unreachable" });
+    assert.equal(retries(), 1);
+
+    await ok(at, { call: "cancel", id });
+    const statuses = [503, 429];
+    at.balancer.refuses = () => statuses.shift();
+    await ok(at, { call: "retry", id });
+    assert.deepEqual([statuses, (await at.scene.job(id)).state], [[], "pending"]);
+  },
+};

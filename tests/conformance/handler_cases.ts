@@ -1,0 +1,262 @@
+/**
+ * HandlerCases: what handlers can do. All cases of a language run at once on one worker.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { type Program, until } from "./program.ts";
+import {
+  type Action,
+  AWKWARD,
+  caught,
+  CHECKPOINT,
+  CONTEXT,
+  FAIL,
+  FAIL_FIRST,
+  outcomes,
+  say,
+  type Scene,
+  step,
+  UNTIL_STOPPED,
+  value,
+} from "./scene.ts";
+
+interface Context {
+  readonly jobId: string;
+  readonly attempt: number;
+  readonly idempotencyKey: string;
+  readonly fence: number;
+  readonly scheduledForMs: number;
+  readonly lastCheckpoint: unknown;
+  readonly parents: Readonly<Record<string, { readonly state: string; readonly result: unknown }>>;
+}
+
+const TOO_LARGE: Action = { op: "repeat", text: "x", times: 300_000 };
+
+const texts = (worker: Program, id: string) => worker.said(id).map(({ text }) => text);
+
+function submit(scene: Scene, payload: unknown, options: object = {}): Action {
+  return { op: "submit", name: scene.name("echo"), payload, ...options };
+}
+
+export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Promise<void>> = {
+  async "results keep large integers and Unicode"(scene) {
+    for (const payload of [AWKWARD, null, "é😀".repeat(30_000), 9007199254740993n]) {
+      const job = await scene.ends(await scene.submit("echo", payload));
+      assert.deepEqual(job.result, payload);
+      assert.deepEqual(outcomes(job), ["ok"]);
+    }
+  },
+
+  async "a failed attempt is retried, and the context describes each"(scene, worker) {
+    const id = await scene.script([say("start"), FAIL_FIRST, CONTEXT]);
+    const job = await scene.ends(id);
+    assert.deepEqual(outcomes(job), ["error", "ok"]);
+    const { name, message } = job.attempts[0]!.error!;
+    assert.deepEqual({ name, message }, { name: "Flaky", message: "try again" });
+    const [{ fence, scheduledForMs, ...context }] = job.result as [Context];
+    const expected = { attempt: 2, idempotencyKey: id, lastCheckpoint: null, parents: {} };
+    assert.deepEqual(context, { jobId: id, ...expected });
+    assert.ok(fence > (await worker.says(id, "start")).fence);
+    assert.ok(scheduledForMs >= Date.parse(job.createdAt) - 1_000);
+    assert.ok(scheduledForMs <= Date.parse(job.finishedAt!));
+  },
+
+  async "a job fails when its attempts are used up"(scene) {
+    const job = await scene.ends(await scene.script([{ ...FAIL, message: "ошибка 💥" }]), "failed");
+    assert.deepEqual(outcomes(job), ["error", "error", "error"]);
+    assert.equal(job.error?.message, "ошибка 💥");
+  },
+
+  async "an error can forbid retries, by itself or by its name"(scene) {
+    const ids = [
+      await scene.script([{ ...FAIL, retryable: false }]),
+      await scene.script([FAIL], { retry: { attempts: 3, notOn: ["Flaky"] } }),
+    ];
+    for (const id of ids) assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["error"]);
+  },
+
+  async "an error can say when to retry"(scene) {
+    const id = await scene.script([{ ...FAIL, retryAfterMs: 600_000 }]);
+    const job = await scene.reach(id, ({ state }) => state === "retrying");
+    const delayMs = Date.parse(job.runAt) - Date.parse(job.attempts[0]!.finishedAt);
+    assert.ok(delayMs > 590_000 && delayMs < 700_000, `retried after ${delayMs} ms`);
+  },
+
+  async "a result that is too large fails the job at once"(scene) {
+    for (const times of [300_000, 4_000_000]) {
+      const job = await scene.ends(await scene.script([{ ...TOO_LARGE, times }]), "failed");
+      assert.deepEqual(outcomes(job), ["error"]);
+    }
+  },
+
+  async "steps run once, also when a name is repeated"(scene, worker) {
+    const id = await scene.script([
+      step("send", say("one"), value(AWKWARD)),
+      step("send", say("two"), value(2)),
+      step("send", say("three"), FAIL_FIRST, value(3)),
+    ]);
+    assert.deepEqual((await scene.ends(id)).result, [[AWKWARD], [2], [3]]);
+    assert.deepEqual(texts(worker, id), ["one", "two", "three", "three"]);
+  },
+
+  async "nested steps keep their turns"(scene, worker) {
+    const id = await scene.script([
+      step("outer", step("inner", say("a"), value("a"))),
+      step("inner", say("b"), value("b")),
+      step("outer", step("inner", say("c"), value("c")), say("d"), FAIL_FIRST),
+    ]);
+    assert.deepEqual((await scene.ends(id)).result, [[["a"]], ["b"], [["c"]]]);
+    assert.deepEqual(texts(worker, id), ["a", "b", "c", "d", "d"]);
+  },
+
+  async "a step that the handler retried itself isn't run again"(scene, worker) {
+    const id = await scene.script([
+      { ...caught(step("pay", FAIL)), attempt: 1 },
+      step("pay", say("paid"), value("receipt")),
+      FAIL_FIRST,
+    ]);
+    assert.deepEqual((await scene.ends(id)).result, [["receipt"]]);
+    assert.deepEqual(texts(worker, id), ["paid"]);
+  },
+
+  async "stored steps that can't be matched fail the job"(scene, worker) {
+    const id = await scene.script([
+      step("send", say("one")),
+      { ...caught(step("send", FAIL)), attempt: 1 },
+      step("send", say("three")),
+      FAIL_FIRST,
+    ]);
+    const job = await scene.ends(id, "failed");
+    assert.equal(job.error?.name, "StepRefusedError");
+    assert.deepEqual([job.attempts.length, texts(worker, id)], [2, ["one", "three"]]);
+  },
+
+  async "two steps of one name at once fail the job, even if that is caught"(scene) {
+    const job = await scene.ends(await scene.script([caught(step("a", step("a")))]), "failed");
+    assert.deepEqual([job.error?.name, job.attempts.length], ["StepRefusedError", 1]);
+  },
+
+  async "a step that is too large throws in the handler"(scene) {
+    const job = await scene.ends(await scene.script([caught(step("large", TOO_LARGE))]));
+    assert.deepEqual(job.result, ["caught"]);
+  },
+
+  async "jobs that a handler submits are created once, also from steps"(scene) {
+    const job = await scene.ends(
+      await scene.script([
+        submit(scene, AWKWARD),
+        step("outer", submit(scene, "outer"), step("inner", submit(scene, "inner"))),
+        step("around", caught(step("throws", submit(scene, "thrown"), FAIL))),
+        FAIL_FIRST,
+        submit(scene, "keyed", { key: "k" }),
+      ]),
+    );
+    const returned = (job.result as unknown[]).flat(Infinity).filter((id) => id !== "caught");
+    const children = await Array.fromAsync(returned, (id) => scene.ends(id as string));
+    assert.deepEqual(children.map(({ result }) => result), [AWKWARD, "outer", "inner", "keyed"]);
+    const others = job.submitted.filter((id) => !returned.includes(id));
+    assert.deepEqual([job.submitted.length, others.length], [5, 1]);
+    assert.equal((await scene.ends(others[0]!)).result, "thrown");
+  },
+
+  async "a handler's submission takes options"(scene) {
+    const queue = `${scene.queue}-later`;
+    const id = await scene.script([submit(scene, 1, { queue, delayMs: 600_000 })]);
+    const child = await scene.job(((await scene.ends(id)).result as string[])[0]!);
+    assert.deepEqual([child.state, child.queue], ["scheduled", queue]);
+    assert.ok(Date.parse(child.runAt) > Date.now() + 500_000);
+  },
+
+  async "a refused submission fails the job, even if that is caught"(scene) {
+    const invalid = submit(scene, 2, { queue: "orrery.reserved" });
+    const job = await scene.ends(await scene.script([submit(scene, 1), caught(invalid)]), "failed");
+    assert.deepEqual([job.error?.name, job.attempts.length], ["SubmissionRefused", 1]);
+    assert.deepEqual(job.submitted, []);
+  },
+
+  async "postponing uses no attempt, and keeps steps and the checkpoint"(scene, worker) {
+    const id = await scene.script([
+      step("once", say("once")),
+      { op: "checkpoint", value: AWKWARD, fresh: true },
+      { ...caught({ op: "postpone", ms: 1_500 }), fresh: true },
+      CONTEXT,
+    ], { retry: { attempts: 1 } });
+    const job = await scene.ends(id);
+    const [, context] = job.result as [unknown, Context];
+    assert.deepEqual([context.attempt, context.lastCheckpoint], [1, AWKWARD]);
+    assert.deepEqual([outcomes(job), texts(worker, id)], [["interrupted", "ok"], ["once"]]);
+    const [first, second] = job.attempts;
+    assert.ok(Date.parse(second!.startedAt) - Date.parse(first!.startedAt) >= 1_500);
+  },
+
+  async "the next attempt gets the last checkpoint"(scene) {
+    const last = { op: "checkpoint", value: { row: 2 } };
+    const job = await scene.ends(await scene.script([CONTEXT, CHECKPOINT, last, FAIL_FIRST]));
+    assert.deepEqual((job.result as [Context])[0].lastCheckpoint, { row: 2 });
+  },
+
+  async "log lines are stored in their order before the job ends"(scene) {
+    const lines = Array.from({ length: 120 }, (_, at) => `line ${at} ✓`);
+    const id = await scene.script(lines.map((text) => ({ op: "log", text })));
+    await scene.ends(id);
+    const log = await scene.api<{ lines: { text: string }[] }>("GET", `/job/${id}/logs?limit=500`);
+    assert.deepEqual(log.lines.map(({ text }) => text), lines);
+  },
+
+  async "progress shows while the job runs, and cancelling stops the handler"(scene, worker) {
+    const progress = (percent: number) => ({ op: "progress", percent });
+    const id = await scene.script([progress(10), progress(40), UNTIL_STOPPED]);
+    await scene.reach(id, (job) => job.state === "running" && job.progress === 40);
+    await scene.api("DELETE", `/job/${id}`);
+    await worker.says(id, "stopped");
+    assert.deepEqual(outcomes(await scene.ends(id, "cancelled")), ["cancelled"]);
+  },
+
+  async "a timeout stops the handler, and counts even if that is caught"(scene, worker) {
+    const id = await scene.script([caught(UNTIL_STOPPED)], {
+      timeout: "2s",
+      retry: { attempts: 1 },
+    });
+    await worker.says(id, "stopped");
+    assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
+  },
+
+  async "a handler that ignores its timeout is given up after its grace period"(scene) {
+    const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], { timeout: "2s" });
+    assert.deepEqual(outcomes(await scene.ends(id)), ["timeout", "ok"]);
+  },
+
+  async "a job in a flow gets the results of its parents"(scene) {
+    const { queue } = scene;
+    const child = { name: scene.name("script"), queue, payload: { do: [CONTEXT] } };
+    await scene.api("POST", "/flow", {
+      id: queue,
+      jobs: [
+        { key: "parent", job: { name: scene.name("echo"), queue, payload: AWKWARD } },
+        { key: "child", job: child, dependsOn: ["parent"] },
+      ],
+    });
+    await until(
+      async () => (await scene.api<{ state: string }>("GET", `/flow/${queue}`)).state !== "running",
+      () => "the end of the flow",
+    );
+    const [{ parents }] = (await scene.ends(`${queue}/child`)).result as [Context];
+    assert.deepEqual([parents.parent?.state, parents.parent?.result], ["completed", AWKWARD]);
+  },
+
+  async "a handler's declared timeout and retry rules apply"(scene) {
+    const job = await scene.ends(await scene.submit("declared", { do: [UNTIL_STOPPED] }), "failed");
+    assert.deepEqual(outcomes(job), ["timeout", "timeout"]);
+  },
+
+  async "the worker is listed with what its handlers declare"(scene, { pid }) {
+    type Listed = { pid: number; sdk: string; handlers: { name: string; queue?: string }[] };
+    const listed = await until(async () => {
+      const { workers } = await scene.api<{ workers: Listed[] }>("GET", "/workers");
+      return workers.find((worker) => worker.pid === pid);
+    }, () => "the worker in the list");
+    assert.match(listed.sdk, /^orrery-\w+\/\d/);
+    const declared = listed.handlers.find(({ name }) => name === scene.name("declared"));
+    assert.deepEqual([listed.handlers.length, declared?.queue], [4, scene.queue]);
+  },
+};

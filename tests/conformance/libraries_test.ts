@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { GO, LANGUAGES, PYTHON, pythonWithTools, run } from "./languages.ts";
+
+const STATICCHECK = "honnef.co/go/tools/cmd/staticcheck@v0.7.0";
+
+const ignoredWithout = (language: string) => ({
+  ignore: !LANGUAGES.some(({ name }) => name === language),
+});
+
+Deno.test("the Python library", ignoredWithout("python"), async (test) => {
+  const python = await pythonWithTools();
+  const sources = ["--config", "pyproject.toml", ".", "../../examples/python"];
+  const tools = [["ruff", "format", "--check", ...sources], ["ruff", "check", ...sources]];
+  for (const tool of [...tools, ["mypy", "--strict"], ["pytest", "--quiet"]]) {
+    await test.step(tool.slice(0, 2).join(" "), async () => {
+      await run([python, "-m", ...tool], { cwd: PYTHON });
+    });
+  }
+});
+
+Deno.test("the Go library", ignoredWithout("go"), async (test) => {
+  await test.step("gofmt", async () => {
+    assert.equal(await run(["gofmt", "-l", ".", "../../examples"], { cwd: GO }), "");
+  });
+  for (const tool of [["vet"], ["run", STATICCHECK], ["test"]]) {
+    await test.step(`go ${tool.join(" ")}`, async () => {
+      await run(["go", ...tool, "./..."], { cwd: GO });
+    });
+  }
+});
