@@ -61,6 +61,14 @@ export const DEPLOY_PROGRAMS = [
   { name: "jaeger", tests: "traces in Jaeger" },
 ] as const satisfies readonly Program[];
 
+/** Those of `deno task test:sdk`. */
+export const SDK_PROGRAMS: readonly Program[] = [
+  { name: "redis-server", package: "redis-server", tests: "the conformance of all languages" },
+  { name: "node", package: "nodejs", tests: "the Node library" },
+  { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
+  { name: "go", tests: "the Go library" },
+];
+
 /** Tells whether a program is on the path. */
 export function isInstalled(name: string, path?: string): boolean {
   return findProgram(name, path) !== undefined;

@@ -6,7 +6,7 @@
  * first, so that none of them runs alone at the end.
  * @module
  */
-import { DEPLOY_PROGRAMS, type Program } from "./programs.ts";
+import { DEPLOY_PROGRAMS, type Program, SDK_PROGRAMS } from "./programs.ts";
 import { REAL_TESTS } from "./test_files.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
@@ -30,6 +30,12 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
     tests: "the image, Kubernetes, proxies, systemd and Jaeger",
     programs: DEPLOY_PROGRAMS,
     asRoot: "the image",
+  },
+  {
+    name: "sdk",
+    folder: "tests/conformance/",
+    tests: "the clients and workers for Node, Python and Go",
+    programs: SDK_PROGRAMS,
   },
 ];
 

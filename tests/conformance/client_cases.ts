@@ -69,7 +69,7 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
     const id = await submit(at, "script", { do: actions });
     const failed = await at.client.call({ call: "result", id });
     assert.deepEqual(failed, { error: "not-completed", state: "failed" });
-    assert.equal((await ok<string[]>(at, { call: "logs", id }))[0], "läuft");
+    assert.match((await ok<string[]>(at, { call: "logs", id }))[0]!, /Z läuft$/);
     await ok(at, { call: "retry", id });
     await at.scene.reach(id, ({ attempts }) => attempts.length === 2);
   },

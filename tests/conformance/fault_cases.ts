@@ -140,8 +140,7 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     worker.signal("SIGTERM");
     assert.equal(await worker.exit(), 0);
     assert.deepEqual([outcomes(job), job.submitted.length, worker.said(id).length], [["ok"], 1, 1]);
-    const log = await scene.api<{ lines: { text: string }[] }>("GET", `/job/${id}/logs`);
-    assert.deepEqual(log.lines.map(({ text }) => text), ["one line"]);
+    assert.deepEqual(await scene.log(id), ["one line"]);
     assert.deepEqual([...dropped].sort(), ["completed", "log", "step", "submit"]);
   },
 

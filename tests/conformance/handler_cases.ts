@@ -199,8 +199,7 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     const lines = Array.from({ length: 120 }, (_, at) => `line ${at} ✓`);
     const id = await scene.script(lines.map((text) => ({ op: "log", text })));
     await scene.ends(id);
-    const log = await scene.api<{ lines: { text: string }[] }>("GET", `/job/${id}/logs?limit=500`);
-    assert.deepEqual(log.lines.map(({ text }) => text), lines);
+    assert.deepEqual(await scene.log(id), lines);
   },
 
   async "progress shows while the job runs, and cancelling stops the handler"(scene, worker) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { GO, LANGUAGES, PYTHON, pythonWithTools, run } from "./languages.ts";
 
-const STATICCHECK = "honnef.co/go/tools/cmd/staticcheck@v0.7.0";
+const STATICCHECK = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
 
 const ignoredWithout = (language: string) => ({
   ignore: !LANGUAGES.some(({ name }) => name === language),
@@ -27,4 +27,7 @@ Deno.test("the Go library", ignoredWithout("go"), async (test) => {
       await run(["go", ...tool, "./..."], { cwd: GO });
     });
   }
+  await test.step("go vet of the example", async () => {
+    await run(["go", "vet", "./..."], { cwd: `${GO}/../../examples/go` });
+  });
 });

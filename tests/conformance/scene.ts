@@ -115,6 +115,13 @@ export class Scene implements AsyncDisposable {
     return this.api("GET", `/job/${encodeURIComponent(id)}`);
   }
 
+  /** The lines of a job's log, without their times. */
+  async log(id: string): Promise<string[]> {
+    const path = `/job/${id}/logs?limit=500`;
+    const { lines } = await this.api<{ lines: { text: string }[] }>("GET", path);
+    return lines.map(({ text }) => text.slice(text.indexOf(" ") + 1));
+  }
+
   /** All jobs in its queue. */
   async jobs(): Promise<Job[]> {
     const jobs: Job[] = [];

@@ -30,7 +30,9 @@ def say(ctx: AnyContext, text: str) -> None:
 
 
 def options_of(fields: Action) -> Any:
-    options: Action = {name: fields[name] for name in ("id", "queue", "priority", "key") if name in fields}
+    options: Action = {
+        name: fields[name] for name in ("id", "queue", "priority", "key") if name in fields
+    }
     if "delayMs" in fields:
         options["delay"] = timedelta(milliseconds=fields["delayMs"])
     if "uniqueKey" in fields:

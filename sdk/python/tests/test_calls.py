@@ -1,0 +1,80 @@
+"""What the client repeats, for the answers that a real node rarely gives."""
+
+import json
+from http.client import HTTPMessage
+from typing import Any
+
+import pytest
+
+import orrery
+from orrery._calls import Call, Calls, Request
+from orrery._http import Response
+
+LOST = None
+
+
+def answer(status: int, body: object = None, retry_after: str | None = None) -> Response:
+    headers = HTTPMessage()
+    if retry_after is not None:
+        headers["retry-after"] = retry_after
+    return Response(status, headers, body or {})
+
+
+def play(call: Call[Any], *answers: Response | None) -> tuple[Any, list[Request], list[float]]:
+    """Returns the call's result or error, its requests and its pauses."""
+    requests: list[Request] = []
+    pauses: list[float] = []
+    try:
+        step = next(call)
+        while True:
+            if isinstance(step, Request):
+                response = answers[len(requests)]
+                requests.append(step)
+                step = call.send(response) if response else call.throw(orrery.UnreachableError())
+            else:
+                pauses.append(step)
+                step = next(call)
+    except StopIteration as end:
+        return end.value, requests, pauses
+    except orrery.OrreryError as error:
+        return error, requests, pauses
+
+
+def test_a_503_after_a_lost_answer_leaves_the_outcome_unknown() -> None:
+    error, requests, _ = play(Calls(2).submit({"name": "a"}), LOST, answer(503))
+    assert (error.status, error.doubtful) == (504, True)
+    assert [request.headers["idempotency-key"] for request in requests] == [
+        error.idempotency_key
+    ] * 2
+
+
+@pytest.mark.parametrize(
+    "options", [{"debounce": {}}, {"throttle": {}}, {"unique": {"onConflict": "replace"}}]
+)
+@pytest.mark.parametrize("failure", [LOST, answer(502), answer(504)])
+def test_submissions_that_may_run_twice_are_not_repeated(
+    options: dict[str, Any], failure: Response | None
+) -> None:
+    error, requests, _ = play(Calls(6).submit({"name": "a", **options}), failure)
+    assert isinstance(error, orrery.OrreryError)
+    assert len(requests) == 1
+
+
+def test_retry_after_is_respected_up_to_a_minute() -> None:
+    answers = answer(429, retry_after="7"), answer(429, retry_after="61")
+    error, _, pauses = play(Calls(6).request("POST", "/job/a/run"), *answers)
+    assert (error.status, pauses) == (429, [7])
+
+
+def test_only_the_jobs_that_met_a_busy_node_are_sent_again() -> None:
+    errors = [{"index": 1, "status": 503}, {"index": 2, "status": 504}]
+    later = [{"index": 0, "status": 503}, {"index": 1, "status": 503}]
+    outcomes, requests, _ = play(
+        Calls(2).submit_many([{"name": "a"}, {"name": "b"}, {"name": "c"}]),
+        answer(200, {"jobs": [{"index": 0}], "errors": errors}),
+        answer(200, {"jobs": [], "errors": later}),
+    )
+    assert [outcome.kind for outcome in outcomes] == ["accepted", "refused", "unknown"]
+    first, second = (json.loads(request.body or "") for request in requests)
+    assert second == first[1:]
+    assert sorted(job["id"] for job in first) == [outcome.id for outcome in outcomes]
