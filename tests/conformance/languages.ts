@@ -82,4 +82,6 @@ const unknown = asked.filter((name) => !ALL.some((one) => one.name === name));
 if (unknown.length > 0) throw new Error(`ORRERY_SDKS names an unknown language: ${unknown}`);
 
 /** Those that `ORRERY_SDKS` names, or all, as far as they are installed. */
-export const LANGUAGES = ALL.filter(({ name, needs }) => asked.includes(name) && isInstalled(needs));
+export const LANGUAGES = ALL.filter(({ name, needs }) =>
+  asked.includes(name) && isInstalled(needs)
+);

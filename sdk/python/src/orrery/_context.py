@@ -115,7 +115,7 @@ class _BaseContext:
             self.log(f"progress must be a number from 0 to 100, not {percent!r}")
 
     def postpone(self, when: Duration | datetime) -> NoReturn:
-        """Runs the job again after a duration or at a time. This attempt ends, and isn't used up."""
+        """Ends the attempt without using it up, and runs the job later."""
         if isinstance(when, datetime):
             due = {"untilMs": round(with_time_zone(when, "the time").timestamp() * 1000)}
         else:
