@@ -11,6 +11,7 @@ export function logHookFailure(log: LogLine, { url, hook, error }: HookFailure):
     event: "handlers.hook-failed",
     file: fileURLToPath(url),
     hook,
-    problem: error.stack ?? `${error.name}: ${error.message}`,
+    // The stack of a timeout only shows a timer.
+    problem: error.name !== "HookTimeout" && error.stack || `${error.name}: ${error.message}`,
   });
 }

@@ -7,14 +7,15 @@
  * Not here: which of the two formats a file gets (handler_graph.ts).
  * @module
  */
-import { dirname, resolve as resolvePath } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { CompiledModule } from "../catalog/handler_code.ts";
 import { isPackage, REQUIRED_FILE } from "../worker/module_kinds.ts";
+import { computedImports } from "./computed_imports.ts";
 import { withMetadata } from "./decorator_metadata.ts";
 import { esbuild, lexCommonJs } from "./deps.ts";
 import { type FolderSettings, settingsOf } from "./project_settings.ts";
-import { isProvided, isSource, type Resolve, startResolver } from "./resolver.ts";
+import { isProvided, type Resolve, startResolver } from "./resolver.ts";
 
 /** One import or `require`. */
 export interface Import {
@@ -50,8 +51,6 @@ export interface SourceFile {
 
 const CODE_FILE = /\.([cm]?[jt]s|[jt]sx|json)$/;
 const DECORATOR = /(?:^|[\s(])@[A-Za-z_$]/;
-/** A computed name that may stand for more files than this is left to Deno. */
-const MATCHES_MAX = 200;
 /** Targets before ES2022, whose class fields are assigned and not defined. */
 const ASSIGNS_FIELDS = /^es([356]|201\d|202[01])$/i;
 /** How esbuild's output decides that `module.exports` itself is the default export, and the condition used here. */
@@ -231,8 +230,9 @@ async function scan(text: string, url: string): Promise<{
   readonly found: readonly Pick<Import, "specifier" | "kind">[];
 }> {
   // Without the first line, whose `import.meta` would make it an ES module, and the source map.
-  const contents = text.slice(text.indexOf("\n"), text.lastIndexOf("//# sourceMappingURL="));
+  const code = text.slice(text.indexOf("\n"), text.lastIndexOf("//# sourceMappingURL="));
   const folder = dirname(fileURLToPath(url));
+  const { rest: contents, matches } = computedImports(code, folder);
   const { metafile } = await esbuild.build({
     stdin: { contents, resolveDir: folder },
     absWorkingDir: folder,
@@ -256,16 +256,13 @@ async function scan(text: string, url: string): Promise<{
   for (const [, specifier = ""] of contents.matchAll(REQUIRED_FILE)) {
     if (!isPackage(specifier)) found.push({ specifier, kind: "require" });
   }
-  const matches = Object.keys(metafile.inputs)
-    .map((path) => pathToFileURL(resolvePath(folder, path)).href)
-    .filter((match) => isSource(match) && CODE_FILE.test(match));
-  if (matches.length <= MATCHES_MAX) {
-    for (const specifier of matches) found.push({ specifier, kind: "late" });
+  for (const specifier of matches) {
+    if (CODE_FILE.test(specifier)) found.push({ specifier, kind: "late" });
   }
   return { syntax: format === "esm" ? "module" : format === "cjs" ? "commonjs" : "either", found };
 }
 
-/** Follows no import. The files that a computed name may stand for are listed, but not read. */
+/** Follows no import. */
 const ONLY_THIS_FILE: esbuild.Plugin = {
   name: "only this file",
   setup(build) {
