@@ -178,7 +178,7 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     const id = await scene.script([
       step("once", say("once")),
       { op: "checkpoint", value: AWKWARD, fresh: true },
-      { ...caught({ op: "postpone", ms: 1_500 }), fresh: true },
+      { op: "postpone", ms: 1_500, fresh: true },
       CONTEXT,
     ], { retry: { attempts: 1 } });
     const job = await scene.ends(id);

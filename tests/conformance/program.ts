@@ -55,9 +55,9 @@ export class Program implements AsyncDisposable {
       .then(async () => this.#status = await this.#child.status);
   }
 
-  /** Waits until the worker has started. */
+  /** Waits until the worker has started. Its first jobs may speak before it does. */
   async ready(): Promise<void> {
-    assert.deepEqual(await this.#line(0), { event: "ready" });
+    for (let at = 0; (await this.#line(at) as { event: string }).event !== "ready"; at++);
   }
 
   /** Sends a call to the client, and returns its answer. */
