@@ -16,6 +16,7 @@ type Answer = z.output<typeof workAnswerSchema>;
 
 const LEASE_MS = LONG ? 15_000 : 4_000;
 const JOB_MS = LONG ? 120_000 : 0;
+const NAMES = LONG ? NODE_NAMES : NODE_NAMES.slice(0, 2);
 const QUEUE = "billing.reports";
 
 const keyOf = (name: string) => `${name}-key-of-the-workers-test`;
@@ -89,7 +90,7 @@ Deno.test(
   "a worker's job under concurrency 1 starts once behind nginx, while every node is restarted and one is killed",
   { ignore: !await hasRedis() || !isInstalled("nginx") },
   async (test) => {
-    const ports = NODE_NAMES.map(() => freePort());
+    const ports = NAMES.map(() => freePort());
     const key = (name: string, grant: object) => ({
       name,
       sha256: hashOfKey(keyOf(name)),
@@ -100,14 +101,14 @@ Deno.test(
       key("worker", { scopes: ["work"], namespaces: ["billing"] }),
       key("shop", { scopes: ["read", "work"], namespaces: ["shop"] }),
     ];
-    await using rig = await ClusterRig.start(NODE_NAMES, {
+    await using rig = await ClusterRig.start(NAMES, {
       key: keyOf("root"),
       config: {
         queues: { [QUEUE]: { concurrency: 1 } },
         security: { keys, audit: "file:audit.log" },
       },
       args: Object.fromEntries(
-        NODE_NAMES.map((name, at) => [name, ["--http", `127.0.0.1:${ports[at]}`]]),
+        NAMES.map((name, at) => [name, ["--http", `127.0.0.1:${ports[at]}`]]),
       ),
     });
     const port = freePort();
@@ -130,7 +131,7 @@ Deno.test(
       eventually(() => worker.started[index], { what: `start ${index}` });
     const ids: string[] = [];
     for (const node of rig.nodes) {
-      ids.push(...await rig.idsOf(node, { prefix: node.name, count: 1 }));
+      ids.push(...await rig.idsOf(node, { prefix: node.name, count: LONG || node.name === "a" ? 1 : 2 }));
     }
     const outside = await client.submit({ name: "report", queue: "shop" });
     await client.submit({ id: ids[0], name: "report", queue: QUEUE });

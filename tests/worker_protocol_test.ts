@@ -361,3 +361,53 @@ Deno.test("a node that stops answers waiting polls, and still takes reports and 
   assert.deepEqual(await one.beat([attempt]), []);
   assert.deepEqual(await one.report(attempt, { kind: "completed" }), [OK]);
 });
+
+Deno.test("of 500 waiting polls, each job wakes the one that has waited longest", async () => {
+  const { submit, send, until, pass, world, workerOf } = await setup();
+  const answered: number[] = [];
+  const polls = Array.from({ length: 500 }, async (_, at) => {
+    const { worker, nextPoll } = workerOf(`idle-${at}`);
+    const { body } = await send("POST /work", { worker, poll: nextPoll(10, 20_000) });
+    answered.push(at);
+    return body.attempts.length;
+  });
+  await pass(1_000);
+  for (const _job of [1, 2]) {
+    await submit();
+    await pass(5);
+  }
+  assert.deepEqual(answered, [0, 1]);
+  world.gateway.refuseWork();
+  assert.equal((await until(Promise.all(polls))).filter((count) => count > 0).length, 2);
+});
+
+Deno.test("keys with their own limit don't hold each other up, and a paused queue gives no job", async () => {
+  const { submit, ask, workerOf } = await setup();
+  const one = workerOf("one");
+  await ask("PUT /queue/default", { perKey: { concurrency: 1 }, paused: true });
+  for (let at = 0; at < 60; at++) await submit({ concurrencyKey: `tenant-${at % 30}` });
+  assert.deepEqual(await one.poll(100), []);
+  await ask("PUT /queue/default", { perKey: { concurrency: 1 }, paused: false });
+  const held: Answer["attempts"] = [];
+  for (let got = await one.poll(7); got.length > 0; got = await one.poll(7)) held.push(...got);
+  assert.equal(held.length, 30);
+  await one.work({ reports: held.map(({ token }) => ({ token, kind: "completed" })) });
+  assert.equal((await one.poll(100)).length, 30);
+});
+
+Deno.test("a queue's rate holds for workers, and the job of a flow gets its parents", async () => {
+  const { submit, ask, world, workerOf } = await setup();
+  const one = workerOf("one", { leaseMs: 60_000 });
+  await ask("PUT /queue/paced", { rate: { limit: 2, per: "2s" } });
+  for (let at = 0; at < 6; at++) await submit({ queue: "paced" });
+  const fromMs = world.clock.wallMs();
+  for (let count = 0; count < 6;) count += (await one.poll(10, 5_000)).length;
+  const tookMs = world.clock.wallMs() - fromMs;
+  assert.ok(tookMs >= 3_900 && tookMs < 7_000, `${tookMs}`);
+
+  const job = { name: "greet" };
+  await ask("POST /flow", { jobs: [{ key: "a", job }, { key: "b", job, dependsOn: ["a"] }] });
+  await one.report(only(await one.poll()), { kind: "completed", result: "7" });
+  const { parents = "" } = only(await one.poll());
+  assert.deepEqual(JSON.parse(parents), { a: { state: "completed", result: 7 } });
+});

@@ -14,6 +14,7 @@
  * sent again has no further effect.
  * @module
  */
+import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { deadline, delay } from "../../runtime/async.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
@@ -24,7 +25,7 @@ import type { SignalJob } from "../dispatch/attempt_writer_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../executor/port.ts";
 import { queueOfLane } from "../job/codec.ts";
-import type { ExecutorPlace, JobEffect } from "../job/messages.ts";
+import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import type { AssignedWorker } from "../job/state.ts";
 import { covers } from "../ownership/ownership.ts";
 import { GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
@@ -106,6 +107,8 @@ interface Lease {
   startedAtMs: number;
   /** When the lease began or was last renewed (monotonic, ms). */
   renewedMs: number;
+  /** False while it waits for the rest of its take: its lease doesn't run yet. */
+  isHandedOut: boolean;
   /** The worker has shown that it has the attempt. */
   isReceived: boolean;
   handler: WorkerHandler | undefined;
@@ -185,8 +188,18 @@ export class Leases {
       await ordered;
     }
     await this.#options.recount(snapshot.index.lane);
-    const isOurs = await this.#becomeSupervisor(lease.order.key);
-    if (!isOurs) return this.#end(lease, TAKEN_OVER);
+    const { key } = lease.order;
+    const { token } = key;
+    const { self } = this.#options;
+    // Refused: the attempt is over, or another node supervises it or is about to.
+    if (!await this.#tell(key, { kind: "supervise", token, node: self })) {
+      return this.#end(lease, TAKEN_OVER);
+    }
+    if (this.#leases.get(token) === undefined) {
+      // It has ended here meanwhile, which its job didn't accept yet: its steps may be unreadable.
+      const outcome = this.#lost(lease, "had it while it couldn't be taken over");
+      return void await this.#tell(key, { kind: "ended", token, outcome, supervisor: self.boot });
+    }
     if (lease.state !== "taking-over") return;
     // The answer with the attempt may have ended with its node.
     if (this.#isKnownLost(lease)) this.#end(lease, NOT_RECEIVED);
@@ -201,6 +214,18 @@ export class Leases {
   /** The job's new owner asks whether the attempt was ever started here. */
   confirm(key: AttemptKey): void {
     this.#dispatcher.confirm(key);
+  }
+
+  /** The attempts of a take that are still held. Their leases begin now: the first may have waited for the last. */
+  handOut(attempts: readonly HandedAttempt[], workerId: string): HandedAttempt[] {
+    const leases = this.#byWorker.get(workerId);
+    return attempts.filter(({ token }) => {
+      const lease = leases?.get(token);
+      if (lease?.state !== "held") return false;
+      lease.isHandedOut = true;
+      this.#hold(lease);
+      return true;
+    });
   }
 
   /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
@@ -280,6 +305,7 @@ export class Leases {
       ready,
       startedAtMs: 0,
       renewedMs: 0,
+      isHandedOut: takeId === undefined,
       isReceived: false,
       handler: undefined,
       stop: undefined,
@@ -483,12 +509,11 @@ export class Leases {
     });
   };
 
-  /** False: the attempt is over, or another node supervises it or is about to. */
-  async #becomeSupervisor({ jobId, token }: AttemptKey): Promise<boolean> {
-    const { clock, signal, self } = this.#options;
-    const message = { kind: "supervise", token, node: self } as const;
+  /** Repeats a message until the attempt's job has handled it; false: it was refused. */
+  async #tell({ jobId }: AttemptKey, message: JobMessage): Promise<boolean> {
+    const { clock, signal } = this.#options;
     for (;;) {
-      const settled = await new Promise<Parameters<Parameters<SignalJob>[2]>[0]>((settle) =>
+      const settled = await new Promise<MessageOutcome<JobReply>>((settle) =>
         signal(actorId(jobId), message, settle)
       );
       if (settled.kind === "missing") return false;
@@ -505,7 +530,7 @@ export class Leases {
       // A timer that is late shows for how long this process was paused or blocked.
       const deafMs = Math.max(0, nowMs - lookedMs - (mayWork() ? 2 * LOOK_EVERY_MS : 0));
       for (const lease of this.#leases.values()) {
-        if (lease.state === "held") this.#look(lease, { nowMs, deafMs });
+        if (lease.state === "held" && lease.isHandedOut) this.#look(lease, { nowMs, deafMs });
       }
       if (this.#leases.size > 0) this.#lookLater();
       else this.#lookedMs = null;

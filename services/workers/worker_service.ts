@@ -198,17 +198,22 @@ export class WorkerService {
     opened?.(open);
     const attempts = await open.attempts;
     timer?.cancel();
+    if (attempts.length === 0) return [];
+    const takenMs = clock.monotonicMs();
+    const [complete] = await Promise.all([this.#withSteps(attempts).catch(() => null), until]);
+    // Their leases run already, and heartbeats can't renew them before the worker has them.
+    if (complete !== null && clock.monotonicMs() - takenMs < worker.leaseMs / 2) return complete;
+    open.abandon();
+    return [];
+  }
+
+  async #withSteps(attempts: readonly HandedAttempt[]): Promise<WorkAnswer["attempts"]> {
     if (!attempts.some(({ hasSteps }) => hasSteps)) return attempts;
-    try {
-      return await Promise.all(attempts.map((attempt) => this.#withSteps(attempt)));
-    } catch {
-      open.abandon();
-      return [];
-    }
+    return await Promise.all(attempts.map((attempt) => this.#withOwnSteps(attempt)));
   }
 
   /** Of two steps for the same use, the later one counts. */
-  async #withSteps(attempt: HandedAttempt): Promise<WorkAnswer["attempts"][number]> {
+  async #withOwnSteps(attempt: HandedAttempt): Promise<WorkAnswer["attempts"][number]> {
     if (!attempt.hasSteps) return attempt;
     const lines = await this.#deps.system.journal({
       id: actorId(attempt.jobId),

@@ -17,7 +17,7 @@ import type { JobState } from "../state.ts";
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
 /**
- * The label of every due job in its handler's lane. Versions up to 0.2.0 gave it to jobs that they took out of the due index
+ * The label of every job in its handler's lane. Versions up to 0.2.0 gave it to jobs that they took out of the due index
  * for lack of a handler, and find such jobs by it after a rollback.
  */
 export const LABEL_WAITS_FOR_HANDLER = "waiting=handler";
@@ -36,7 +36,7 @@ export const label = {
   tag: (tag: string): string => `tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
-  /** Counts the jobs in a handler's lanes, by queue. Names have no spaces. */
+  /** Counts the due jobs in a handler's lanes, by queue. Names have no spaces. */
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   /** Counts the attempts of remote workers for which a node holds permits. */
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
@@ -203,8 +203,9 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
-  if (waiting === "handler" && state === "pending") {
-    labels.push(LABEL_WAITS_FOR_HANDLER, label.handlerLane(spec.name, spec.queue));
+  if (waiting === "handler") {
+    labels.push(LABEL_WAITS_FOR_HANDLER);
+    if (state === "pending") labels.push(label.handlerLane(spec.name, spec.queue));
   }
   const failure = failureOf(job);
   if (failure !== null) {
