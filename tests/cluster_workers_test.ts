@@ -131,7 +131,9 @@ Deno.test(
       eventually(() => worker.started[index], { what: `start ${index}` });
     const ids: string[] = [];
     for (const node of rig.nodes) {
-      ids.push(...await rig.idsOf(node, { prefix: node.name, count: LONG || node.name === "a" ? 1 : 2 }));
+      ids.push(
+        ...await rig.idsOf(node, { prefix: node.name, count: LONG || node.name === "a" ? 1 : 2 }),
+      );
     }
     const outside = await client.submit({ name: "report", queue: "shop" });
     await client.submit({ id: ids[0], name: "report", queue: QUEUE });

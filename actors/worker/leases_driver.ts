@@ -350,7 +350,9 @@ export class Leases {
       if (this.#isKnownLost(lease)) return this.#end(lease, NOT_RECEIVED);
     }
     const [firstStep] = order.steps;
-    const kept = { ...order, steps: [] };
+    // A takeover is no late start, for metrics and traces.
+    const notBeforeMs = lease.state === "taking-over" ? clock.wallMs() : order.notBeforeMs;
+    const kept = { ...order, steps: [], notBeforeMs };
     lease.order = this.#hooks?.began(kept) ?? kept;
     if (lease.state === "taking-over") return this.#tellReady(lease);
     lease.startedAtMs = clock.wallMs();

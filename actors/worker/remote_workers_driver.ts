@@ -101,7 +101,10 @@ export class RemoteWorkers {
       announce: (kind) => nodes.all().forEach((node) => announcements.tell(node, kind)),
       giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
     });
-    const take = nodes.channel("workers/take", async (request: TakeRequest) => leases.handOut(await takes.take(request), request.workerId));
+    const take = nodes.channel(
+      "workers/take",
+      async (request: TakeRequest) => leases.handOut(await takes.take(request), request.workerId),
+    );
     const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
       takes.abandon(id);
       leases.giveBack(workerId, { takeId: id });
