@@ -411,3 +411,17 @@ Deno.test("a queue's rate holds for workers, and the job of a flow gets its pare
   const { parents = "" } = only(await one.poll());
   assert.deepEqual(JSON.parse(parents), { a: { state: "completed", result: 7 } });
 });
+
+Deno.test("the waiting poll of a paused worker gets neither new jobs nor the one that it loses", async () => {
+  const { submit, job, send, until, pass, workerOf } = await setup();
+  const [paused, other] = [workerOf("paused"), workerOf("other")];
+  const lost = await submit();
+  await paused.poll();
+  const waiting = send("POST /work", { worker: paused.worker, poll: paused.nextPoll(5, 20_000) });
+  await pass(2_200);
+  const fresh = await submit();
+  assert.deepEqual((await until(waiting)).body.attempts, []);
+  assert.equal(only(await other.poll()).jobId, fresh.id);
+  assert.equal(only(await other.poll(1, 2_000)).jobId, lost.id);
+  assert.deepEqual(outcomes(await job(lost.id)), ["lost"]);
+});

@@ -11,7 +11,8 @@
  * Invariants: worker.L1. A job accepts reports only from the supervisor that it has stored, so a node that was taken
  * for dead ends no attempt. worker.L2. Leases run only while this node could have heard their heartbeats.
  * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
- * sent again has no further effect.
+ * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
+ * gets neither new jobs nor those that it is about to lose.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -80,6 +81,8 @@ export interface LeasesOptions extends Omit<DispatcherOptions, "remote" | "event
   readonly self: ExecutorPlace;
   readonly registry: WorkerRegistry;
   readonly mayWork: () => boolean;
+  /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
+  readonly endPolls: (workerId: string) => void;
   /** Resolves when the limiters know how many attempts of this lane the node counts. */
   readonly recount: (lane: string) => Promise<void>;
 }
@@ -107,6 +110,8 @@ interface Lease {
   startedAtMs: number;
   /** When the lease began or was last renewed (monotonic, ms). */
   renewedMs: number;
+  /** Heartbeats that were missed in a row, at the last look. */
+  missed: number;
   /** False while it waits for the rest of its take: its lease doesn't run yet. */
   isHandedOut: boolean;
   /** The worker has shown that it has the attempt. */
@@ -305,6 +310,7 @@ export class Leases {
       ready,
       startedAtMs: 0,
       renewedMs: 0,
+      missed: 0,
       isHandedOut: takeId === undefined,
       isReceived: false,
       handler: undefined,
@@ -531,9 +537,13 @@ export class Leases {
       const nowMs = clock.monotonicMs();
       // A timer that is late shows for how long this process was paused or blocked.
       const deafMs = Math.max(0, nowMs - lookedMs - (mayWork() ? 2 * LOOK_EVERY_MS : 0));
+      const silent = new Set<string>();
       for (const lease of this.#leases.values()) {
-        if (lease.state === "held" && lease.isHandedOut) this.#look(lease, { nowMs, deafMs });
+        if (lease.state !== "held" || !lease.isHandedOut) continue;
+        this.#look(lease, { nowMs, deafMs });
+        if (isSilent(lease, nowMs)) silent.add(lease.worker.id);
       }
+      for (const workerId of silent) this.#options.endPolls(workerId);
       if (this.#leases.size > 0) this.#lookLater();
       else this.#lookedMs = null;
     });
@@ -571,6 +581,14 @@ export class Leases {
     const message = `the attempt was lost: worker ${id}${host ? ` on ${host}` : ""} ${why}`;
     return { kind: "lost", error: { name: "AttemptLost", message } };
   }
+}
+
+/** True once for each heartbeat's time, from the second missed one on, and when the lease has run out. */
+function isSilent(lease: Lease, nowMs: number): boolean {
+  const missed = Math.floor((nowMs - lease.renewedMs) / heartbeatMsOf(lease.worker.leaseMs));
+  const isNews = missed > lease.missed || lease.state === "ending";
+  lease.missed = missed;
+  return missed >= 2 && isNews;
 }
 
 const NOT_RECEIVED: AttemptOutcome = {

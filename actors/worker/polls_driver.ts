@@ -102,7 +102,7 @@ export class Polls {
     this.#announced.set(key, announcement);
   }
 
-  /** Ends the worker's polls up to this number: it has given them up, although their connections may be open. */
+  /** Ends the worker's polls up to this number: it has given them up or is silent, although their connections may be open. */
   finished(workerId: string, finishedPoll: number): void {
     for (const poll of this.#idle) {
       if (poll.worker.id === workerId && poll.number <= finishedPoll) this.#abandon(poll);

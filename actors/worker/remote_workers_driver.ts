@@ -36,7 +36,7 @@ import { type TakeRequest, Takes } from "./takes_driver.ts";
 export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
 export interface RemoteWorkersOptions
-  extends Omit<LeasesOptions, "registry" | "mayWork" | "system"> {
+  extends Omit<LeasesOptions, "registry" | "mayWork" | "endPolls" | "system"> {
   readonly system: () => Pick<ActorSystem, "append" | "journal" | "labelCounts"> & {
     readonly mayWork: boolean;
     capacityFreed(lane?: string): void;
@@ -80,10 +80,15 @@ export class RemoteWorkers {
     const nodes = this.nodes = new Nodes(self.boot, options.link);
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
+    const silences = nodes.channel(
+      "workers/silent",
+      (id: string): void => this.polls.finished(id, Infinity),
+    );
     const leases = this.leases = new Leases({
       ...options,
       registry,
       mayWork: () => system().mayWork,
+      endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
       system: {
         append: (entry) => system().append(entry),
         journal: (query) => system().journal(query),
