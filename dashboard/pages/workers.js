@@ -29,7 +29,7 @@ const WORKER_COLUMNS = [
   { label: "Host" },
   { label: "Library" },
   { label: "Handlers", kind: "wrap" },
-  { label: "Queues", kind: "wrap" },
+  { label: "Queues" },
   { label: "Running", kind: "num" },
   { label: "Connected" },
 ];

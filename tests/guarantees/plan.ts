@@ -38,6 +38,7 @@ export type Request =
 export type Fault =
   | { readonly kind: "kill" | "drain" | "pause"; readonly node: number; readonly ms: number }
   | { readonly kind: "outage"; readonly how: "stopped" | "silent"; readonly ms: number }
+  | { readonly kind: "worker"; readonly how: "kill" | "drain" | "pause"; readonly ms: number }
   | {
     readonly kind: "deploy";
     readonly handler: string;
@@ -71,6 +72,8 @@ export const INITIAL_QUEUES: Readonly<Record<string, QueueSettings>> = {
 /** The slots that the queues `team.a` and `team.b` share. */
 export const TEAM_SLOTS = 3;
 
+export const WORKER_LEASE_MS = 5_000;
+
 const FAULTS = ["kill", "drain", "pause", "outage", "deploy"] as const;
 const QUEUES = ["default", "default", "default", "limited", "paced", "tenants", "team.a", "team.b"];
 /** The requests of a round are spread over this time. */
@@ -90,11 +93,17 @@ class RoundDrawer {
 
   constructor(private readonly random: Random, private readonly gate: string) {}
 
-  draw(kind: Fault["kind"], long: boolean): Round {
+  draw(kind: typeof FAULTS[number], long: boolean): Round {
     const { random, gate } = this;
     const fault = this.#fault(kind);
     const second = kind === "outage" ? random.pick(["kill", "pause"] as const) : "outage";
     const faults = long && random.chance(0.3) ? [fault, this.#fault(second)] : [fault];
+    // A short plan pauses the remote worker together with a node, which takes no further time.
+    const ofWorker = random.fork("worker");
+    if (long ? ofWorker.chance(0.4) : kind === "pause") {
+      const how = long ? ofWorker.pick(["kill", "drain", "pause"] as const) : "pause";
+      faults.push({ kind: "worker", how, ms: how === "pause" ? WORKER_LEASE_MS + 1_500 : 500 });
+    }
     const hold: Program = [{ op: "hold", gate }];
     const before = [
       ...times(8, () => this.#plain(hold, { queue: random.pick(["default", "long"]) })),
@@ -113,7 +122,7 @@ class RoundDrawer {
     return { gate, before, requests: timed, faults };
   }
 
-  #fault(kind: Fault["kind"]): Fault {
+  #fault(kind: typeof FAULTS[number]): Fault {
     const { random } = this;
     const node = random.int(0, 2);
     switch (kind) {

@@ -5,8 +5,8 @@
 import type { Random } from "../../sim/world/random.ts";
 import type { Instruction, Program } from "./interpreter.ts";
 
-/** The handlers that every node has from the start. */
-export const HANDLERS = ["sandboxed", "inline"] as const;
+/** The handlers that exist from the start: two on every node, and one in a remote worker. */
+export const HANDLERS = ["sandboxed", "inline", "remote"] as const;
 
 /** Few names, so that programs use them again, as loops and shared functions do. */
 const STEP_NAMES = ["load", "charge", "send"];

@@ -8,6 +8,7 @@ import type { NodeProcess } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import type { Entry } from "./interpreter.ts";
 import { type Fault, TEAM_SLOTS } from "./plan.ts";
+import { RemoteWorker } from "./remote_worker.ts";
 import type { TestStore } from "./stores.ts";
 
 interface SiteNode {
@@ -29,6 +30,7 @@ export class Site implements AsyncDisposable {
   readonly processes = new Map<string, NodeProcess>();
   readonly #nodes: SiteNode[];
   #turn = 0;
+  #worker: RemoteWorker | undefined;
 
   private constructor(
     readonly workspace: Workspace,
@@ -52,8 +54,13 @@ export class Site implements AsyncDisposable {
       await Deno.copyFile(INTERPRETER, `${folder}/_interpreter.ts`);
       await this.#writeHandler(node, "sandboxed");
       await this.#writeHandler(node, "inline");
+      // Released versions have no remote workers.
+      if (this.source !== undefined) await this.#writeHandler(node, "remote");
     }
     await Promise.all(this.#nodes.map((node) => this.#launch(node)));
+    if (this.source !== undefined) return;
+    const { fetch, deaths, workspace } = this;
+    this.#worker = new RemoteWorker({ folder: workspace.dir, fetch, deaths });
   }
 
   /** A `fetch` that sends requests to the nodes in turn, as a load balancer does. */
@@ -80,6 +87,7 @@ export class Site implements AsyncDisposable {
   /** Causes the fault, and resolves when it is over. */
   async suffer(fault: Fault): Promise<void> {
     if (fault.kind === "outage") return await this.store.fail(fault, () => this.#writeLargeJob());
+    if (fault.kind === "worker") return await this.#worker?.suffer(fault);
     if (fault.kind === "deploy") {
       for (const node of new Set(fault.nodes.map((at) => this.#node(at)))) {
         await pause(500);
@@ -98,8 +106,9 @@ export class Site implements AsyncDisposable {
     node.process?.signal("SIGCONT");
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.workspace[Symbol.asyncDispose]();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.workspace[Symbol.asyncDispose]();
+    await this.#worker?.[Symbol.asyncDispose]();
   }
 
   #node(at: number): SiteNode {
