@@ -37,7 +37,7 @@ const node = z.strictObject({
     description:
       "Additional host names of the API, for use behind a proxy. One can be the public URL, " +
       "such as `https://example.com/orrery`.",
-    relation: "The same on all nodes behind one proxy.",
+    relation: "Use the same value on all nodes behind one proxy.",
   }),
   peer: field(endpoint().nullable().prefault(null), {
     description: "The address to listen on for other nodes; null: a single node.",
@@ -88,7 +88,7 @@ const store = z.strictObject({
     description:
       "Storage groups, which spread shards over the primaries of a Redis Cluster; best a multiple of their number. Can't be changed later.",
     unit: "groups",
-    relation: "Needs Redis. The same on all nodes.",
+    relation: "Needs Redis. Use the same value on all nodes.",
   }),
 }).prefault({});
 
@@ -173,19 +173,21 @@ const queue = z.strictObject({
   }),
   perKey: z.strictObject({
     concurrency: field(concurrency, {
-      description: "The same limit, applied to each `concurrencyKey`.",
+      description: "This limit applies to each `concurrencyKey` separately.",
       unit: "jobs",
     }),
-    rate: field(rate(), { description: "The same limit, applied to each `concurrencyKey`." }),
+    rate: field(rate(), { description: "This limit applies to each `concurrencyKey` separately." }),
   }).prefault({}),
   keys: z.record(
     z.string().regex(/^[A-Za-z0-9._:@/~+=-]+$/),
     z.strictObject({
       concurrency: field(concurrency, {
-        description: "The same limit for this key only; null: use `perKey`.",
+        description: "The limit for this concurrency key only; null: use `perKey`.",
         unit: "jobs",
       }),
-      rate: field(rate(), { description: "The same limit for this key only; null: use `perKey`." }),
+      rate: field(rate(), {
+        description: "The limit for this concurrency key only; null: use `perKey`.",
+      }),
     }),
   ).prefault({}),
 });
@@ -200,7 +202,7 @@ const calendarFile = z.union([
 const calendars = field(z.record(name(), calendarFile).default({}), {
   description:
     "Files with dates that schedules can exclude, by the calendar's name: a path, or `{file, include, exclude}`.",
-  relation: "The same on all nodes.",
+  relation: "Use the same value on all nodes.",
 });
 
 const alerts = z.strictObject({

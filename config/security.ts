@@ -12,14 +12,14 @@ import { duration, field, instant, name, secretVariable } from "./values.ts";
 
 const key = z.strictObject({
   name: field(name(), {
-    description: "Who uses the key, as shown in the audit log.",
+    description: "The key's name, as shown in the audit log.",
     relation: "Unique among the keys.",
   }),
   sha256: field(z.string().regex(/^[0-9a-f]{64}$/, "must be 64 lowercase hex digits"), {
     description: "SHA-256 of the key in hex.",
   }),
   scopes: field(z.array(scope).min(1), {
-    description: "What the key allows; see docs/security.md.",
+    description: "The key's permissions; see docs/security.md.",
   }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {
     description: "Namespaces that the key can use: `billing` covers the queues `billing` and " +
@@ -104,7 +104,7 @@ export const security = z.strictObject({
   keys: field(z.array(key).max(1_000).prefault([]), {
     description:
       "API keys, made by `orrery key create`. Reloaded on SIGHUP. If there are none here or in the store, and no `security.jwt` or `security.oidc`, requests need no key.",
-    relation: "The same on all nodes.",
+    relation: "Use the same value on all nodes.",
   }),
   jwt: field(jwt.nullable().prefault(null), {
     description: "Accept JWTs from an identity provider; null: off.",
@@ -130,7 +130,7 @@ export const security = z.strictObject({
     description:
       "Encrypt the addresses and secrets of webhooks and alert channels in the store; null: " +
       "off.",
-    relation: "The same keys on all nodes.",
+    relation: "Use the same keys on all nodes.",
   }),
   insecure: field(z.boolean().default(false), {
     description: "Let anyone who can reach `node.http` do anything.",

@@ -23,5 +23,5 @@ const quotas = z.strictObject({
 
 export const namespaces = field(z.record(namespace, quotas).default({}), {
   description: "Quotas of namespaces; see docs/security.md.",
-  relation: "The same on all nodes.",
+  relation: "Use the same value on all nodes.",
 });

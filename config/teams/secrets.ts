@@ -65,5 +65,5 @@ const secret = z.strictObject({
 
 export const secrets = field(z.record(name(), secret).default({}), {
   description: "Secrets that `http` and `command` jobs can name; see docs/handlers.md.",
-  relation: "The same on all nodes that run jobs.",
+  relation: "Use the same value on all nodes that run jobs.",
 });

@@ -147,7 +147,7 @@ function pauseAllRoute(paused: boolean): Route {
       : "Queues and namespaces that were paused individually stay paused.",
     body: { schema: pauseRequestSchema, optional: true },
     responses: {
-      200: { description: "What is paused now", schema: pausesSchema },
+      200: { description: "The pauses that are now in effect", schema: pausesSchema },
       409: { description: "A node with an older version would ignore the pause" },
     },
     handle: async ({ body: { namespace } }, { jobs }) => {

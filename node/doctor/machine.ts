@@ -35,7 +35,7 @@ export async function* checkLimits(config: Config, limits: () => Promise<Machine
   const files = OPEN_FILES_BASE + 2 * config.node.slots;
   yield openFiles >= files ? ok("open files", `up to ${openFiles}`) : warning(
     "open files",
-    `${openFiles} is too low a limit for clients and ${config.node.slots} slots: allow at ` +
+    `a limit of ${openFiles} is too low for clients and ${config.node.slots} slots: allow at ` +
       `least ${files} (ulimit -n, LimitNOFILE)`,
   );
   const { workers, heapMiB } = config.executors;

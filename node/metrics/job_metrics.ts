@@ -100,7 +100,7 @@ export class JobMetrics {
       }),
       this.#counter({
         name: "orrery_job_transitions_total",
-        help: "Jobs of this node's shards that reached a state.",
+        help: "Jobs that entered each state, on this node's shards.",
         by: "state",
         keys: JOB_STATES,
         of: ({ transitions }) => transitions,

@@ -61,10 +61,10 @@ function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
       "Attempts that have ended but whose jobs have not recorded it yet.",
       () => dispatcher.unacknowledged,
     ),
-    gauge("orrery_actors", "Actors in memory.", () => system.load().actors),
+    gauge("orrery_actors", "Actors loaded in memory.", () => system.load().actors),
     gauge(
       "orrery_wakeups_held",
-      "Wake-ups of the next minute that are in memory.",
+      "Timers due within the next minute that are loaded in memory.",
       () => system.load().window,
     ),
     gauge(
@@ -79,7 +79,7 @@ function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
     ),
     counterOf(
       "orrery_dead_letters_total",
-      "Messages that no actor could handle.",
+      "Internal messages that could not be delivered.",
       () => system.deadLetters.total,
     ),
   ];
@@ -92,8 +92,8 @@ function shardMetrics({ system, cluster, shards }: ReadParts): Metric[] {
     return shards - cluster.fences().filter(({ owner }) => owner !== null).length;
   };
   return [
-    gaugeOf("orrery_shards", "Shards of the cluster.", () => shards),
-    gaugeOf("orrery_shards_owned", "Shards of this node.", () => system.owned().length),
+    gaugeOf("orrery_shards", "Total shards in the cluster.", () => shards),
+    gaugeOf("orrery_shards_owned", "Shards that this node owns.", () => system.owned().length),
     gaugeOf(
       "orrery_shards_missing",
       "Shards that this node should own but does not.",
@@ -104,7 +104,11 @@ function shardMetrics({ system, cluster, shards }: ReadParts): Metric[] {
       "Shards without an owner, as of the last second.",
       ownerless,
     ),
-    counterOf("orrery_shards_gained_total", "Shards that this node took.", () => moves().gained),
+    counterOf(
+      "orrery_shards_gained_total",
+      "Shards that this node acquired.",
+      () => moves().gained,
+    ),
     counterOf(
       "orrery_shard_takeovers_total",
       "Shards that this node took over from owners that died or left without a handover.",
@@ -142,15 +146,15 @@ function memberMetrics(cluster: Pick<Cluster, "members" | "counts">): Metric[] {
       help: "Nodes of the cluster by state, as this node sees them, including itself.",
       read: () => memberSamples(cluster.members()),
     },
-    counterOf("orrery_probes_total", "Probes of other nodes.", () => counts().probes),
+    counterOf("orrery_probes_total", "Health probes sent to other nodes.", () => counts().probes),
     counterOf(
       "orrery_probes_failed_total",
-      "Probes without an answer in time.",
+      "Health probes that timed out.",
       () => counts().probesFailed,
     ),
     counterOf(
       "orrery_suspicions_refuted_total",
-      "Times that this node refuted a suspicion that it was dead.",
+      "Times that other nodes wrongly suspected this node of being down.",
       () => counts().refuted,
     ),
     counterOf(

@@ -331,7 +331,7 @@ Deno.test("a wake-up of an unregistered kind returns its capacity and does no ha
   await system.create({ ...draft, kind: "future", index: { ...draft.index, lane: "future/a" } });
   await create("c", { wakeAtMs: clock.wallMs() });
   await settle();
-  assert.ok(logs.includes("nobody takes this wake-up"));
+  assert.ok(logs.includes("no actor handles this wake-up"));
   assert.deepEqual(effects, ["c woken"]);
   assert.equal(room.free, 1_000);
 });

@@ -102,7 +102,7 @@ export class Exchange {
   forget(address: string): void {
     const lane = this.connections.peer(address);
     if (lane === undefined) return;
-    this.#failAsks((ask) => ask.lane === lane, "the peer was forgotten");
+    this.#failAsks((ask) => ask.lane === lane, "the peer was removed");
     this.connections.remove(lane);
   }
 

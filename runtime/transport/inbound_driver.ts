@@ -55,7 +55,7 @@ export class InboundDriver {
     const handler = this.#handlers.get(channel);
     if (handler === undefined) {
       this.wiring.refuse("channel");
-      return this.#fault(answerable, "unavailable", "nobody serves this channel");
+      return this.#fault(answerable, "unavailable", "no service is registered on this channel");
     }
     if (this.#handling >= TRANSPORT_ASKS_HANDLED_MAX) {
       this.wiring.refuse("overload");

@@ -15,7 +15,7 @@ export const REFUSAL_TEXTS = {
   "garbage": "a message that can't be read",
   "version": "a message with an unsupported protocol version",
   "body": "a body that can't be unpacked",
-  "channel": "a message on a channel that nobody serves",
+  "channel": "a message on an unknown channel",
   "late-reply": "a late or unexpected reply",
   "stolen-name": "a node name that belongs to another key",
   "handshake": "a connection with an invalid or slow handshake",

@@ -42,7 +42,10 @@ export class WakeMessages {
     const waking = this.#kinds.get(kind);
     if (!waking) {
       // Inserted by another version of the program: the actor waits, which the log shows, and does no harm.
-      this.options.log("error", "nobody takes this wake-up", { event: "wakeup.untaken", ...entry });
+      this.options.log("error", "no actor handles this wake-up", {
+        event: "wakeup.untaken",
+        ...entry,
+      });
       return settle("handled");
     }
     this.options.tell({ kind, id: entry.id }, waking.wake(entry.id, entry.lane), (settled) => {

@@ -36,7 +36,7 @@ export function decodeError(value: unknown, details?: unknown): ErrorReport {
     throw corrupt(WHAT, "is not [name, message, stack] with what else is known");
   }
   if (stack !== null && typeof stack !== "string") {
-    throw corrupt(WHAT, "has a stack that is no text");
+    throw corrupt(WHAT, "has a stack that is not a string");
   }
   return {
     name,

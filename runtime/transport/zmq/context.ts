@@ -61,7 +61,7 @@ const SHARED = {
 export function newContext(): Deno.PointerValue {
   const zmq = openZmq();
   const context = zmq.zmq_ctx_new();
-  if (context === null) throw zmqFault(zmq, "no context");
+  if (context === null) throw zmqFault(zmq, "cannot create a ZeroMQ context");
   zmq.zmq_ctx_set(context, CONTEXT_MAX_SOCKETS, TRANSPORT_LINKS_MAX + SOCKETS_BESIDE_LINKS);
   return context;
 }

@@ -49,7 +49,7 @@ export class Monitor {
         2,
         PAIR,
       );
-    if (result === -1) throw zmqFault(zmq, "connections can't be watched");
+    if (result === -1) throw zmqFault(zmq, "cannot create a ZeroMQ socket monitor");
     this.socket.connect(ENDPOINT);
   }
 

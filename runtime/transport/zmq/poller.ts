@@ -40,7 +40,9 @@ export class Poller {
   #woken = false;
 
   constructor() {
-    if (this.#zmq.pipe(this.#pipe) !== 0) throw zmqFault(this.#zmq, "no further pipe");
+    if (this.#zmq.pipe(this.#pipe) !== 0) {
+      throw zmqFault(this.#zmq, "cannot create another pipe for ZeroMQ polling");
+    }
   }
 
   /** Watches a socket from the next wait on; a wait under way ends. */

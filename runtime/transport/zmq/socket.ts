@@ -103,7 +103,7 @@ export class ZmqSocket {
   constructor(context: Deno.PointerValue, kind: keyof typeof SOCKETS) {
     this.#zmq = openZmq();
     this.#socket = this.#zmq.zmq_socket(context, SOCKETS[kind]);
-    if (this.#socket === null) throw zmqFault(this.#zmq, "no further socket");
+    if (this.#socket === null) throw zmqFault(this.#zmq, "cannot create another ZeroMQ socket");
   }
 
   /** Sets options with numbers. */
@@ -216,7 +216,7 @@ export class ZmqSocket {
     bytes: number,
   ): void {
     if (this.#zmq.zmq_setsockopt(this.#socket, option, value, BigInt(bytes)) !== 0) {
-      throw zmqFault(this.#zmq, `option ${name} is refused`);
+      throw zmqFault(this.#zmq, `ZeroMQ rejected the socket option ${name}`);
     }
   }
 

@@ -4679,7 +4679,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What is paused now */
+            /** @description The pauses that are now in effect */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4721,7 +4721,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What is paused now */
+            /** @description The pauses that are now in effect */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
