@@ -118,3 +118,18 @@ Deno.test("the age alert fires for each stuck queue behind a long backlog, and r
   await pass("15s");
   assert.deepEqual(await firing(), ["backfill", "long"]);
 });
+
+Deno.test("the jobs of one request run in its order, whatever their ids", async () => {
+  const { ask, runs, pass } = virtualNode(NOW, { queues: { q: { concurrency: 1 } } });
+  const kinds = [{}, { concurrencyKey: "k" }, { delay: "2m" }, { expires: "1h" }];
+  for (const [kind, options] of kinds.entries()) {
+    for (const paused of [false, true]) {
+      const ids = Array.from({ length: 20 }, (_, at) => `r${kind}-${paused}-${at}`);
+      await ask("PUT /queue/q", { paused });
+      await ask("POST /jobs", ids.map((id) => ({ id, name: "work", queue: "q", ...options })));
+      await ask("PUT /queue/q", { paused: false });
+      await pass("3m");
+      assert.deepEqual(runs.splice(0).map(({ id }) => id), ids);
+    }
+  }
+});
