@@ -4957,7 +4957,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What is paused now */
+            /** @description The pauses that are now in effect */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4999,7 +4999,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What is paused now */
+            /** @description The pauses that are now in effect */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
