@@ -14,6 +14,8 @@
  * `--only upgrade` and `--only backup` how late jobs start during those,
  * `--only history` what a week of history costs, `--only growth` what a job costs among a hundred times as much,
  * `--only recovery` how soon a cluster goes on after what the chaos tests do to it.
+ * `--only workers` compares the workers for Node.js, Python and Go with BullMQ, Celery and asynq (`workers-go` and so on:
+ * one of them), and `--only idle-workers` measures what 500 waiting workers cost.
  * @module
  */
 import { installPeers, PACKAGES } from "./peers/install.ts";
@@ -36,6 +38,8 @@ import { measureTelemetry } from "./standalone/telemetry.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureTraces } from "./standalone/traces.ts";
+import { measureWorkers } from "./workers/drains.ts";
+import { measureIdleWorkers } from "./workers/idle.ts";
 import type { Figures } from "./workloads.ts";
 
 /** Measurements of Orrery alone. */
@@ -55,6 +59,11 @@ const ALONE: Readonly<Record<string, (options: BenchOptions) => Promise<string[]
   history: measureHistory,
   growth: measureGrowth,
   recovery: measureRecovery,
+  workers: measureWorkers,
+  "workers-node": (options) => measureWorkers(options, ["node"]),
+  "workers-python": (options) => measureWorkers(options, ["python"]),
+  "workers-go": (options) => measureWorkers(options, ["go"]),
+  "idle-workers": measureIdleWorkers,
 };
 
 /** Round after round of all contests. Two that ask the same of a peer share its run, which lies between theirs. */

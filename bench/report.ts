@@ -46,14 +46,15 @@ function comparison({ key, targets }: Figure, side: Side, runs: ContestRuns): st
   return [describe(ratio), verdictOf(targets?.[side], ratio, ours.length)];
 }
 
-function verdictOf(target: Target | undefined, series: Summary, runs: number): string {
+/** The target and whether the series reaches it. */
+export function verdictOf(target: Target | undefined, series: Summary, runs: number): string {
   if (target === undefined) return "";
   const bound = "least" in target ? `≥ ${target.least}` : `≤ ${target.most}`;
   return `${bound}: ${runs < RUNS_MIN ? "undecided" : judge(series, target)}`;
 }
 
 /** `median (min–max)`. */
-function describe({ median, min, max }: Summary): string {
+export function describe({ median, min, max }: Summary): string {
   return Number.isNaN(median) ? "–" : `${short(median)} (${short(min)}–${short(max)})`;
 }
 
