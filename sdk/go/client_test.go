@@ -1,0 +1,141 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// scriptedAPI answers each request with the next of its answers: a status and a body, or "lost".
+type scriptedAPI struct {
+	answers  []string
+	requests []*http.Request
+	bodies   []string
+	waits    []time.Duration
+}
+
+func (s *scriptedAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+	body := []byte{}
+	if r.Body != nil {
+		body = must(io.ReadAll(r.Body))
+	}
+	answer := s.answers[len(s.requests)]
+	s.requests, s.bodies = append(s.requests, r), append(s.bodies, string(body))
+	if answer == "lost" {
+		return nil, io.ErrUnexpectedEOF
+	}
+	status, text, _ := strings.Cut(answer, " ")
+	res := &http.Response{StatusCode: must(strconv.Atoi(status)), Header: http.Header{}, Body: io.NopCloser(strings.NewReader(text))}
+	if status == "429" {
+		res.Header.Set("Retry-After", text)
+	}
+	return res, nil
+}
+
+func scripted(answers ...string) (*Client, *scriptedAPI) {
+	api := &scriptedAPI{answers: answers}
+	client := must(NewClient(ClientOptions{URL: "http://node.test/api/", Attempts: 3, HTTPClient: &http.Client{Transport: api}}))
+	client.sleep = func(_ context.Context, d time.Duration) error {
+		api.waits = append(api.waits, d)
+		return nil
+	}
+	return client, api
+}
+
+func TestSubmitRepeatsWithTheSameKeyAndWaitsForRetryAfter(t *testing.T) {
+	client, api := scripted("lost", "429 7", `202 {"id":"j"}`)
+	job := JobType[string, any]{Name: "mail", Queue: "slow"}
+	equal(t, must(job.Submit(t.Context(), client, "<b>", &SubmitOptions{Delay: time.Microsecond})).ID, "j")
+	equal(t, api.bodies[2], `{"delay":1,"name":"mail","payload":"<b>","queue":"slow"}`)
+	key := api.requests[0].Header.Get("Idempotency-Key")
+	equal(t, key != "" && key == api.requests[2].Header.Get("Idempotency-Key"), true)
+	equal(t, api.waits[1], 7*time.Second)
+}
+
+func TestUnsafeCallsAreRepeatedOnlyIfNothingWasAccepted(t *testing.T) {
+	submit := func(options SubmitOptions) func(*Client) error {
+		return func(c *Client) error { _, err := testJob.Submit(t.Context(), c, nil, &options); return err }
+	}
+	for title, call := range map[string]func(*Client) error{
+		"debounce": submit(SubmitOptions{Debounce: &Debounce{Key: "k"}}),
+		"throttle": submit(SubmitOptions{Throttle: &Throttle{Key: "k"}}),
+		"replace":  submit(SubmitOptions{Unique: &Unique{Key: "k", OnConflict: "replace"}}),
+		"retry":    func(c *Client) error { _, err := testJob.Job(c, "j").Retry(t.Context()); return err },
+		"flow":     func(c *Client) error { _, err := c.SubmitFlow(t.Context(), Flow{ID: "f"}); return err },
+		"patch":    func(c *Client) error { return c.Do(t.Context(), "PATCH", "/job/j", object{}, nil) },
+	} {
+		for _, failure := range []string{"lost", "502", "504"} {
+			client, api := scripted("503", failure, "200 {}")
+			var unknown *UnknownOutcomeError
+			if err := call(client); !errors.As(err, &unknown) || len(api.requests) != 2 {
+				t.Errorf("%s after %s: %d requests, error %v", title, failure, len(api.requests), err)
+			}
+		}
+	}
+}
+
+func TestUnknownOutcomeNeverLooksLikeARefusal(t *testing.T) {
+	client, api := scripted("lost", "503", "503")
+	_, err := testJob.Submit(t.Context(), client, nil, nil)
+	var unknown *UnknownOutcomeError
+	if !errors.As(err, &unknown) {
+		t.Fatal(err)
+	}
+	equal(t, unknown.IdempotencyKey, api.requests[0].Header.Get("Idempotency-Key"))
+	equal(t, statusOf(err), http.StatusGatewayTimeout)
+}
+
+func TestConflictAfterALostResponseIsDecidedByThePayload(t *testing.T) {
+	for stored, want := range map[string]int{`{"b": 2, "a": 1}`: 0, `{"a": 9}`: http.StatusConflict} {
+		client, api := scripted("lost", "409", `200 {"name":"test","payload":`+stored+`}`)
+		_, err := testJob.Submit(t.Context(), client, object{"a": 1, "b": 2}, &SubmitOptions{ID: "shop/7"})
+		equal(t, err == nil, want == 0)
+		equal(t, statusOf(err), want)
+		equal(t, api.requests[2].URL.String(), "http://node.test/api/job/shop,7")
+	}
+}
+
+func TestSubmitManyGivesEachJobAnOutcome(t *testing.T) {
+	client, api := scripted(
+		`200 {"jobs":[{"index":0}],"errors":[{"index":1,"status":504},{"index":2,"status":422},{"index":3,"status":504}]}`,
+		`200 {"errors":[{"index":0,"status":409},{"index":1,"status":503}]}`,
+		`200 {"errors":[{"index":0,"status":503}]}`,
+	)
+	outcomes, err := client.SubmitMany(t.Context(), slices.Repeat([]JobRequest{testJob.Request(nil, nil)}, 4))
+	contains(t, err.Error(), "jobs[2]")
+	equal(t, outcomes[0].Err, nil)
+	equal(t, outcomes[1].Err, nil) // only the first request can have taken its id
+	equal(t, statusOf(outcomes[2].Err), http.StatusUnprocessableEntity)
+	var unknown *UnknownOutcomeError
+	equal(t, errors.As(outcomes[3].Err, &unknown), true)
+	contains(t, api.bodies[2], outcomes[3].ID)
+	equal(t, slices.IsSortedFunc(outcomes, func(a, b Outcome) int { return strings.Compare(a.ID, b.ID) }), true)
+}
+
+func TestResultPollsIfThereAreNoEvents(t *testing.T) {
+	client, _ := scripted(`200 {"state":"running"}`, "403", `200 {"state":"completed","result":9007199254740993}`)
+	equal(t, must(JobType[any, int64]{}.Job(client, "j").Result(t.Context())), 9007199254740993)
+}
+
+func TestJobsReadsPastEmptyPages(t *testing.T) {
+	client, api := scripted(`200 {"jobs":[],"cursor":"c"}`, `200 {"jobs":[{"id":"j"}],"cursor":null}`)
+	var ids []string
+	for job, err := range client.Jobs(t.Context(), url.Values{"state": {"failed"}}) {
+		ids = append(ids, must(job, err).ID)
+	}
+	equal(t, jsonOf(ids), `["j"]`)
+	equal(t, api.requests[1].URL.RawQuery, "cursor=c&state=failed")
+}
+
+func TestPrintingAClientDoesNotShowItsKey(t *testing.T) {
+	client := must(NewClient(ClientOptions{URL: "http://node.test", Key: "secret-key"}))
+	equal(t, strings.Contains(fmt.Sprintf("%+v %#v", client, client), "secret-key"), false)
+}

@@ -1,0 +1,95 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+)
+
+func returning(value int) func(context.Context) (int, error) {
+	return func(context.Context) (int, error) { return value, nil }
+}
+
+func TestStoredStepsAreNotRunAgain(t *testing.T) {
+	node := newFakeNode(t)
+	stored := []storedStep{
+		{Name: "send", Turn: 1, Result: "1"},
+		{Name: "outer", Turn: 1, Result: "2", Inner: []stepKey{{"send", 1}}},
+		{Name: "send", Turn: 2, Result: "3"},
+	}
+	node.run(assignment{Steps: stored}, func(ctx context.Context) (any, error) {
+		return []int{
+			must(Step(ctx, "outer", returning(-1))),
+			must(Step(ctx, "send", returning(-1))),
+			must(Step(ctx, "send", returning(4))),
+		}, nil
+	})
+	equal(t, node.expect("step").Turn, 3)
+	equal(t, node.expect("completed").Result, "[2,3,4]")
+}
+
+func TestStepThatTheHandlerRetriedReturnsItsOneResult(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{Steps: []storedStep{{Name: "pay", Turn: 2, Result: "7"}}}, func(ctx context.Context) (any, error) {
+		equal(t, must(Step(ctx, "pay", returning(-1))), 7)
+		return Step(ctx, "pay", returning(-1))
+	})
+	equal(t, node.expect("failed").Error.Name, "StepRefusedError")
+}
+
+func TestTwoStepsOfOneNameAtOnceFailTheJobEvenIfIgnored(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		return Step(ctx, "a", func(ctx context.Context) (int, error) {
+			_, _ = Step(ctx, "a", returning(1))
+			return 2, nil
+		})
+	})
+	node.expect("step")
+	end := node.expect("failed")
+	equal(t, end.Error.Name, "StepRefusedError")
+	equal(t, *end.Retryable, false)
+}
+
+func TestSubmissionsOfAFailedStepBelongToTheStepAroundIt(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		return Step(ctx, "outer", func(ctx context.Context) (bool, error) {
+			_, err := Step(ctx, "inner", func(ctx context.Context) (int, error) {
+				must(testJob.SubmitOnCompletion(ctx, 5, nil))
+				return 0, io.EOF
+			})
+			return errors.Is(err, io.EOF), nil
+		})
+	})
+	const calls = `[{"payload":"5","request":"{\"name\":\"test\"}","step":["inner",1,1]}]`
+	node.expect("submit")
+	step := node.expect("step")
+	equal(t, jsonOf(step.Submitted), calls)
+	equal(t, jsonOf(step.Inner), `[["inner",1]]`)
+	equal(t, jsonOf(node.expect("completed").Submitted), calls)
+}
+
+func TestRefusedSubmissionFailsTheAttemptEvenIfIgnored(t *testing.T) {
+	node := newFakeNode(t)
+	node.judge = func(report reportBody) verdict {
+		if report.Kind == "submit" {
+			return verdict{Verdict: verdictRefused, Message: "the quota is full", Retryable: true}
+		}
+		return verdict{Verdict: verdictOK}
+	}
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		_, _ = testJob.SubmitOnCompletion(ctx, nil, nil)
+		return "done", nil
+	})
+	node.expect("submit")
+	end := node.expect("failed")
+	equal(t, jsonOf(end.Error), `{"name":"SubmissionRefused","message":"the quota is full"}`)
+	equal(t, end.Retryable, nil)
+}
+
+func TestStepOutsideAHandlerIsAnError(t *testing.T) {
+	_, err := Step(t.Context(), "a", returning(1))
+	contains(t, err.Error(), "needs the context of a handler")
+}
