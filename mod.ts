@@ -14,6 +14,7 @@ export type {
   HandlerSchedule,
   JobDefinition,
   ParentView,
+  Register,
   SubmitOptions,
 } from "./actors/executor/define.ts";
-export type { AsJson } from "./sdk/typescript/client/shapes.ts";
+export type { AsJson } from "./sdk/typescript/client/handler_types.ts";

@@ -26,6 +26,7 @@ import { nodeServiceOf } from "./node/processes/node_service.ts";
 import { hostActors } from "./node/actors.ts";
 import type { NodeAlerts } from "./node/alerts.ts";
 import { NodeCalendars } from "./node/calendars.ts";
+import { NodeDeclarations } from "./node/declarations.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import type { NodeCluster, NodeClusterOptions } from "./node/cluster.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
@@ -129,6 +130,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   // Before the gateway opens: accepted jobs need the retry rules of their handlers.
   front.setReason("handlers: being loaded");
   await reload(parts);
+  // Also without a handlers folder: the other nodes wait for it.
+  parts.declarations.loaded(parts.executor.handlers());
   const gateway = gatewayOf({ ...parts, store }, { url: served.url, options });
   const fetch = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
   front.handOver({ fetch, stop: () => gateway.stop() });
@@ -175,6 +178,7 @@ function readsOf(parts: Parts): readonly (() => Promise<void>)[] {
     () => queues.load(system),
     ...(others === undefined ? [() => parts.workers.orphans.recover()] : []),
     () => calendars.keepRead(parts),
+    () => parts.declarations.keepRead(),
     () => webhooks.keepRead(),
     () => watch.keepRead(),
     () => guard.keepRead({ ...parts, alone: others === undefined }),
@@ -198,6 +202,7 @@ interface Parts {
   readonly retries: Map<string, RetryPolicy>;
   readonly queues: QueueSettingsCache;
   readonly calendars: NodeCalendars;
+  readonly declarations: NodeDeclarations;
   /** All services behind the API, except that of the node itself. */
   readonly services: Omit<GatewayServices, "node">;
   /** Sends alerts. */
@@ -262,9 +267,19 @@ function assemble(
     mayWork: () => system.mayWork,
   });
   const retries = new Map();
+  const declarations = new NodeDeclarations({
+    config,
+    clock,
+    log,
+    system,
+    others,
+    registry: workers.registry,
+    calendars: calendars.cache,
+  });
   const submissions = submissionsOf({
     config,
     retries,
+    queueOf: declarations.queueOf,
     quotas,
     system,
     clock,
@@ -284,11 +299,22 @@ function assemble(
     own: told.watch.handlers,
     lanes,
     retries,
+    declarations,
   });
   workers.leases.join(workerHooks({ submissions, metrics, traces }));
   applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
   if (others !== undefined) pollSettings(queues, { clock, system });
-  const parts = { clock, system, workers, queues, executor, others, metrics, keys: guard.keys };
+  const parts = {
+    clock,
+    system,
+    workers,
+    declarations,
+    queues,
+    executor,
+    others,
+    metrics,
+    keys: guard.keys,
+  };
   const refusalOf = (lane: string) => permits.refusalOf(lane);
   const made = servicesOf({
     ...parts,
@@ -334,6 +360,7 @@ function gatewayOf(
     log,
     retention: config.retention,
     retryOf: (name) => retries.get(name),
+    queueOf: parts.declarations.queueOf,
     version: VERSION,
     traceUrl: config.dashboard.traceUrl,
     webhooks: {
@@ -358,10 +385,11 @@ async function reload({ calendars, executor }: Parts): Promise<void> {
 
 /** Prints the ready line as soon as the node is ready to work. */
 async function becomeReady(
-  { system, clock }: Parts,
+  { system, clock, declarations }: Parts,
   { url, options }: { url: string; options: NodeOptions },
 ): Promise<void> {
   while (!system.readiness().ready) await delay(LOOK_EVERY_MS, { clock });
+  void declarations.start();
   options.log("info", "node is ready", {
     event: "node.ready",
     http: url,
@@ -379,6 +407,7 @@ async function stop(
     parts;
   log("info", "node is draining", { event: "node.draining", running: slots.running });
   parts.watch.close();
+  parts.declarations.stop();
   gateway.refuseWork();
   system.drain();
   others?.cluster.drain();

@@ -11,7 +11,6 @@
  */
 import type { JobDefinition } from "./actors/executor/define.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
-import type { HandlerSource } from "./sdk/typescript/client/shapes.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
@@ -33,7 +32,7 @@ export interface TestNodeOptions {
 }
 
 /** A node for one test. */
-export interface TestNode<Handlers extends Readonly<Record<keyof Handlers, HandlerSource>>> {
+export interface TestNode<Handlers extends object> {
   /** The API. Time passes while a call is pending. */
   readonly client: Client<Handlers>;
   /** The node's present time. */
@@ -64,7 +63,7 @@ function momentOf(now: Date | string): number {
 
 /** Creates a node that works within this process, on a clock of its own. */
 export function createTestNode<
-  Handlers extends Readonly<Record<keyof Handlers, HandlerSource>> = AnyHandlers,
+  Handlers extends object = AnyHandlers,
 >(options: TestNodeOptions = {}): TestNode<Handlers> {
   const { handlers = [], config = {}, now = START, patienceMs = PATIENCE_MS } = options;
   const startMs = momentOf(now);

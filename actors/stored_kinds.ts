@@ -12,6 +12,7 @@ import { decodeSettings, draftOfSettings, SETTINGS_KIND } from "./alert/settings
 import { API_KEY_KIND, decodeApiKey } from "./api_key/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar, deletedCalendar } from "./calendar/behaviour.ts";
 import { DEADLINES } from "./deadline/behaviour.ts";
+import { DECLARATION_KIND, decodeDeclaration } from "./declaration/behaviour.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "./flow/codec.ts";
 import { decodeHistory, HISTORY_KIND } from "./history/behaviour.ts";
 import { decodeJob, JOB_KIND } from "./job/codec.ts";
@@ -40,6 +41,8 @@ export const STORED_KINDS: StoredKinds = {
     read: decodeQueue,
     deleted: ({ id }, nowMs) => draftOfQueue(pausedQueue(id), nowMs),
   },
+  // It is written again from what the handlers declare.
+  [DECLARATION_KIND]: { read: decodeDeclaration, disposable: true },
   [LIMITER_KIND]: { read: decodeLimiter, busy: true, disposable: true },
   [UNIQUE_KEY_KIND]: { read: decodeUniqueKey, busy: true },
   [WEBHOOK_KIND]: {

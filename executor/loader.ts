@@ -66,6 +66,7 @@ export class Loader {
       cap: permissionsCap === null ? null : grantsOf(permissionsCap, workingDir),
       inlineAllowed: new Set(inlineAllowed),
       workingDir,
+      checkSchedule: parts.env.checkSchedule,
     };
     const { clock } = parts.env;
     this.#folder = new HandlerFolder({

@@ -2,6 +2,7 @@
  * Options: the settings and dependencies of an executor.
  * @module
  */
+import type { CheckSchedule } from "./catalog/catalog.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ReadSubmission } from "../actors/continuation/submit_call.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
@@ -62,4 +63,6 @@ export interface ExecutorEnv {
   readonly spans?: CodeSpans | undefined;
   /** Parses submissions of handlers; absent: they can submit nothing. */
   readonly readSubmission?: ReadSubmission | undefined;
+  /** Absent: declared schedules are not checked. */
+  readonly checkSchedule?: CheckSchedule | undefined;
 }

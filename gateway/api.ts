@@ -125,6 +125,10 @@ function scheduleReader(schedules: ScheduleService, parts: ApiParts): SchedulePa
   return new ScheduleParser(schedules, { clock: parts.clock, defaults: defaultsOf(parts) });
 }
 
-function defaultsOf({ retention, retryOf }: ApiParts): JobDefaults {
-  return { retention: retention ?? RETENTION_DEFAULT, retryOf: retryOf ?? (() => undefined) };
+function defaultsOf({ retention, retryOf, queueOf }: ApiParts): JobDefaults {
+  return {
+    retention: retention ?? RETENTION_DEFAULT,
+    retryOf: retryOf ?? (() => undefined),
+    queueOf,
+  };
 }

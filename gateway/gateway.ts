@@ -33,6 +33,7 @@ import type { RequestEnv } from "./http/middleware.ts";
 import { mount, type MountOptions } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
+import type { QueueOf } from "./jobs/job_request.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
 import { healthRoutes } from "./routes/operations.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
@@ -60,6 +61,8 @@ export interface GatewayOptions {
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */
   readonly retryOf?: (name: string) => RetryPolicy | undefined;
+  /** The queue that the handler of this name declares. */
+  readonly queueOf?: QueueOf;
   /** What webhooks may do; absent: https alone, and no files of secrets. */
   readonly webhooks?: WebhookRules;
   /** False: health is all that is answered. For a node without the role `gateway`. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline/behaviour.ts";
+import { declarationBehaviour } from "../actors/declaration/behaviour.ts";
 import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
@@ -159,6 +160,7 @@ export function hostActors(options: ActorsOptions): {
   );
   system.register(queueBehaviour, () => {});
   system.register(calendarBehaviour, () => {});
+  system.register(declarationBehaviour, () => {});
   system.register(apiKeyBehaviour, () => {});
   system.register(sessionBehaviour, () => {});
   system.register(historyBehaviour, () => {});

@@ -33,6 +33,7 @@ import { IdMaker } from "../runtime/ids.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
 import type { NodeAlerts } from "./alerts.ts";
 import type { NodeCluster } from "./cluster.ts";
+import type { NodeDeclarations } from "./declarations.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 
@@ -47,6 +48,7 @@ export interface ServicesOptions {
   readonly executor: Pick<Executor, "handlers" | "status">;
   readonly lanes: Pick<HandlerLanes, "isMissing" | "hasHandler" | "workers">;
   readonly workers: RemoteWorkers;
+  readonly declarations: NodeDeclarations;
   readonly config: Config;
   readonly watch: NodeAlerts;
   readonly webhooks: NodeWebhooks;
@@ -127,7 +129,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       versions: others?.versions ?? OPEN_GATE,
       isMissing,
     }),
-    schedules: createScheduleService({
+    schedules: options.declarations.schedules(createScheduleService({
       system,
       clock,
       ids,
@@ -135,7 +137,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       calendars,
       quotas,
       alertRules: watch.rules,
-    }),
+    })),
     flows: createFlowService({ system, clock, ids, quotas }),
     calendars: createCalendarService({
       system,

@@ -191,7 +191,7 @@ Deno.test("unreadable records of every kind affect only themselves, and can be r
 
   receiver.requests.length = 0;
   const victims = await damage(path);
-  const transient = ["session", "report", "news", "installation"];
+  const transient = ["session", "report", "news", "installation", "declaration"];
   assert.deepEqual(
     new Set([...victims.map(({ kind }) => kind), ...transient]),
     new Set(Object.keys(STORED_KINDS)),

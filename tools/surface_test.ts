@@ -30,6 +30,11 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     /^gateway\/client.ts › (Schedules|Flows|Queues|Keys|NodeHandlers) › type › \w+ › (\d|=> › <1>) › \*: is gone$/,
     /^gateway\/client.ts › \w+ › type › (test › => › <1>|(jobs|matching|list) › 1|events › 1 › filter) › \*: is gone$/,
     /^gateway\/client.ts › .* › (retry|sla) › \*: is gone$/,
+    // These follow from the handlers now, and without handlers accept what they did; see handler_types_test.ts.
+    /^gateway\/client.ts › (Schedules|Flows) › .*: (was object, is|may now be) (Schedule|Flow)Request$/,
+    /^mod.ts › (HandlerContext|defineJob) › .* › submit › \(?[123]\)?: /,
+    /^mod.ts › JobDefinition › type › name: (was string, is|may now be) anything$/,
+    /^mod.ts › defineJob › value › =>: (was JobDefinition, is|may now be) DefinedJob$/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.

@@ -8,6 +8,7 @@
  * Not here: how definitions are checked when they are loaded (catalog/description.ts).
  * @module
  */
+import type { SubmitArguments } from "../../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
 /** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
@@ -111,6 +112,23 @@ export interface SubmitOptions {
   readonly unique?: { readonly key: string; readonly window?: DurationLike };
 }
 
+/**
+ * Tells the compiler which handlers a program has, so that it checks the names and payloads of `ctx.submit`:
+ *
+ *     declare module "orrery" {
+ *       interface Register { handlers: typeof handlers }
+ *     }
+ */
+export interface Register extends Record<never, never> {}
+
+/**
+ * The arguments of `ctx.submit`. It has no type parameter: so the compiler knows its result without looking at the
+ * handlers, whose own results may depend on it.
+ */
+type SubmitCall = Register extends { readonly handlers: infer Handlers }
+  ? SubmitArguments<Handlers, SubmitOptions>
+  : [name: string, payload?: unknown, options?: SubmitOptions];
+
 /** How a parent ended, with its result. */
 export interface ParentView {
   readonly state: "completed" | "failed" | "cancelled" | "skipped";
@@ -161,7 +179,7 @@ export interface HandlerContext {
    * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
    * that is refused fails the attempt.
    */
-  submit(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
+  submit(...call: SubmitCall): Promise<string>;
   /**
    * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
    * but not within a second. No attempt is spent; steps, checkpoint and progress stay.

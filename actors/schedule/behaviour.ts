@@ -156,7 +156,12 @@ function commanded(
   nowMs: number,
 ): ScheduleStep {
   const isDeleted = turn.state.state === "deleted";
-  if (command.kind === "replace") return replaced(turn, command.spec, nowMs);
+  if (command.kind === "replace") {
+    const { spec, ifRevision } = command;
+    const revision = isDeleted ? null : turn.state.spec.declared?.revision;
+    if (ifRevision === undefined || ifRevision === revision) return replaced(turn, spec, nowMs);
+    return refused(turn, "it was changed meanwhile");
+  }
   if (command.kind === "delete") return isDeleted ? turn.step() : deleted(turn, nowMs);
   if (isDeleted) return refused(turn, "it was deleted");
   switch (command.kind) {

@@ -25,7 +25,12 @@ export type ScheduleCommand =
   }
   & (
     /** Sets another spec; also restores a deleted schedule. */
-    | { readonly kind: "replace"; readonly spec: ScheduleSpec }
+    | {
+      readonly kind: "replace";
+      readonly spec: ScheduleSpec;
+      /** Only if it still has this revision of a handler's declaration; null: only if it is deleted. */
+      readonly ifRevision?: number | null;
+    }
     | { readonly kind: "pause"; readonly note: string | null }
     | { readonly kind: "resume" }
     | { readonly kind: "delete" }

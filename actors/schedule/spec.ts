@@ -120,6 +120,8 @@ export interface ScheduleSpec {
    * traced.
    */
   readonly madeBy?: string;
+  /** The handler that declared it, and the revision of that declaration; absent: it was made through the API. */
+  readonly declared?: { readonly handler: string; readonly revision: number };
 }
 
 /** The defaults of schedules. */

@@ -163,6 +163,11 @@ const TABLE = {
     title: "a job that runs on a remote worker",
     stored: { [JOB_KIND]: ({ head }) => JSON.parse(head).r?.length > 6 },
   },
+  "declarations": {
+    since: "0.3.0",
+    title: "a schedule that a handler declares",
+    schedule: ({ declared }) => declared !== undefined,
+  },
   "encryption": {
     since: "0.3.0",
     title: "encrypted secrets, which security.encryption.decrypt converts back",

@@ -6,6 +6,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { JobRequestCall } from "../continuation/submit_call.ts";
 import type { HandlerRetry } from "../executor/define.ts";
 import type { AttemptKey, AttemptOutcome, KeptStep } from "../executor/port.ts";
+import { QUEUE_DEFAULT } from "../job/spec.ts";
 import { covers } from "../ownership/ownership.ts";
 
 /** A handler as its worker announces it. */
@@ -27,6 +28,14 @@ export interface WorkerKey {
   readonly namespaces: readonly string[] | null;
   /** Null: jobs of any name. */
   readonly handlers: readonly string[] | null;
+  /** Its default queue and its quota, for the jobs of declared schedules. */
+  readonly queue?: string;
+  readonly waitingMax?: number;
+}
+
+/** The queue of the jobs of a handler's declared schedule; `key` is absent for a node's handler. */
+export function scheduleQueueOf({ queue }: Pick<WorkerHandler, "queue">, key?: WorkerKey): string {
+  return queue ?? key?.queue ?? QUEUE_DEFAULT;
 }
 
 /** A worker's declaration. */

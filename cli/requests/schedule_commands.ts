@@ -215,7 +215,9 @@ function scheduleRow(schedule: Answer): string[] {
   const made = (job as Answer | undefined)?.name ?? "a flow";
   const last = (schedule.last as Answer | null | undefined)?.state;
   const note = pauseNote ?? (last === undefined ? "" : `last run ${last}`);
-  return [id, state, nextAt ?? "-", rule, made, note].map(String);
+  const declared = schedule.orphaned === true ? "no longer declared" : "declared";
+  const notes = [schedule.declaredBy === undefined ? "" : declared, note].filter(Boolean);
+  return [id, state, nextAt ?? "-", rule, made, notes.join("; ")].map(String);
 }
 
 function scheduleLine(answer: Answer): string {

@@ -43,6 +43,8 @@ const NOT_ASKED = [
   "nextAt",
   "version",
   "failures",
+  "declaredBy",
+  "orphaned",
   "warnings",
 ];
 /** The choices of each policy, by its path; the first is the default. */

@@ -127,6 +127,20 @@ async function search({ query, signal }) {
 }
 
 /**
+ * Tells whether a handler declares it now: then it can't be edited or deleted here.
+ * @param {api.Schedule} schedule
+ */
+function isDeclared({ declaredBy, orphaned }) {
+  return declaredBy !== undefined && !orphaned;
+}
+
+/** @param {api.Schedule} schedule */
+function declaredNote(schedule) {
+  if (schedule.orphaned) return el("small", { class: "caution" }, " no longer declared");
+  return isDeclared(schedule) ? el("small", { class: "muted" }, " declared") : null;
+}
+
+/**
  * How its last run went, as a link to it.
  * @param {api.Schedule} schedule
  */
@@ -172,7 +186,7 @@ function schedulesTable(schedules, load) {
       const href = `/schedules/${part(one.id)}`;
       const cells = [
         link(href, one.id),
-        badge(one.state),
+        [badge(one.state), declaredNote(one)],
         lastRun(one),
         one.job?.name ?? "a flow",
         one.timezone,
@@ -183,7 +197,7 @@ function schedulesTable(schedules, load) {
           "div",
           { class: "row commands" },
           triggerButton(one, load),
-          editorLink(`${href}/edit`, "Edit"),
+          isDeclared(one) ? null : editorLink(`${href}/edit`, "Edit"),
         ),
       ];
       return { href, key: one.id, cells };
@@ -275,6 +289,7 @@ function details(schedule) {
   return facts([
     ["Last run", lastRun(schedule)],
     ["Handler", job && link(`/handlers/${part(job.name)}`, job.name)],
+    ["Declared", isDeclared(schedule) ? "in its handler's code, where it is changed" : null],
     ["Queue", job?.queue],
     ["Rule", ruleText(schedule)],
     ["Time zone", schedule.timezone],
@@ -404,7 +419,7 @@ function switches(schedule, load) {
   };
   return [
     triggerButton(schedule, load, "primary"),
-    editorLink(`/schedules/${part(schedule.id)}/edit`, "Edit"),
+    isDeclared(schedule) ? null : editorLink(`/schedules/${part(schedule.id)}/edit`, "Edit"),
     editorLink(`/new/schedule?from=${part(schedule.id)}`, "Duplicate"),
     schedule.state === "paused"
       ? button("Resume", () => act(() => post(`${path}/resume`), "Resumed", load), {
@@ -412,7 +427,7 @@ function switches(schedule, load) {
       })
       : button("Pause…", pause, { needs: "write" }),
     button("Backfill…", () => backfill(path, load), { needs: "write" }),
-    button("Delete…", remove, { kind: "danger", needs: "write" }),
+    isDeclared(schedule) ? null : button("Delete…", remove, { kind: "danger", needs: "write" }),
   ];
 }
 

@@ -47,6 +47,9 @@ export interface FoundModule {
     };
 }
 
+/** What is wrong with a handler's schedule, if it has one. */
+export type CheckSchedule = (handler: Description) => readonly string[];
+
 /** The operator's rules. */
 export interface CatalogRules {
   readonly builtinNames: ReadonlySet<string>;
@@ -55,6 +58,7 @@ export interface CatalogRules {
   readonly inlineAllowed: ReadonlySet<string>;
   /** The base of relative paths in permissions. */
   readonly workingDir: string;
+  readonly checkSchedule?: CheckSchedule | undefined;
 }
 
 /** A handler from a file. */
@@ -204,6 +208,8 @@ function validateOne(
   if (isolation === "inline" && rules.cap !== null && !rules.inlineAllowed.has(name)) { // (executor.K3)
     return `\`isolation: "inline"\` is refused while handlers.permissionsCap is set, unless handlers.inline names \`${name}\``;
   }
+  const problems = rules.checkSchedule?.(described.description) ?? [];
+  if (problems.length > 0) return problems.join("; ");
   return handlerOf(source, described.description, rules);
 }
 

@@ -21,7 +21,7 @@ import { fingerprintsOf, namingOf } from "../../services/jobs/submit/fingerprint
 import { invalid, Problem } from "../http/problem.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 import { type FlowJobRequest, type FlowRequest, flowRequestSchema } from "./flow_request.ts";
-import { type JobDefaults, jobTemplate } from "../jobs/job_request.ts";
+import { type JobDefaults, jobTemplate, type Submitter } from "../jobs/job_request.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
 
 /** A flow that may be stored. */
@@ -40,11 +40,10 @@ export class FlowParser {
   /** The body of `POST /flow`: parsed JSON of bounded depth. */
   parse(
     value: unknown,
-    { idempotencyKey, traceId, queue }: {
+    { idempotencyKey, traceId, caller }: {
       readonly idempotencyKey: string | null;
       readonly traceId: string | null;
-      /** Where jobs go that name none; absent: where everybody's do. */
-      readonly queue?: string | null | undefined;
+      readonly caller?: Submitter | undefined;
     },
   ): FlowSubmission | Problem {
     const crowded = flowSizeProblem(value);
@@ -58,7 +57,7 @@ export class FlowParser {
     }
     const shape = shapeOf(jobs, onFailure);
     if (shape instanceof Problem) return shape;
-    const made = this.#jobs(checked.value, { ...this.defaults, queue });
+    const made = this.#jobs(checked.value, { ...this.defaults, caller });
     if (made instanceof Problem) return made;
     const prints = idempotencyKey === null ? undefined : fingerprintsOf(value);
     const plan: FlowPlan = {

@@ -55,8 +55,7 @@ function createRoute(reader: FlowParser): Route {
     },
     handle: async ({ headers, body }, { flows, principal }) => {
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
-      const queue = principal.limits?.queue;
-      const asked = reader.parse(body, { idempotencyKey, traceId, queue });
+      const asked = reader.parse(body, { idempotencyKey, traceId, caller: principal });
       if (asked instanceof Problem) return asked;
       return creationResult(await flows.create(asked.plan, asked.naming), flowWarnings(body));
     },

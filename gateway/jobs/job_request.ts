@@ -24,6 +24,7 @@ import {
 import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
+import type { Principal } from "../../services/access/permissions.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
@@ -68,7 +69,7 @@ export const jobShape = {
   // No `default`: generated clients would send it, and so override the queue of their API key.
   queue: userDefinedName.optional().meta({
     description:
-      `Queue to run the job in. Defaults to the API key's queue, or \`${QUEUE_DEFAULT}\`.`,
+      `Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or \`${QUEUE_DEFAULT}\`.`,
   }),
   priority: priority.meta({ default: 0 }),
   retry: retrySchema.optional(),
@@ -242,9 +243,16 @@ export interface JobDefaults {
   readonly retention: { readonly completedMs: number; readonly failedMs: number };
   /** What the handler's own retry rules come to. */
   readonly retryOf: (name: string) => RetryPolicy | undefined;
-  /** Of jobs that name no queue; absent and null: {@link QUEUE_DEFAULT}. */
-  readonly queue?: string | null | undefined;
+  /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
+  readonly queueOf?: QueueOf | undefined;
+  /** Who submits; absent: a caller without namespaces or a queue of its own. */
+  readonly caller?: Submitter | undefined;
 }
+
+export type QueueOf = (name: string, namespaces: readonly string[] | null) => string | undefined;
+
+/** What decides the queue of a caller's jobs. */
+export type Submitter = Pick<Principal, "namespaces" | "limits">;
 
 /** What a spec needs to know beside the request. */
 export interface SpecContext extends JobDefaults {
@@ -292,7 +300,7 @@ export function jobTemplate(request: JobTemplateRequest, defaults: JobDefaults):
   const template: JobTemplate = {
     name: request.name,
     payload,
-    queue: request.queue ?? defaults.queue ?? QUEUE_DEFAULT,
+    queue: request.queue ?? defaultQueue(request.name, defaults),
     priority: request.priority ?? 0,
     retry: request.retry === undefined ? standard : jobPolicy(request.retry, standard),
     timeoutMs: request.timeout ?? null,
@@ -313,6 +321,10 @@ export function jobTemplate(request: JobTemplateRequest, defaults: JobDefaults):
     ...(request.expires !== undefined && { expiry: request.expires }),
   };
   return { ok: true, template };
+}
+
+function defaultQueue(name: string, { queueOf, caller }: JobDefaults): string {
+  return queueOf?.(name, caller?.namespaces ?? null) ?? caller?.limits?.queue ?? QUEUE_DEFAULT;
 }
 
 /** A payload as JSON text, or why it can be none: it is too large. Its nesting must be bounded. */

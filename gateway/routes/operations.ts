@@ -154,12 +154,15 @@ function readiness(node: NodeService): Readiness | Problem {
 }
 
 function handlers({ node }: NodeService, status: HandlersStatus) {
-  const list = status.handlers.map(({ name, kind, isolation, timeoutMs, file, warnings }) => ({
+  const list = status.handlers.map((
+    { name, kind, isolation, timeoutMs, file, queue, warnings },
+  ) => ({
     name,
     kind,
     isolation,
     timeout: timeoutMs,
     file,
+    ...(queue !== undefined && { queue }),
     ...(warnings !== undefined && { warnings }),
   }));
   const problems = status.problems.map(({ file, problem, handler, names }) => ({

@@ -95,7 +95,7 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       200: { description: "The times, soonest first", schema: previewResponseSchema },
     },
     handle: async ({ query, body, sent }, { schedules, principal }) => {
-      const asked = reader.parsePreview(body, principal.limits?.queue);
+      const asked = reader.parsePreview(body, principal);
       if (asked instanceof Problem) return asked;
       const { id, timing, spec } = asked;
       const known = id === null ? undefined : (await schedules.get(id))?.schedule;

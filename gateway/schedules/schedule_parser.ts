@@ -15,7 +15,12 @@ import { FlowParser } from "../flows/flow_parser.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIRES_CHECKED_MAX } from "../../services/limits.ts";
 import type { z } from "../../deps.ts";
-import type { JobDefaults, JobRequest, JobTemplateRequest } from "../jobs/job_request.ts";
+import type {
+  JobDefaults,
+  JobRequest,
+  JobTemplateRequest,
+  Submitter,
+} from "../jobs/job_request.ts";
 import {
   scheduleId,
   type schedulePreviewSchema,
@@ -51,7 +56,7 @@ interface Parts {
   readonly timing: TimingRequest;
   readonly job: JobTemplateRequest;
   readonly at: { readonly timing: string; readonly job: string };
-  readonly queue: string | null | undefined;
+  readonly caller: Submitter | undefined;
 }
 
 type ScheduleRequest = z.output<typeof scheduleRequestSchema>;
@@ -63,13 +68,13 @@ export class ScheduleParser {
     private readonly options: { readonly clock: Clock; readonly defaults: JobDefaults },
   ) {}
 
-  /** The body of `POST /schedule`; `queue` is where jobs go that name none, if not where everybody's do. */
-  parse(request: ScheduleRequest, queue?: string | null): ScheduleSubmission | Problem {
+  /** The body of `POST /schedule`. */
+  parse(request: ScheduleRequest, caller?: Submitter): ScheduleSubmission | Problem {
     const { id, job, flow, ...timing } = request;
     if (job !== undefined) {
-      return this.#submission({ id, timing, job, at: { timing: "", job: "job." }, queue });
+      return this.#submission({ id, timing, job, at: { timing: "", job: "job." }, caller });
     }
-    const spec = this.#ofFlow({ id, timing, flow, queue });
+    const spec = this.#ofFlow({ id, timing, flow, caller });
     return spec instanceof Problem ? spec : this.#checked({ id, spec, at: "" });
   }
 
@@ -77,9 +82,9 @@ export class ScheduleParser {
   parseReplacement(
     id: string,
     request: ScheduleRequest,
-    queue?: string | null,
+    caller?: Submitter,
   ): ScheduleSubmission | Problem {
-    const read = this.parse(request, queue);
+    const read = this.parse(request, caller);
     if (read instanceof Problem) return read;
     if (read.spec.flow !== undefined && id.length > FLOW_SCHEDULE_ID_CHARS_MAX) {
       return invalid([LONG_ID]);
@@ -91,7 +96,7 @@ export class ScheduleParser {
   /** The body of a `POST /job` that has a `schedule`: the rest of it is the job, its id the schedule's. */
   parseFromJob(
     { id: given, schedule: timing, ...job }: JobRequest,
-    queue?: string | null,
+    caller?: Submitter,
   ): ScheduleSubmission | Problem {
     invariant(timing !== undefined, "only jobs that ask for a schedule come here");
     const id = check(scheduleId.optional(), given);
@@ -101,28 +106,28 @@ export class ScheduleParser {
       timing,
       job,
       at: { timing: "schedule.", job: "" },
-      queue,
+      caller,
     });
   }
 
   /** The body of a preview; its `spec` null: it has no job. */
   parsePreview(
     { id: given, job, flow, ...timing }: z.output<typeof schedulePreviewSchema>,
-    queue?: string | null,
+    caller?: Submitter,
   ): SchedulePreview | Problem {
     const id = given ?? null;
     if (flow !== undefined) {
-      const spec = this.#ofFlow({ id: given, timing, flow, queue });
+      const spec = this.#ofFlow({ id: given, timing, flow, caller });
       return spec instanceof Problem ? spec : { id, timing: spec, spec };
     }
     if (job === undefined) return { id, timing: scheduleTiming(timing), spec: null };
-    const made = scheduleSpec({ timing, job }, { ...this.options.defaults, queue });
+    const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
     if (!made.ok) return invalid(under("job.", made.errors), "too-large");
     return { id, timing: made.spec, spec: made.spec };
   }
 
-  #submission({ id, timing, job, at, queue }: Parts): ScheduleSubmission | Problem {
-    const made = scheduleSpec({ timing, job }, { ...this.options.defaults, queue });
+  #submission({ id, timing, job, at, caller }: Parts): ScheduleSubmission | Problem {
+    const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
     if (!made.ok) return invalid(under(at.job, made.errors), "too-large");
     return this.#checked({ id, spec: made.spec, at: at.timing });
   }
@@ -140,7 +145,7 @@ export class ScheduleParser {
 
   /** The spec of a schedule whose fires make flows. */
   #ofFlow(
-    { id, timing, flow, queue }: Pick<Parts, "id" | "timing" | "queue"> & {
+    { id, timing, flow, caller }: Pick<Parts, "id" | "timing" | "caller"> & {
       readonly flow: unknown;
     },
   ): ScheduleSpec | Problem {
@@ -148,7 +153,7 @@ export class ScheduleParser {
     const read = new FlowParser(this.options.defaults).parse(flow, {
       idempotencyKey: null,
       traceId: null,
-      queue,
+      caller,
     });
     if (read instanceof Problem) {
       return invalid(under("flow.", read.more.errors ?? []), read.kind);

@@ -107,6 +107,13 @@ export const scheduleResponseSchema = z.strictObject({
   }).nullable()
     .meta({ description: "The latest job that the schedule created." }),
   waiting: z.int().meta({ description: "Runs that are waiting for the previous run to finish." }),
+  declaredBy: z.string().optional()
+    .meta({ description: "The handler that declared it; absent if it was made through the API." }),
+  orphaned: z.boolean().optional().meta({
+    description:
+      "With `declaredBy`: true if no node or connected worker declares it any more. It keeps " +
+      "running until it is paused or deleted.",
+  }),
   failures: z.int().optional()
     .meta({
       description:

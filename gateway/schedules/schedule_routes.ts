@@ -61,7 +61,7 @@ function createRoute(reader: ScheduleParser): Route {
     },
     handle: async ({ body, sent, raw }, { schedules, principal }) => {
       const asked = idempotencyKeyProblem(raw.headers) ??
-        reader.parse(body, principal.limits?.queue);
+        reader.parse(body, principal);
       if (asked instanceof Problem) return asked;
       return creationResult(await schedules.create(asked.spec, asked.id), scheduleWarnings(sent));
     },
@@ -103,9 +103,10 @@ function putRoute(reader: ScheduleParser): Route {
     responses: {
       200: { description: "The schedule was replaced", schema: scheduleResponseSchema },
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
+      409: { description: "A handler declares the schedule, or it would never fire again" },
     },
     handle: async ({ params: { id }, body, sent }, { schedules, principal }) => {
-      const asked = reader.parseReplacement(id, body, principal.limits?.queue);
+      const asked = reader.parseReplacement(id, body, principal);
       if (asked instanceof Problem) return asked;
       return replacementResult(
         await schedules.replace(id, asked.spec),

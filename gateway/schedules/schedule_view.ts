@@ -33,11 +33,13 @@ import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
 export function scheduleText(
-  { id, version, schedule, nextAtMs, lastState }: ScheduleRecord,
+  { id, version, schedule, nextAtMs, lastState, orphaned = false }: ScheduleRecord,
 ): string {
+  const { declared } = schedule.spec;
   const responder = JSON.stringify({ id }).slice(0, -1);
   const remainder = JSON.stringify({
     ...stateView(schedule, lastState),
+    ...(declared && { declaredBy: declared.handler, orphaned }),
     nextAt: isoOrNull(nextAtMs),
     version,
   });

@@ -71,6 +71,7 @@ export const handlersResponseSchema = z.strictObject({
     isolation: z.enum(["inline", "worker"]),
     timeout: ms.nullable(),
     file: z.string().nullable(),
+    queue: z.string().optional().describe("The queue that it declares for its jobs"),
     warnings: z.array(z.string()).optional()
       .describe("Warnings about settings in the handler's file that may be mistakes"),
   })),

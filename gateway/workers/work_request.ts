@@ -17,7 +17,12 @@ import {
 } from "../../actors/executor/port.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../actors/worker/limits.ts";
-import type { Report, WorkerHandler, WorkerInfo } from "../../actors/worker/protocol.ts";
+import {
+  type Report,
+  scheduleQueueOf,
+  type WorkerHandler,
+  type WorkerInfo,
+} from "../../actors/worker/protocol.ts";
 import { z } from "../../deps.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
@@ -28,6 +33,7 @@ import { forbidden } from "../auth/access_requirements.ts";
 import { invalid, type Problem } from "../http/problem.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
+import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
 import { check, given } from "../schemas/validate.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
@@ -58,6 +64,11 @@ const handlerSchema = z.strictObject({
     (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
     `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
   ),
+}).superRefine(({ name, schedule }, context) => {
+  for (const { path, message } of declaredScheduleErrors({ name, schedule })) {
+    // The name has its own check.
+    if (path !== "name") context.addIssue({ code: "custom", path: path.split("."), message });
+  }
 });
 
 const workerSchema = z.strictObject({
@@ -226,7 +237,12 @@ function workerOf(declared: z.output<typeof workerSchema>, principal: Principal)
     handlers,
     queues: declared.queues ?? null,
     leaseMs: declared.leaseMs ?? LEASE_MS.standard,
-    key: { name: principal.name, namespaces, handlers: limits?.handlers ?? null },
+    key: {
+      name: principal.name,
+      namespaces,
+      handlers: limits?.handlers ?? null,
+      ...given({ queue: limits?.queue ?? undefined, waitingMax: limits?.waitingMax ?? undefined }),
+    },
     concurrency: declared.concurrency ?? null,
     name: declared.name ?? null,
     host: declared.host ?? null,
@@ -240,6 +256,15 @@ function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
   const named = [...queues ?? [], ...handlers.flatMap(({ queue }) => queue ?? [])];
   const queue = named.find((one) => !covers(key.namespaces, one));
   if (queue !== undefined) return forbidden(`the queue ${queue} is outside the key's namespaces`);
+  const scheduled = handlers.find((one) =>
+    one.schedule !== undefined && !covers(key.namespaces, scheduleQueueOf(one, key))
+  );
+  if (scheduled !== undefined) {
+    return forbidden(
+      `the schedule of ${scheduled.name} would use the queue ${scheduleQueueOf(scheduled, key)}, ` +
+        "which is outside the key's namespaces: declare a queue for the handler",
+    );
+  }
   const handler = handlers.find(({ name }) => key.handlers?.includes(name) === false);
   return handler ? forbidden(`the key doesn't allow the handler ${handler.name}`) : null;
 }

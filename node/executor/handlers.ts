@@ -6,18 +6,21 @@ import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts
 import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
+import type { NodeDeclarations } from "../declarations.ts";
 
-/** Gives new jobs the retry rules of `handlers`, and lets the jobs run that waited for one of them. */
+/** Gives new jobs the retry rules and queues of `handlers`, and lets the jobs run that waited for one of them. */
 export function useHandlers(
   handlers: readonly HandlerInfo[],
-  { retries, lanes }: {
+  { retries, lanes, declarations }: {
     readonly retries: Map<string, RetryPolicy>;
     readonly lanes: HandlerLanes;
+    readonly declarations: NodeDeclarations;
   },
 ): void {
   retries.clear();
   for (const { name, retry } of handlers) {
     if (retry !== undefined) retries.set(name, handlerPolicy(retry));
   }
+  declarations.loaded(handlers);
   lanes.loaded(handlers.map(({ name }) => name));
 }

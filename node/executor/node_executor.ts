@@ -9,9 +9,11 @@ import type { InlineRun } from "../../executor/inline.ts";
 import type { AttemptOrder, Executor } from "../../actors/executor/port.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";
+import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
+import type { NodeDeclarations } from "../declarations.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { MakeExecutor, NodeTraces } from "../traces/node_traces.ts";
 import { executorOptionsOf } from "./executor_options.ts";
@@ -32,6 +34,7 @@ export interface NodeExecutorOptions {
   /** The program's own handlers, besides that of submissions. */
   readonly own: ReadonlyMap<string, InlineRun>;
   readonly lanes: HandlerLanes;
+  readonly declarations: NodeDeclarations;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
 }
@@ -54,7 +57,16 @@ export function executorOf(
   const vacancy = () => jobs.lanes.workers.vacancy();
   const reports = metrics?.attempts.before(dispatcher) ?? dispatcher;
   const make: MakeExecutor = (to, spans) =>
-    createExecutor(options, to, { clock, log, began, loaded, vacancy, spans, readSubmission });
+    createExecutor(options, to, {
+      clock,
+      log,
+      began,
+      loaded,
+      vacancy,
+      spans,
+      readSubmission,
+      checkSchedule: declaredScheduleProblems,
+    });
   const executor = traces?.attempts(reports, make) ?? make(reports);
   dispatcher.join(executor);
   jobs.lanes.workers.join(executor.workers);

@@ -13,6 +13,7 @@ import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/continuation/relay.ts";
 import { FEATURES } from "../../actors/versions/features.ts";
 import { OPEN_GATE, type VersionGate } from "../../actors/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
+import type { QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "../../gateway/jobs/submit/handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 
@@ -29,11 +30,12 @@ export interface SubmissionsOptions extends RelayDeps {
   readonly versions?: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
+  readonly queueOf: QueueOf;
 }
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, quotas, versions = OPEN_GATE, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, quotas, versions = OPEN_GATE, ...deps }: SubmissionsOptions,
 ): {
   readonly read: ReadSubmission;
   /** As `read`, but takes nothing of a quota. */
@@ -43,7 +45,7 @@ export function submissionsOf(
   readonly began: (order: AttemptOrder) => void;
 } {
   const { retention } = config;
-  const defaults = { retention, retryOf: (name: string) => retries.get(name) };
+  const defaults = { retention, retryOf: (name: string) => retries.get(name), queueOf };
   const read = readSubmission(defaults, quotas);
   return {
     read: (call, origin) => {

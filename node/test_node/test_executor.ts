@@ -8,10 +8,11 @@ import { type ReportsWithSubmit, Submissions } from "../../executor/continuation
 import { checkedRun } from "../../executor/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../executor/catalog/description.ts";
-import type { JobDefinition } from "../../actors/executor/define.ts";
+import type { HandlerRetry, JobDefinition } from "../../actors/executor/define.ts";
 import { stoppedBefore } from "../../executor/host/attempt_outcomes.ts";
 import { type InlineRun, InlineRunner } from "../../executor/inline.ts";
 import type {
+  AttemptKey,
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
@@ -21,9 +22,11 @@ import type {
 } from "../../actors/executor/port.ts";
 import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/continuation/submit_call.ts";
+import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 
-interface TestHandler extends Pick<Description, "timeoutMs" | "graceMs" | "retry"> {
+interface TestHandler
+  extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "schedule"> {
   readonly run: InlineRun;
   readonly bigint?: boolean | undefined;
 }
@@ -51,6 +54,8 @@ export class TestExecutor implements Executor {
   readonly #began: TestExecutorOptions["began"];
   readonly #inline: InlineRunner;
   readonly #endless = new Set<string>();
+  /** The retry rules of running attempts' handlers, for jobs that were made without them. */
+  readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
@@ -65,7 +70,9 @@ export class TestExecutor implements Executor {
     this.#submissions = new Submissions(readSubmission);
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, outcome) => {
       this.#endless.delete(key.token);
-      reports.ended(key, outcome);
+      const retry = this.#retries.get(key);
+      const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
+      reports.ended(key, hasFailed && retry !== undefined ? { ...outcome, retry } : outcome);
     }));
     this.#inline = new InlineRunner({ reports: this.#reports, clock });
   }
@@ -99,13 +106,15 @@ export class TestExecutor implements Executor {
   }
 
   handlers(): readonly HandlerInfo[] {
-    return Array.from(this.#handlers, ([name, { timeoutMs, retry }]) => ({
+    return Array.from(this.#handlers, ([name, { timeoutMs, retry, queue, schedule }]) => ({
       name,
       timeoutMs,
       kind: "module",
       isolation: "inline",
       file: null,
       ...(retry !== null && { retry }),
+      ...(queue !== undefined && { queue }),
+      ...(schedule !== undefined && { schedule }),
     }));
   }
 
@@ -136,12 +145,14 @@ export class TestExecutor implements Executor {
     if (described.kind === "problems") {
       throw new TypeError(`${definition.name}: ${described.problems.join("; ")}`);
     }
-    const { name, timeoutMs, graceMs, retry } = described.description;
+    // As from a sandbox: a Date in its schedule has become text.
+    const description: Description = JSON.parse(JSON.stringify(described.description));
+    const { name } = description;
+    const problems = declaredScheduleProblems(description);
+    if (problems.length > 0) throw new TypeError(`${name}: ${problems.join("; ")}`);
     if (this.#handlers.has(name)) throw new TypeError(`two handlers are called ${name}`);
     this.#handlers.set(name, {
-      timeoutMs,
-      graceMs,
-      retry,
+      ...description,
       bigint,
       run: checkedRun(definition),
     });
@@ -153,6 +164,7 @@ export class TestExecutor implements Executor {
     if (handler === undefined) return this.#reports.ended(order.key, { kind: "unknown-handler" });
     this.#submissions.begin(order, null);
     this.#began(order);
+    if (handler.retry !== null) this.#retries.set(order.key, handler.retry);
     const timeoutMs = order.timeoutMs ?? handler.timeoutMs;
     if (timeoutMs === null) this.#endless.add(order.key.token);
     this.#inline.start(order, {

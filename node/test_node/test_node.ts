@@ -23,6 +23,7 @@ import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { VERSION } from "../../version.ts";
 import { hostActors } from "../actors.ts";
+import { NodeDeclarations } from "../declarations.ts";
 import { useHandlers } from "../executor/handlers.ts";
 import { submissionsOf } from "../executor/submissions.ts";
 import { applyQueues, makeSlots, queueCacheOf, quotasOf } from "../queues.ts";
@@ -102,7 +103,27 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     history: told.history,
   });
   const retries = new Map<string, RetryPolicy>();
-  const submissions = submissionsOf({ config, retries, quotas, system, clock, feed, queues });
+  const { registry } = workers;
+  const declarations = new NodeDeclarations({
+    config,
+    clock,
+    log,
+    system,
+    registry,
+    calendars,
+    others: undefined,
+  });
+  const { queueOf } = declarations;
+  const submissions = submissionsOf({
+    config,
+    retries,
+    queueOf,
+    quotas,
+    system,
+    clock,
+    feed,
+    queues,
+  });
   const executor = new TestExecutor({
     clock,
     handlers,
@@ -113,7 +134,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
   dispatcher.join(executor);
   workers.leases.join(workerHooks({ submissions }));
   applyQueues(queues, config, { slots, permits, system, alone: true });
-  useHandlers(executor.handlers(), { retries, lanes });
+  useHandlers(executor.handlers(), { retries, lanes, declarations });
   const services = servicesOf({
     system,
     clock,
@@ -127,6 +148,7 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     ...told,
     lanes,
     workers,
+    declarations,
     keys: new KeyCache({ clock, asked: false }),
     refusalOf: (lane) => permits.refusalOf(lane),
     others: undefined,
@@ -138,22 +160,27 @@ export function makeWorld({ handlers, config: given, startMs }: TestParts): Test
     log,
     retention: config.retention,
     retryOf: (name) => retries.get(name),
+    queueOf,
     pages: false,
   });
   system.start();
   told.history.start();
+  const declaring = declarations.start();
+  const hasSchedules = executor.handlers().some(({ schedule }) => schedule !== undefined);
+  // A test's first request finds the declared schedules.
+  const fetch: Gateway["fetch"] = (...request) => declaring.then(() => gateway.fetch(...request));
   return {
     clock,
     store,
     system,
-    gateway,
+    gateway: hasSchedules ? { ...gateway, fetch } : gateway,
     startMonitors: () => told.watch.start(),
     working: () => executor.running,
     endless: () => executor.endless,
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&
-        dispatcher.unacknowledged === 0;
+        dispatcher.unacknowledged === 0 && !declarations.isBusy;
     },
   };
 }

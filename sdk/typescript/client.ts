@@ -4,8 +4,8 @@
  * Intuition: whoever submits a job knows its handler. Give the handlers' types once, and payloads are checked and
  * results typed; no code of theirs is loaded.
  *
- *     type Handlers = { "send-invoice": typeof import("./handlers/send_invoice.ts") };
- *     const client = createClient<Handlers>({ url: "http://127.0.0.1:8080" });
+ *     import type { handlers } from "./jobs.ts"; // export const handlers = [sendInvoice, sendMail];
+ *     const client = createClient<typeof handlers>({ url: "http://127.0.0.1:8080" });
  *     const job = await client.submit("send-invoice", { customer: "c-17", cents: 4200 });
  *     const { charge } = await job.result();
  *
@@ -21,6 +21,14 @@ import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "
 import { RefusedError } from "./client/failures.ts";
 import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox.ts";
 import { follow } from "./client/event_source.ts";
+import type {
+  AnyHandlers,
+  JobName,
+  JobPayload,
+  JobResult,
+  NamedJob,
+  SentPayload,
+} from "./client/handler_types.ts";
 import { type CallOptions, type Deduplicated, JobHandle } from "./client/job_handle.ts";
 import { holdsBigInt, readJson, writeJson } from "./client/json_text.ts";
 import { newJobId, newKey } from "./client/random_key.ts";
@@ -28,16 +36,12 @@ import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { Requester, type RequesterOptions } from "./client/requester.ts";
 import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
-  HandlerSource,
   HistoryQuery,
   Job,
   JobCounts,
   JobEvent,
   JobHistory,
   Page,
-  PayloadOf,
-  ResultOf,
-  Sendable,
   SubmitOptions,
 } from "./client/shapes.ts";
 
@@ -83,7 +87,14 @@ export type {
 export type { RequesterOptions } from "./client/requester.ts";
 export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 export type {
+  AnyHandlers,
   AsJson,
+  JobName,
+  JobPayload,
+  JobResult,
+  Sendable,
+} from "./client/handler_types.ts";
+export type {
   HistoryQuery,
   Job,
   JobCounts,
@@ -93,24 +104,13 @@ export type {
   JobUpdate,
   LogPage,
   Page,
-  Sendable,
   SubmitOptions,
 } from "./client/shapes.ts";
 
-/** Handlers that nothing is known of: any name, any payload, any result. */
-export type AnyHandlers = Readonly<
-  Record<string, { run(ctx: never, payload: unknown): unknown }>
->;
-
 /** One of many submissions: as the arguments of `submit`, in one object. */
-export type BulkJob<Handlers> = {
-  [Name in keyof Handlers & string]:
-    & {
-      readonly name: Name;
-      readonly payload: PayloadOf<Handlers[Name]> | Sendable<PayloadOf<Handlers[Name]>>;
-    }
-    & Omit<SubmitOptions, "idempotencyKey" | "signal">;
-}[keyof Handlers & string];
+export type BulkJob<Handlers> =
+  & NamedJob<Handlers, JobName<Handlers>>
+  & Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
@@ -128,7 +128,7 @@ export type NodeEvent =
 
 /** Makes a client; it opens no connection before its first call. */
 export function createClient<
-  Handlers extends Readonly<Record<keyof Handlers, HandlerSource>> = AnyHandlers,
+  Handlers extends object = AnyHandlers,
 >(options: RequesterOptions): Client<Handlers> {
   return new Client<Handlers>(options);
 }
@@ -137,11 +137,11 @@ export function createClient<
  * The calls. Each rejects with a `RefusedError` (the API says no), an `UnreachableError` (it says nothing), an
  * `UnsendableError` (it was not asked), or the reason of its signal.
  */
-export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSource>>> {
+export class Client<Handlers extends object> {
   /** Schedules, by id. */
-  readonly schedules: Schedules;
+  readonly schedules: Schedules<Handlers>;
   /** Flows, by id. */
-  readonly flows: Flows;
+  readonly flows: Flows<Handlers>;
   /** Queues, by name. */
   readonly queues: Queues;
   /** Failed jobs, grouped by error. */
@@ -169,11 +169,11 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
    * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one. An
    * own id or a shared key takes the place of the Idempotency-Key.
    */
-  async submit<Name extends keyof Handlers & string>(
+  async submit<Name extends JobName<Handlers>>(
     name: Name,
-    payload: PayloadOf<Handlers[Name]> | Sendable<PayloadOf<Handlers[Name]>>,
+    payload: SentPayload<Handlers, Name>,
     options: SubmitOptions = {},
-  ): Promise<JobHandle<PayloadOf<Handlers[Name]>, ResultOf<Handlers[Name]>>> {
+  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>> {
     const { idempotencyKey, signal, ...how } = options;
     const excludesKey = how.id !== undefined || sharesKey(how);
     const key = idempotencyKey ?? (excludesKey ? undefined : newKey());
@@ -202,9 +202,10 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
    * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
   async submitMany(
-    jobs: readonly BulkJob<Handlers>[],
+    typedJobs: readonly BulkJob<Handlers>[],
     { signal }: CallOptions = {},
   ): Promise<BulkOutcome[]> {
+    const jobs = typedJobs as readonly BulkJob<AnyHandlers>[];
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const bigints = jobs.map((job, at) => holdsBigInt(job, `jobs[${at}]`));
     const outcomes: BulkOutcome[] = [];
@@ -227,9 +228,9 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   }
 
   /** A handle of a job that there is; nothing is asked. `Name` says whose payload and result it has. */
-  job<Name extends keyof Handlers & string>(
+  job<Name extends JobName<Handlers>>(
     id: string,
-  ): JobHandle<PayloadOf<Handlers[Name]>, ResultOf<Handlers[Name]>> {
+  ): JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>> {
     return new JobHandle(this.#requester, id);
   }
 
@@ -282,7 +283,7 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
     { id, name, payload }: {
       readonly id: string;
       readonly name: string;
-      readonly payload: unknown;
+      readonly payload?: unknown;
     },
     { fate, own, bigint, signal }: {
       readonly fate: BulkItemOutcome;
@@ -303,12 +304,13 @@ export class Client<Handlers extends Readonly<Record<keyof Handlers, HandlerSour
   }
 
   async #submitAlone(
-    { name, payload, ...how }: BulkJob<Handlers>,
+    { name, payload, ...how }: BulkJob<AnyHandlers>,
     signal: AbortSignal | undefined,
   ): Promise<BulkOutcome> {
     try {
       const options = { ...(how as SubmitOptions), ...(signal !== undefined && { signal }) };
-      return { kind: "accepted", job: await this.submit(name, payload, options) };
+      const job = await this.submit(name as JobName<Handlers>, payload as never, options);
+      return { kind: "accepted", job };
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       const { problem } = error;

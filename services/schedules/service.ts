@@ -21,6 +21,8 @@ export interface ScheduleRecord {
   readonly nextAtMs: number | null;
   /** Of its latest job or flow; absent: there is none, it is not kept any more, or it was not read. */
   readonly lastState?: RunState;
+  /** True: a handler declared it, and no node or connected worker does any more. */
+  readonly orphaned?: boolean;
   /** See warnings.ts; absent in lists, and when there are none. */
   readonly warnings?: readonly string[];
 }

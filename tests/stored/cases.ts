@@ -4,6 +4,8 @@
  */
 import fc from "fast-check";
 import { draftOfAlertEvents } from "../../actors/alert/outbox.ts";
+import { draftOfDeclaration } from "../../actors/declaration/behaviour.ts";
+import { firstDeclaration } from "../../actors/declaration/declaration.ts";
 import { draftOfSession, sessionActorId } from "../../actors/session/behaviour.ts";
 import { draftOfWebhookEvent } from "../../actors/webhook/outbox.ts";
 import { webhookEventSample } from "../../actors/webhook/testing/samples.ts";
@@ -234,7 +236,7 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
   };
 }
 
-/** A record that no request leaves behind: the node deletes it within a second, or it needs an identity provider. */
+/** A record that no request leaves behind: the node deletes it within a second, or it needs an identity provider or a handler. */
 export interface DraftCase {
   readonly draft: (text: string, at: number) => Omit<Draft, "shard">;
   /** Finds the text in what was decoded. */
@@ -245,6 +247,14 @@ const NOW_MS = 1_800_000_000_000;
 
 /** By kind. */
 export const DRAFT_CASES: Readonly<Record<string, DraftCase>> = {
+  declaration: {
+    draft: (text, at) =>
+      draftOfDeclaration({
+        ...firstDeclaration({ handler: `handler-${at}`, namespaces: ["team"] }, NOW_MS),
+        queue: text,
+      }),
+    textOf: (state: { queue: string }) => state.queue,
+  },
   session: {
     draft: (text, at) =>
       draftOfSession(sessionActorId(String(at)), {

@@ -57,6 +57,11 @@ export const LAYERS: readonly Layer[] = [
     files: ["actors/schedule/recurrence/cron/legacy_cron.ts"],
     mayImport: ["actors/schedule/**", DEPS],
   },
+  {
+    name: "definitions of handlers",
+    files: ["actors/executor/define.ts"],
+    mayImport: ["actors/executor/*.ts", "sdk/typescript/client/handler_types.ts"],
+  },
   { name: "actors", files: ["actors/**"], mayImport: [...SURFACE, "actors/**"] },
   {
     name: "worker library",
@@ -134,6 +139,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/session/*.ts",
       "actors/continuation/*.ts",
       "actors/unique/*.ts",
+      "actors/declaration/live.ts",
       "actors/schedule/*.ts",
       "actors/trace/*.ts",
       "actors/schedule/recurrence/*.ts",
@@ -202,7 +208,12 @@ export const TEST_ONLY_IMPORTS: readonly string[] = [
 export const OWN_NAME = "orrery";
 
 /** Where cores live… */
-export const CORES: readonly string[] = ["runtime/**", "actors/**", "config/**"];
+export const CORES: readonly string[] = [
+  "runtime/**",
+  "actors/**",
+  "config/**",
+  "sdk/typescript/client/handler_types.ts",
+];
 /** …and which files there are not cores: drivers, which turn a core's effects into deeds. */
 export const DRIVERS: readonly string[] = [
   "**/*_driver.ts",

@@ -86,7 +86,7 @@ export function readSubmission(
     if (!checked.ok) throw refusal(checked.errors);
     const request = checked.value;
     const { namespaces, limits, queue: own } = origin.submitter;
-    const queue = request.queue ?? own;
+    const queue = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null) ?? own;
     if (limits?.handlers?.includes(request.name) === false) { // (submit.HS2)
       const message =
         `the API key that submitted this job is not allowed to submit ${request.name}`;

@@ -16,6 +16,7 @@ import {
   type JobDefaults,
   type JobRequest,
   jobSpec,
+  type Submitter,
 } from "../job_request.ts";
 import type { JobNaming, SubmitOutcome } from "../../../services/jobs/service.ts";
 
@@ -34,8 +35,7 @@ const ONE_AT_A_TIME = invalid([{
 export interface SubmissionContext {
   readonly idempotencyKey: string | null;
   readonly traceId: string | null;
-  /** Where it goes if it names none; absent: where everybody's do. */
-  readonly queue?: string | null | undefined;
+  readonly caller?: Submitter | undefined;
 }
 
 /** Turns requests into submissions. */
@@ -57,7 +57,7 @@ export class SubmissionParser {
   /** A validated request for one job; `sent`: as it came. */
   submission(
     request: JobRequest,
-    { sent, idempotencyKey, traceId, queue }: SubmissionContext & { readonly sent: unknown },
+    { sent, idempotencyKey, traceId, caller }: SubmissionContext & { readonly sent: unknown },
   ): Submission | Problem {
     const { id } = request;
     const gate = dedupRuleOf(request);
@@ -76,7 +76,8 @@ export class SubmissionParser {
       nowMs: this.clock.wallMs(),
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
-      queue,
+      queueOf: this.defaults.queueOf,
+      caller,
       traceId,
       fingerprint: prints?.exact ?? null,
     });

@@ -173,8 +173,7 @@ function newRun(asked: Asked, answer: BulkReport): {
 } {
   const { submissions, unexpected, caller, request: { raw } } = asked;
   const trace = asked.traceOf?.();
-  const queue = caller.principal.limits?.queue;
-  const headers = { idempotencyKey: null, traceId: traceId(raw.headers), queue };
+  const headers = { idempotencyKey: null, traceId: traceId(raw.headers), caller: caller.principal };
   const send = async (submission: Submission | Problem): Promise<string | Problem> => {
     if (submission instanceof Problem) return submission;
     const refused = caller.recheck();

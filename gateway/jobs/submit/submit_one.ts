@@ -83,8 +83,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
           await createSchedule(asked.value, { caller, sent, reader: deps.schedules });
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
-      const queue = caller.principal.limits?.queue;
-      const context = { sent, idempotencyKey, traceId, queue };
+      const context = { sent, idempotencyKey, traceId, caller: caller.principal };
       const submission = submissions.submission(asked.value, context);
       if (submission instanceof Problem) return submission;
       const outcome = await caller.jobs.submit(submission.spec, submission.naming);
@@ -102,7 +101,7 @@ async function createSchedule(
     readonly reader: ScheduleParser;
   },
 ) {
-  const asked = reader.parseFromJob(request, principal.limits?.queue);
+  const asked = reader.parseFromJob(request, principal);
   if (asked instanceof Problem) return asked;
   return creationResult(await schedules.create(asked.spec, asked.id), jobWarnings(sent));
 }

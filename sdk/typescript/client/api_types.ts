@@ -1816,6 +1816,10 @@ export interface components {
             } | null;
             /** @description Runs that are waiting for the previous run to finish. */
             readonly waiting: number;
+            /** @description The handler that declared it; absent if it was made through the API. */
+            readonly declaredBy?: string;
+            /** @description With `declaredBy`: true if no node or connected worker declares it any more. It keeps running until it is paused or deleted. */
+            readonly orphaned?: boolean;
             /** @description Consecutive failed runs. Counted with `pauseAfterFailures` or `alertAfterFailures`. */
             readonly failures?: number;
             /** @description Increases with every change. */
@@ -1901,7 +1905,7 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
+            /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
             /**
              * @description Priority; 9 runs first.
@@ -2495,7 +2499,7 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
+            /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
             /**
              * @description Priority; 9 runs first.
@@ -2828,7 +2832,7 @@ export interface components {
             readonly name: string;
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
-            /** @description Queue to run the job in. Defaults to the API key's queue, or `default`. */
+            /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
             /**
              * @description Priority; 9 runs first.
@@ -3527,6 +3531,8 @@ export interface components {
                 readonly isolation: "inline" | "worker";
                 readonly timeout: number | null;
                 readonly file: string | null;
+                /** @description The queue that it declares for its jobs */
+                readonly queue?: string;
                 /** @description Warnings about settings in the handler's file that may be mistakes */
                 readonly warnings?: readonly string[];
             }[];
@@ -5167,6 +5173,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["Schedule"];
+                };
+            };
+            /** @description A handler declares the schedule, or it would never fire again */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */

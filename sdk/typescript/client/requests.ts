@@ -3,6 +3,7 @@
  * @module
  */
 import type * as api from "./api_types.ts";
+import type { AnyHandlers, NamedCallback, NamedJob } from "./handler_types.ts";
 
 /** `Value` as a program may write it: an optional field may be undefined, and a time may be a Date. */
 export type Input<Value> = unknown extends Value ? unknown
@@ -29,12 +30,25 @@ type AlsoText<Query> = {
 };
 
 /** A schedule: when it fires, and the job or flow that it starts. */
-export type ScheduleRequest = Input<
-  Omit<api.ScheduleRequest, "flow"> & { readonly flow?: Omit<api.FlowRequest, "id"> }
->;
+export type ScheduleRequest<Handlers = AnyHandlers> =
+  & Input<Omit<api.ScheduleRequest, "job" | "flow">>
+  & {
+    readonly job?: (NamedJob<Handlers> & JobOptions<api.JobTemplateRequest>) | undefined;
+    readonly flow?: Omit<FlowRequest<Handlers>, "id"> | undefined;
+  };
 
 /** A flow: its jobs and their dependencies. */
-export type FlowRequest = Input<api.FlowRequest>;
+export type FlowRequest<Handlers = AnyHandlers> =
+  & Input<Omit<api.FlowRequest, "jobs" | "callback">>
+  & {
+    readonly jobs: readonly (
+      & Input<Omit<api.FlowNodeRequest, "job">>
+      & { readonly job: NamedJob<Handlers> & JobOptions<api.FlowJobRequest> }
+    )[];
+    readonly callback?: (NamedCallback<Handlers> & JobOptions<api.FlowJobRequest>) | undefined;
+  };
+
+type JobOptions<Request> = Input<Omit<Request, "name" | "payload">>;
 
 /** The settings of a queue to change; null removes a limit. */
 export type QueueUpdate = Input<api.QueueUpdate>;

@@ -4,6 +4,7 @@
  */
 import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
+import type { AnyHandlers } from "./handler_types.ts";
 import type { Requester } from "./requester.ts";
 import { newKey } from "./random_key.ts";
 import type {
@@ -20,7 +21,7 @@ import type { Page } from "./shapes.ts";
 export type Document = Readonly<Record<string, unknown>>;
 
 /** Schedules. Each call rejects as `Requester.send` does. */
-export class Schedules {
+export class Schedules<Handlers = AnyHandlers> {
   readonly #requester: Requester;
 
   constructor(requester: Requester) {
@@ -28,7 +29,7 @@ export class Schedules {
   }
 
   /** Creates it, or replaces its whole spec; may be repeated. */
-  async put(id: string, spec: ScheduleRequest): Promise<api.Schedule> {
+  async put(id: string, spec: ScheduleRequest<Handlers>): Promise<api.Schedule> {
     return await this.#requester.call("PUT", schedule(id), spec);
   }
 
@@ -69,7 +70,7 @@ export class Schedules {
   }
 
   /** When one that says `timing` would fire; nothing is made. */
-  async preview(timing: ScheduleRequest): Promise<api.SchedulePreviewed> {
+  async preview(timing: ScheduleRequest<Handlers>): Promise<api.SchedulePreviewed> {
     const request = { method: "POST", path: "/schedule/preview", json: timing } as const;
     return (await this.#requester.send<api.SchedulePreviewed>({ ...request, repeatable: true }))
       .body;
@@ -77,7 +78,7 @@ export class Schedules {
 }
 
 /** Flows. Each call rejects as `Requester.send` does. */
-export class Flows {
+export class Flows<Handlers = AnyHandlers> {
   readonly #requester: Requester;
 
   constructor(requester: Requester) {
@@ -85,7 +86,7 @@ export class Flows {
   }
 
   /** Submits one; not repeated without an answer when it brings an `id` of its own. */
-  async submit(flow: FlowRequest): Promise<api.Flow> {
+  async submit(flow: FlowRequest<Handlers>): Promise<api.Flow> {
     const request = { method: "POST", path: "/flow", json: flow } as const;
     const headers = { "idempotency-key": newKey() };
     const named = flow.id !== undefined;

@@ -1,64 +1,11 @@
 /**
- * Shapes: what the API says of jobs, with the types of their handlers.
+ * Shapes: what the API says of jobs.
  *
- * Intuition: a handler's `run` already says what it takes and gives; these types read it from there. The wire is JSON,
- * so a result is typed as JSON keeps it: a Date comes back as text, a function not at all.
  * What the API says of itself is written from its schemas (api_types.ts); here is what the client makes of it.
  * @module
  */
 import type * as api from "./api_types.ts";
 import type { Input } from "./requests.ts";
-
-/** Anything that can be a handler: what `defineJob` returns, or a plain object. */
-export interface HandlerLike {
-  run(ctx: never, payload: never): unknown;
-}
-
-/** A handler, or the module whose default export it is. */
-export type HandlerSource = HandlerLike | { readonly default: HandlerLike };
-
-type Definition<Source> = Source extends { readonly default: infer Default } ? Default : Source;
-
-/** What a handler takes; `unknown` when it takes no payload. */
-export type PayloadOf<Source> = Definition<Source> extends
-  { run(ctx: never, payload: infer Payload): unknown } ? Payload : unknown;
-
-/** What a handler gives, as JSON keeps it. */
-export type ResultOf<Source> = Definition<Source> extends
-  { run(ctx: never, payload: never): infer Result } ? AsJson<Awaited<Result>> : unknown;
-
-/**
- * What arrives when `Value` was sent, or returned: a Date comes as text, a Set as list, a Map as object, and nothing as
- * `null`. A BigInt is a number there unless BigInts are asked for.
- */
-export type AsJson<Value> = unknown extends Value ? unknown
-  : Value extends { toJSON(): infer Json } ? AsJson<Json>
-  : Value extends string | number | boolean | null ? Value
-  : Value extends undefined | void ? null
-  : Value extends bigint ? number | bigint
-  : Value extends (...args: never) => unknown ? never
-  : Value extends ReadonlySet<infer Item> ? AsJson<Item>[]
-  : Value extends ReadonlyMap<infer Key, infer Item>
-    ? Key extends string | number ? Record<string, AsJson<Item>> : [AsJson<Key>, AsJson<Item>][]
-  : Value extends readonly unknown[] ? { [Index in keyof Value]: AsJson<Value[Index]> }
-  : { [Key in keyof Value]: MemberAsJson<Value[Key]> };
-
-/** A member that may be undefined may be missing. */
-type MemberAsJson<Value> = unknown extends Value ? unknown
-  : [Value] extends [undefined | void] ? null
-  : undefined extends Value ? AsJson<Exclude<Value, undefined>> | undefined
-  : AsJson<Value>;
-
-/** Whatever arrives as `Value` when it is sent: a Date for a text, a BigInt for a number, a Set for a list. */
-export type Sendable<Value> = unknown extends Value ? unknown
-  :
-    | Value
-    | (Value extends string ? { toJSON(): Value }
-      : Value extends number ? (number extends Value ? bigint : never)
-      : Value extends readonly (infer Item)[]
-        ? ReadonlySet<Sendable<Item>> | { readonly [Index in keyof Value]: Sendable<Value[Index]> }
-      : Value extends object ? { readonly [Key in keyof Value]: Sendable<Value[Key]> }
-      : never);
 
 export type { Attempt as AttemptRecord, ErrorReport, JobStateName } from "./api_types.ts";
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { BulkJob, Client } from "../client.ts";
+import type { AsJson, PayloadOf, ResultOf, Sendable } from "./handler_types.ts";
 import type { JobHandle } from "./job_handle.ts";
-import type { AsJson, Job, PayloadOf, ResultOf, Sendable } from "./shapes.ts";
+import type { Job } from "./shapes.ts";
 
 /** True when the two types are the same, `any` and `unknown` told apart. */
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends (<T>() => T extends B ? 1 : 2) ? true

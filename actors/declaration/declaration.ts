@@ -1,0 +1,125 @@
+/**
+ * Declaration: which version of a handler's declared queue and schedule is in force.
+ *
+ * Intuition: during a deploy, old and new nodes or workers declare different things, and nothing says which is newer.
+ * So the versions that were replaced are remembered. One that was never seen is new, and wins at once. One that was
+ * replaced is a leftover, and wins only when the version in force has been gone for a while: that is a rollback.
+ *
+ * Invariants: declaration.D1. A replaced version doesn't come back while the version in force is declared.
+ * declaration.D2. `revision` grows with every change of version.
+ * Not here: who declares what now (live.ts), the stored form (behaviour.ts), writing (services/declarations/).
+ * @module
+ */
+import { covers } from "../ownership/ownership.ts";
+
+/** How long the version in force must be gone before an earlier one returns, ms: longer than a usual restart. */
+export const ROLLBACK_AFTER_MS = 30_000;
+/** Replaced versions that are remembered. */
+const REPLACED_MAX = 200;
+
+/** The version of a handler that declares neither a queue nor a schedule. */
+export const NOTHING_DECLARED = "";
+
+/** Whose declaration it is. Teams with different namespaces may have handlers of the same name. */
+export interface Owner {
+  readonly handler: string;
+  /** Those of its workers' key, sorted; null for nodes, and for keys without namespaces. */
+  readonly namespaces: readonly string[] | null;
+}
+
+/** One version of a declaration. */
+export interface Version {
+  /** A hash of the queue and the schedule. */
+  readonly version: string;
+  readonly queue: string | null;
+}
+
+/** The version in force. It is stored, so that jobs get their queue while no worker is connected. */
+export interface Declaration extends Owner, Version {
+  /** The time of the last change, ms, or more (declaration.D2). */
+  readonly revision: number;
+  /** Earlier versions, the latest first. */
+  readonly replaced: readonly string[];
+  readonly createdAtMs: number;
+  /** When a node last reported that the handler exists, ms. */
+  readonly confirmedAtMs: number;
+}
+
+/** What a node sees of a handler. */
+export interface Sighting {
+  /** The versions that nodes and workers declare now, the newest first. */
+  readonly live: readonly Version[];
+  /** The revision whose version it has missed for {@link ROLLBACK_AFTER_MS}. */
+  readonly missed?: number | undefined;
+}
+
+/** A text that is equal for equal owners. */
+export function ownerKey({ handler, namespaces }: Owner): string {
+  return namespaces === null ? handler : `${handler} ${namespaces.join(" ")} `;
+}
+
+/** The state before anything was declared. */
+export function firstDeclaration({ handler, namespaces }: Owner, nowMs: number): Declaration {
+  return {
+    handler,
+    namespaces,
+    version: NOTHING_DECLARED,
+    queue: null,
+    revision: 0,
+    replaced: [],
+    createdAtMs: nowMs,
+    confirmedAtMs: nowMs,
+  };
+}
+
+/** The declaration after a sighting; the same object if its version stays. */
+export function decide(
+  before: Declaration,
+  { live, missed }: Sighting,
+  nowMs: number,
+): Declaration {
+  const others = live.filter(({ version }) => version !== before.version);
+  const age = ({ version }: Version) => before.replaced.indexOf(version);
+  const mayRollBack = others.length === live.length && missed === before.revision; // (declaration.D1)
+  const next = others.find((one) => age(one) < 0) ??
+    (mayRollBack ? others.toSorted((one, other) => age(one) - age(other))[0] : undefined);
+  if (next === undefined) return before;
+  const replaced = new Set([before.version, ...live.map((one) => one.version), ...before.replaced]);
+  replaced.delete(next.version);
+  return {
+    ...before,
+    version: next.version,
+    queue: next.queue,
+    revision: Math.max(nowMs, before.revision + 1), // (declaration.D2)
+    replaced: [...replaced].slice(0, REPLACED_MAX),
+  };
+}
+
+/** A declaration in force, and whether its handler exists anywhere now. */
+export interface Standing extends Pick<Declaration, "namespaces" | "queue" | "createdAtMs"> {
+  readonly isLive: boolean;
+}
+
+/**
+ * The declared queue for a job that is submitted with a key of these namespaces, among the declarations of its name. A
+ * team can't draw the jobs of another team into its queues, nor those of a handler that a node or a worker without
+ * namespaces has.
+ */
+export function declaredQueue(
+  all: readonly Standing[],
+  submitter: readonly string[] | null,
+): string | undefined {
+  const shared = all.find(({ namespaces }) => namespaces === null);
+  const sharedQueue = shared?.queue ?? undefined;
+  if (submitter === null && (shared?.isLive || sharedQueue !== undefined)) return sharedQueue;
+  const teams = all
+    .filter((one) => one !== shared && one.queue !== null && covers(submitter, one.queue))
+    .sort((one, other) => one.createdAtMs - other.createdAtMs);
+  const firstQueue = teams[0]?.queue ?? undefined;
+  if (firstQueue === undefined) return sharedQueue;
+  // A team's key may have got other namespaces since.
+  const successor = teams.find(({ isLive, namespaces }) =>
+    isLive && covers(namespaces, firstQueue)
+  );
+  return successor?.queue ?? firstQueue;
+}

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import {
+  decide,
+  type Declaration,
+  declaredQueue,
+  firstDeclaration,
+  type Standing,
+} from "./declaration.ts";
+
+const FIRST = firstDeclaration({ handler: "mail", namespaces: null }, 0);
+
+/** After a sighting of these versions, the newest first. */
+function seen(before: Declaration, versions: string[], missed?: number): Declaration {
+  return decide(
+    before,
+    { live: versions.map((version) => ({ version, queue: version })), missed },
+    5,
+  );
+}
+
+Deno.test("decide() takes the newest unknown version, and no other that was alive beside it", () => {
+  const after = seen(FIRST, ["b", "a"]);
+  assert.equal(after.version, "b");
+  assert.equal(seen(after, ["a", "b"]), after);
+  assert.equal(seen(after, ["a"]), after);
+  assert.equal(seen(after, ["", "a"]), after);
+});
+
+Deno.test("decide() rolls back to the latest earlier version once the present one was missed", () => {
+  const c = seen(seen(seen(FIRST, ["a"]), ["b"]), ["c"]);
+  assert.equal(seen(c, ["a", "c"], c.revision), c);
+  assert.equal(seen(c, ["a"], c.revision - 1), c);
+  const back = seen(c, ["a", "b"], c.revision);
+  assert.deepEqual([back.version, back.queue], ["b", "b"]);
+  assert.ok(back.revision > c.revision);
+  assert.equal(seen(back, ["c", "b"]), back);
+});
+
+const team = (name: string, createdAtMs: number, more: Partial<Standing> = {}): Standing => (
+  { namespaces: [name], queue: `${name}.mail`, createdAtMs, isLive: true, ...more }
+);
+
+Deno.test("declaredQueue() gives each team its own queue, and others that of the first team", () => {
+  const all = [team("b", 2), team("a", 1, { isLive: false })];
+  assert.equal(declaredQueue(all, ["a"]), "a.mail");
+  assert.equal(declaredQueue(all, ["b"]), "b.mail");
+  assert.equal(declaredQueue(all, ["c"]), undefined);
+  assert.equal(declaredQueue(all, null), "a.mail");
+  const widened = team("a", 3, { namespaces: ["a", "z"], queue: "z" });
+  assert.equal(declaredQueue([...all, widened], null), "z");
+});
+
+Deno.test("declaredQueue() lets no team redirect the jobs of a shared handler", () => {
+  const shared = (queue: string | null) => team("", 9, { namespaces: null, queue });
+  assert.equal(declaredQueue([team("a", 1), shared(null)], null), undefined);
+  assert.equal(declaredQueue([team("a", 1), { ...shared("mail"), isLive: false }], null), "mail");
+  assert.equal(declaredQueue([team("a", 1), shared("mail")], ["b"]), "mail");
+});

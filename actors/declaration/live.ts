@@ -1,0 +1,75 @@
+/**
+ * Live declarations: what the handlers of the cluster's nodes and connected workers declare now.
+ * @module
+ */
+import { fingerprint } from "../alert/ids.ts";
+import type { WorkerHandler, WorkerKey } from "../worker/protocol.ts";
+import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declaration.ts";
+
+const VERSION_CHARS = 12;
+
+export type DeclaringHandler = Pick<WorkerHandler, "name" | "queue" | "schedule">;
+
+/** A node or a worker. */
+export interface Declarer {
+  readonly handlers: readonly DeclaringHandler[];
+  /** Since when it has these handlers, ms of the wall clock. */
+  readonly sinceMs: number;
+  /** Absent for a node. */
+  readonly key?: WorkerKey;
+}
+
+/** A version, with the handler of the declarer that has had it longest. */
+export interface LiveVersion extends Version, Omit<Declarer, "handlers"> {
+  readonly handler: DeclaringHandler;
+}
+
+export interface LiveDeclaration extends Owner {
+  /** The newest first. */
+  readonly versions: readonly LiveVersion[];
+}
+
+/**
+ * By {@link ownerKey}. A node runs its own handler rather than a worker's, so a worker can't declare anything for that
+ * name: otherwise its key could schedule built-in handlers.
+ */
+export function liveDeclarations(declarers: readonly Declarer[]): Map<string, LiveDeclaration> {
+  const ofNodes = new Set(
+    declarers.flatMap(({ key, handlers }) => key ? [] : handlers.map(({ name }) => name)),
+  );
+  const live = new Map<string, Owner & { readonly versions: LiveVersion[] }>();
+  for (const { handlers, ...declarer } of declarers.toSorted((a, b) => a.sinceMs - b.sinceMs)) {
+    const namespaces = declarer.key?.namespaces?.toSorted() ?? null;
+    for (const handler of handlers) {
+      if (declarer.key !== undefined && ofNodes.has(handler.name)) continue;
+      const owner = { handler: handler.name, namespaces };
+      const entry = live.get(ownerKey(owner)) ?? { ...owner, versions: [] };
+      live.set(ownerKey(owner), entry);
+      const version = versionOf(handler, declarer.key);
+      if (entry.versions.some((one) => one.version === version)) continue;
+      entry.versions.unshift({ ...declarer, handler, version, queue: handler.queue ?? null });
+    }
+  }
+  return live;
+}
+
+/** The id of the schedule that a handler declares. */
+export function declaredScheduleId({ name, schedule }: DeclaringHandler): string | undefined {
+  if (schedule === undefined) return undefined;
+  return (schedule as { readonly id?: string }).id ?? name;
+}
+
+const versions = new WeakMap<DeclaringHandler, string>();
+
+/** The limits of a key count, because a schedule's jobs carry them. */
+function versionOf(handler: DeclaringHandler, key: WorkerKey | undefined): string {
+  const { queue, schedule } = handler;
+  if (queue === undefined && schedule === undefined) return NOTHING_DECLARED;
+  let version = versions.get(handler);
+  if (version === undefined) {
+    const limits = schedule === undefined ? [] : [key?.handlers, key?.queue, key?.waitingMax];
+    version = fingerprint(JSON.stringify([queue, schedule, limits])).slice(0, VERSION_CHARS);
+    versions.set(handler, version);
+  }
+  return version;
+}

@@ -1,0 +1,65 @@
+/**
+ * DeclaredSchedule: reads the `schedule` of a handler by the rules of `PUT /schedule/{id}`.
+ *
+ * Only what never changes is checked here, so that a handler doesn't stop loading when its schedule has ended.
+ * Not here: storing it (services/declarations/).
+ * @module
+ */
+import type { DeclaringHandler } from "../../actors/declaration/live.ts";
+import { InvalidRuleError } from "../../actors/schedule/recurrence/occurrence.ts";
+import { recurrenceOf } from "../../actors/schedule/recurrence/recurrence.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { z } from "../../deps.ts";
+import { scanJson } from "../../runtime/json/scan.ts";
+import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
+import { jobShape } from "../jobs/job_request.ts";
+import { JSON_DEPTH_MAX } from "../limits.ts";
+import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { scheduleId, scheduleSpec } from "./schedule_request.ts";
+import { checkTiming, timingShape } from "./schedule_timing.ts";
+
+const handlerSchema = z.object({
+  name: jobShape.name,
+  queue: jobShape.queue,
+  schedule: z.strictObject({
+    id: scheduleId.optional(),
+    payload: jobShape.payload.refine(
+      (value) => scanJson(JSON.stringify(value ?? null)).depth <= JSON_DEPTH_MAX,
+      `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
+    ),
+    ...timingShape,
+  }, "must be an object").superRefine(checkTiming),
+});
+
+/** The schedule of a handler that declares one. The paths of errors begin at the handler. */
+export function readDeclaredSchedule(
+  handler: DeclaringHandler,
+  retention = RETENTION_DEFAULT,
+): Checked<{ readonly id: string; readonly spec: ScheduleSpec }> {
+  const checked = check(handlerSchema, handler);
+  if (!checked.ok) return checked;
+  const { name, queue, schedule: { id = name, payload, ...timing } } = checked.value;
+  // Its jobs have no retry rules of their own, so they follow the handler's.
+  const defaults = { retention, retryOf: () => undefined };
+  const made = scheduleSpec({ timing, job: { name, queue, payload } }, defaults);
+  if (!made.ok) return made;
+  try {
+    recurrenceOf(made.spec, { anchorMs: 0, excluded: () => false });
+  } catch (error) {
+    if (!(error instanceof InvalidRuleError)) throw error;
+    return refused(`schedule.${error.field}`, error.message);
+  }
+  return { ok: true, value: { id, spec: made.spec } };
+}
+
+/** What is wrong with a handler's schedule, if it has one. */
+export function declaredScheduleErrors(handler: DeclaringHandler): readonly FieldError[] {
+  if (handler.schedule === undefined) return [];
+  const read = readDeclaredSchedule(handler);
+  return read.ok ? [] : read.errors;
+}
+
+/** The same as text, for handlers that the node loads itself. */
+export function declaredScheduleProblems(handler: DeclaringHandler): readonly string[] {
+  return declaredScheduleErrors(handler).map(({ path, message }) => `${path}: ${message}`);
+}

@@ -1,0 +1,151 @@
+/**
+ * Declarations of a node: connects the queues and schedules that handlers declare with the node's own handlers, those
+ * of the other nodes, and those of workers.
+ * @module
+ */
+import type { Declarer, LiveVersion } from "../actors/declaration/live.ts";
+import { PeerAnnouncements } from "../actors/dispatch/peer_announcements_driver.ts";
+import type { PeerLink } from "../actors/dispatch/peer_handlers_driver.ts";
+import type { HandlerInfo } from "../actors/executor/port.ts";
+import { OPEN_GATE, type VersionGate } from "../actors/versions/version_gate.ts";
+import { scheduleQueueOf, type WorkerKey } from "../actors/worker/protocol.ts";
+import type { WorkerRegistry } from "../actors/worker/registry_driver.ts";
+import type { Config } from "../config/schema.ts";
+import type { QueueOf } from "../gateway/jobs/job_request.ts";
+import { readDeclaredSchedule } from "../gateway/schedules/declared_schedule.ts";
+import type { Clock } from "../runtime/clock.ts";
+import type { ActorSystem } from "../runtime/system/actor_system.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
+import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
+import { Declarations } from "../services/declarations/declarations.ts";
+import { withDeclarations } from "../services/declarations/declared_schedules.ts";
+import type { ScheduleService } from "../services/schedules/service.ts";
+
+/** How often a node of a cluster reads the stored declarations, in case it never saw their handlers, ms. */
+const READ_AGAIN_MS = 30_000;
+
+export interface NodeDeclarationsOptions {
+  readonly config: Pick<Config, "retention">;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly system: ActorSystem;
+  readonly registry: WorkerRegistry;
+  readonly calendars: { has(name: string): boolean };
+  /** Undefined: this node is alone. */
+  readonly others: { readonly link: PeerLink; readonly versions: VersionGate } | undefined;
+}
+
+/** One per node. */
+export class NodeDeclarations {
+  readonly #options: NodeDeclarationsOptions;
+  readonly #declarations = new Declarations(() => this.#declarers());
+  readonly #writer: DeclarationWriter;
+  readonly #peers: PeerAnnouncements<Declarer> | undefined;
+  #own: Declarer = { handlers: [], sinceMs: 0 };
+  #isRunning = false;
+
+  constructor(options: NodeDeclarationsOptions) {
+    const { clock, log, system, registry, others } = this.#options = options;
+    const changed = () => this.#changed();
+    this.#peers = others &&
+      new PeerAnnouncements(clock, { link: others.link, channel: "handlers/declared", changed });
+    this.#writer = new DeclarationWriter({
+      clock,
+      log,
+      system,
+      declarations: this.#declarations,
+      scheduleOf: (declared) => this.#scheduleOf(declared),
+      mayWrite: () =>
+        this.#isRunning && (others?.versions ?? OPEN_GATE).allows("declarations") &&
+        this.#peers?.hasHeardAll() !== false,
+      alone: others === undefined,
+    });
+    registry.onChange(changed);
+  }
+
+  readonly queueOf: QueueOf = (name, namespaces) => this.#declarations.queueOf(name, namespaces);
+
+  /** True while declarations or their schedules are being written. */
+  get isBusy(): boolean {
+    return this.#writer.isBusy;
+  }
+
+  /** Reads the store now, and in a cluster again and again. Rejects with a `Fault` if the first read fails. */
+  async keepRead(): Promise<void> {
+    const { system, clock, others } = this.#options;
+    await this.#declarations.load(system);
+    const again = () =>
+      clock.after(READ_AGAIN_MS, async () => {
+        // The session reports an unreachable store.
+        await this.#declarations.load(system).catch(() => {});
+        this.#changed();
+        again();
+      });
+    if (others !== undefined) again();
+  }
+
+  /** The node has these handlers now. */
+  loaded(all: readonly HandlerInfo[]): void {
+    const handlers = all.map(({ name, queue, schedule }) => ({
+      name,
+      ...(queue !== undefined && { queue }),
+      ...(schedule !== undefined && { schedule }),
+    }));
+    this.#own = { handlers, sinceMs: this.#options.clock.wallMs() };
+    this.#peers?.announce(this.#own);
+    this.#changed();
+  }
+
+  /** Begins to write; resolves after the first try. The node's handlers must be loaded. */
+  start(): Promise<void> {
+    this.#isRunning = true;
+    return this.#writer.write();
+  }
+
+  /** A node that drains sees less and less of the cluster, and leaves writing to the others. */
+  stop(): void {
+    this.#isRunning = false;
+  }
+
+  schedules(service: ScheduleService): ScheduleService {
+    const deleted = () => this.#writer.scheduleDeleted();
+    return withDeclarations(service, { declarations: this.#declarations, deleted });
+  }
+
+  #changed(): void {
+    this.#declarations.declarersChanged();
+    if (this.#isRunning) void this.#writer.write();
+  }
+
+  #declarers(): Declarer[] {
+    const workers = this.#options.registry.all()
+      .map(({ worker: { handlers, key }, connectedAtMs }) => ({
+        handlers,
+        key,
+        sinceMs: connectedAtMs,
+      }));
+    return [this.#own, ...this.#peers?.all() ?? [], ...workers];
+  }
+
+  #scheduleOf({ handler, key }: LiveVersion) {
+    const { config, calendars } = this.#options;
+    const queue = scheduleQueueOf(handler, key);
+    const read = readDeclaredSchedule({ ...handler, queue }, config.retention);
+    if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`).join("; ");
+    const { id, spec } = read.value;
+    const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
+    if (missing !== undefined) {
+      return `there is no calendar ${missing}: create it with PUT /calendar/${missing}`;
+    }
+    return { id, spec: { ...spec, job: { ...spec.job, ...(key && restrictionsOf(key)) } } };
+  }
+}
+
+/** The jobs of a worker's schedule, and what they submit, are restricted like those that its key would submit. */
+function restrictionsOf({ namespaces, handlers, waitingMax }: WorkerKey) {
+  const limits = { handlers, waitingMax: waitingMax ?? null };
+  return {
+    ...(namespaces !== null && { namespaces }),
+    ...((limits.handlers ?? limits.waitingMax) !== null && { limits }),
+  };
+}

@@ -1,0 +1,133 @@
+/**
+ * HandlerTypes: the names of jobs, and their payloads and results, as they follow from a program's handlers.
+ *
+ * `Handlers` is the type of a list of handlers, of an object or module that has them as members, or of a map by name.
+ * The wire is JSON, so a result is typed as JSON keeps it: a Date comes back as text, a function not at all.
+ * @module
+ */
+
+/** Anything that can be a handler: what `defineJob` returns, or a plain object. */
+interface HandlerLike {
+  run(ctx: never, payload: never): unknown;
+}
+
+/** A handler, or the module whose default export it is. */
+type HandlerSource = HandlerLike | { readonly default: HandlerLike };
+
+type Definition<Source> = Source extends { readonly default: infer Default } ? Default
+  : Source;
+
+/** Handlers that nothing is known of: any name, any payload, any result. */
+export type AnyHandlers = Readonly<
+  Record<string, { run(ctx: never, payload: unknown): unknown }>
+>;
+
+/** What a handler's jobs are submitted with: the input of its schema, or else what `run` takes, or else `unknown`. */
+export type PayloadOf<Source> = TypesOfSchema<Definition<Source>> extends
+  { readonly input: infer Input; readonly output: infer Output }
+  ? unknown extends Output ? RunPayload<Source> : Input
+  : RunPayload<Source>;
+
+type TypesOfSchema<Handler> = Handler extends
+  { readonly schema?: { readonly "~standard": { readonly types?: infer Types } } | undefined }
+  ? NonNullable<Types>
+  : unknown;
+
+type RunPayload<Source> = Definition<Source> extends
+  { run(ctx: never, payload: infer Payload): unknown } ? Payload : unknown;
+
+/** What a handler gives, as JSON keeps it. */
+export type ResultOf<Source> = Definition<Source> extends
+  { run(ctx: never, payload: never): infer Result } ? AsJson<Awaited<Result>> : unknown;
+
+/**
+ * What arrives when `Value` was sent, or returned: a Date comes as text, a Set as list, a Map as object, and nothing as
+ * `null`. A BigInt is a number there unless BigInts are asked for.
+ */
+export type AsJson<Value> = unknown extends Value ? unknown
+  : Value extends { toJSON(): infer Json } ? AsJson<Json>
+  : Value extends string | number | boolean | null ? Value
+  : Value extends undefined | void ? null
+  : Value extends bigint ? number | bigint
+  : Value extends (...args: never) => unknown ? never
+  : Value extends ReadonlySet<infer Item> ? AsJson<Item>[]
+  : Value extends ReadonlyMap<infer Key, infer Item>
+    ? Key extends string | number ? Record<string, AsJson<Item>> : [AsJson<Key>, AsJson<Item>][]
+  : Value extends readonly unknown[] ? { [Index in keyof Value]: AsJson<Value[Index]> }
+  : { [Key in keyof Value]: MemberAsJson<Value[Key]> };
+
+/** A member that may be undefined may be missing. */
+type MemberAsJson<Value> = unknown extends Value ? unknown
+  : [Value] extends [undefined | void] ? null
+  : undefined extends Value ? AsJson<Exclude<Value, undefined>> | undefined
+  : AsJson<Value>;
+
+/** Whatever arrives as `Value` when it is sent: a Date for a text, a BigInt for a number, a Set for a list. */
+export type Sendable<Value> = unknown extends Value ? unknown
+  :
+    | Value
+    | (Value extends string ? { toJSON(): Value }
+      : Value extends number ? (number extends Value ? bigint : never)
+      : Value extends readonly (infer Item)[]
+        ? ReadonlySet<Sendable<Item>> | { readonly [Index in keyof Value]: Sendable<Value[Index]> }
+      : Value extends object ? { readonly [Key in keyof Value]: Sendable<Value[Key]> }
+      : never);
+
+/** Every node has these; flows, schedules and `ctx.submit` may use them beside the handlers. */
+type BuiltinName = "http" | "command" | "echo" | "noop" | "sleep" | "fail";
+
+/** A handler's own name, or `Otherwise` if the compiler only knows that it is a string. */
+type NameOf<Source, Otherwise> = Source extends HandlerSource
+  ? Definition<Source> extends { readonly name: infer Name extends string }
+    ? string extends Name ? Otherwise : Name
+  : Otherwise
+  : never;
+
+type ByName<Handlers> = Handlers extends readonly (infer Source)[]
+  ? { [One in Source as NameOf<One, string>]: One }
+  : { [Key in keyof Handlers as NameOf<Handlers[Key], Key>]: Handlers[Key] };
+
+type HandlerNamed<Handlers, Name> = Name extends keyof ByName<Handlers> ? ByName<Handlers>[Name]
+  : unknown;
+
+/** The names of the handlers. */
+export type JobName<Handlers> = keyof ByName<Handlers> & string;
+
+/** The payload of a job of this name: the input of its handler's schema, or else what its `run` takes. */
+export type JobPayload<Handlers, Name> = PayloadOf<HandlerNamed<Handlers, Name>>;
+
+/** The result of a job of this name, as JSON keeps it. */
+export type JobResult<Handlers, Name> = ResultOf<HandlerNamed<Handlers, Name>>;
+
+/** What may be sent as the payload of a job of this name. */
+export type SentPayload<Handlers, Name> =
+  | JobPayload<Handlers, Name>
+  | Sendable<JobPayload<Handlers, Name>>;
+
+type IsOptional<Payload> = undefined extends Payload ? true : null extends Payload ? true : false;
+
+/** The name and payload of any one job. */
+export type NamedJob<Handlers, Name = JobName<Handlers> | BuiltinName> = Name extends unknown
+  ? IsOptional<JobPayload<Handlers, Name>> extends true
+    ? { readonly name: Name; readonly payload?: SentPayload<Handlers, Name> }
+  : { readonly name: Name; readonly payload: SentPayload<Handlers, Name> }
+  : never;
+
+/** The same of a flow's callback, to whose payload the node adds `flow`. */
+export type NamedCallback<Handlers, Name = JobName<Handlers> | BuiltinName> = Name extends unknown
+  ? { readonly name: Name } & CallbackPayload<WithoutFlow<JobPayload<Handlers, Name>>>
+  : never;
+
+type WithoutFlow<Payload> = Payload extends object ? Omit<Payload, "flow"> : Payload;
+
+type CallbackPayload<Payload> = Record<never, never> extends Payload
+  ? { readonly payload?: Sendable<Payload> }
+  : { readonly payload: Sendable<Payload> };
+
+/** The same as the arguments of a call. */
+export type SubmitArguments<Handlers, Options, Name = JobName<Handlers> | BuiltinName> =
+  Name extends unknown
+    ? IsOptional<JobPayload<Handlers, Name>> extends true
+      ? [name: Name, payload?: SentPayload<Handlers, Name>, options?: Options]
+    : [name: Name, payload: SentPayload<Handlers, Name>, options?: Options]
+    : never;

@@ -1,0 +1,140 @@
+/**
+ * Declarations: what this node knows of the queues and schedules that handlers declare, in memory.
+ *
+ * Intuition: every node sees the same handlers, and makes the same decisions as the stored declarations do. So a new
+ * queue applies as soon as its handler is seen, and nodes needn't tell each other what they have stored.
+ *
+ * Not here: storing declarations and their schedules (declaration_writer.ts).
+ * @module
+ */
+import {
+  DECLARATION_KEPT_MS,
+  DECLARATION_KIND,
+  decodeDeclaration,
+  LABEL_DECLARATION,
+} from "../../actors/declaration/behaviour.ts";
+import {
+  decide,
+  type Declaration,
+  declaredQueue,
+  firstDeclaration,
+  type Owner,
+  ownerKey,
+  type Standing,
+} from "../../actors/declaration/declaration.ts";
+import {
+  declaredScheduleId,
+  type Declarer,
+  type LiveDeclaration,
+  liveDeclarations,
+} from "../../actors/declaration/live.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { findPages } from "../../runtime/actor/find_driver.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+
+/** What follows from the declarers and the stored declarations. */
+interface View {
+  readonly live: ReadonlyMap<string, LiveDeclaration>;
+  readonly byHandler: ReadonlyMap<string, readonly Standing[]>;
+  readonly bySchedule: ReadonlyMap<string, readonly Owner[]>;
+}
+
+/** The handler that a schedule came from; undefined: it was made through the API. */
+export function ownerOfSchedule({ declared, job }: ScheduleSpec): Owner | undefined {
+  return declared && { handler: declared.handler, namespaces: job.namespaces?.toSorted() ?? null };
+}
+
+/** One per node. */
+export class Declarations {
+  readonly #stored = new Map<string, Declaration>();
+  /** Made when it is needed: a deploy changes hundreds of workers. */
+  #view: View | undefined;
+
+  constructor(private readonly declarers: () => readonly Declarer[]) {}
+
+  /** To be called when the result of `declarers` has changed. */
+  declarersChanged(): void {
+    this.#view = undefined;
+  }
+
+  /** The queue of a job of this name that names none, for a submitter with these namespaces. */
+  queueOf(name: string, namespaces: readonly string[] | null): string | undefined {
+    const all = this.#current().byHandler.get(name);
+    return all && declaredQueue(all, namespaces);
+  }
+
+  live(): Iterable<LiveDeclaration> {
+    return this.#current().live.values();
+  }
+
+  /** The handlers that declare a schedule with this id now, in any of their versions. */
+  declarersOf(scheduleId: string): readonly Owner[] {
+    return this.#current().bySchedule.get(scheduleId) ?? [];
+  }
+
+  /** Tells whether the handler that made this schedule still declares it. */
+  isDeclared(scheduleId: string, spec: ScheduleSpec): boolean {
+    const owner = ownerOfSchedule(spec);
+    return owner !== undefined &&
+      this.declarersOf(scheduleId).some((one) => ownerKey(one) === ownerKey(owner));
+  }
+
+  stored(owner: Owner): Declaration | undefined {
+    return this.#stored.get(ownerKey(owner));
+  }
+
+  /** Takes in a committed declaration, unless a later one is known. */
+  apply(declaration: Declaration): void {
+    const known = this.stored(declaration);
+    if (known !== undefined && known.revision > declaration.revision) return;
+    this.#stored.set(ownerKey(declaration), declaration);
+    if (known?.revision !== declaration.revision) this.#view = undefined;
+  }
+
+  /** Forgets those that the store has deleted by now. Returns how many are left. */
+  forgetExpired(nowMs: number): number {
+    for (const [key, { confirmedAtMs }] of this.#stored) {
+      if (confirmedAtMs + DECLARATION_KEPT_MS > nowMs) continue;
+      this.#stored.delete(key);
+      this.#view = undefined;
+    }
+    return this.#stored.size;
+  }
+
+  /** Reads all stored declarations. Rejects with a `Fault`. */
+  async load(system: Pick<ActorSystem, "find">): Promise<void> {
+    const search = { kind: DECLARATION_KIND, labels: [LABEL_DECLARATION] };
+    for await (const page of findPages(system, search)) {
+      for (const snapshot of page) this.apply(decodeDeclaration(snapshot));
+    }
+  }
+
+  #current(): View {
+    return this.#view ??= this.#makeView();
+  }
+
+  #makeView(): View {
+    const live = liveDeclarations(this.declarers());
+    const byHandler = new Map<string, Standing[]>();
+    const bySchedule = new Map<string, Owner[]>();
+    for (const [key, stored] of this.#stored) {
+      if (!live.has(key)) append(byHandler, stored.handler, { ...stored, isLive: false });
+    }
+    for (const [key, one] of live) {
+      const sinceMs = one.versions.at(-1)?.sinceMs ?? 0;
+      const before = this.#stored.get(key) ?? firstDeclaration(one, sinceMs);
+      const after = decide(before, { live: one.versions }, sinceMs);
+      append(byHandler, one.handler, { ...after, isLive: true });
+      for (const id of new Set(one.versions.map(({ handler }) => declaredScheduleId(handler)))) {
+        if (id !== undefined) append(bySchedule, id, one);
+      }
+    }
+    return { live, byHandler, bySchedule };
+  }
+}
+
+function append<Item>(lists: Map<string, Item[]>, key: string, item: Item): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}
