@@ -20,6 +20,7 @@ import { hasRole } from "./config/roles.ts";
 import type { Config } from "./config/schema.ts";
 import { jobChangeOf } from "./services/events/buffered_feed.ts";
 import { createGateway, type Gateway, type GatewayServices } from "./gateway/gateway.ts";
+import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
 import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
@@ -133,7 +134,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   // Also without a handlers folder: the other nodes wait for it.
   parts.declarations.loaded(parts.executor.handlers());
   const gateway = gatewayOf({ ...parts, store }, { url: served.url, options });
-  const fetch = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
+  const traced = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
+  // Polls and heartbeats would drown all other traces. Attempts have their own spans.
+  const fetch: Gateway["fetch"] = (request, connection) =>
+    (request.url.endsWith(WORK_PATH) ? gateway.fetch : traced)(request, connection);
   front.handOver({ fetch, stop: () => gateway.stop() });
   for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
   const ready = becomeReady(parts, { url: served.url, options });
