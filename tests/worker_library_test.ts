@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { z } from "../deps.ts";
 import { createClient, JobNotCompletedError } from "../sdk/typescript/client.ts";
 import { createWorker, defineJob, type WorkerOptions } from "../sdk/typescript/worker.ts";
 import { bundleForNode } from "../tools/sdk/bundle.ts";
@@ -83,6 +84,16 @@ nodeSuite("the worker library", {}, {
     await using app = await connect(context, { handlers: [careless] });
     const job = await app.client.submit("careless", null);
     await assert.rejects(job.result(), /SubmissionRefused.*priority/);
+  },
+
+  "checks a payload against the handler's schema": async (context) => {
+    const schema = z.object({ to: z.string().trim() });
+    const mail = defineJob({ name: "mail", schema, run: (_ctx, { to }) => to });
+    await using app = await connect(context, { handlers: [mail] });
+    assert.equal(await (await app.client.submit("mail", { to: " Ada " })).result(), "Ada");
+    const invalid = await app.client.submit("mail", { to: 7 });
+    await assert.rejects(invalid.result(), /invalid payload: .*to/);
+    assert.equal((await invalid.get()).attempts?.length, 1);
   },
 
   "signals a handler at its time-out and when its job is cancelled": async (context) => {

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { Outbox } from "./outbox.ts";
+
+const OK = { verdict: "ok" } as const;
+
+/** An outbox with a checkpoint of each of these lengths, and the verdicts that they get by their `seq`. */
+function outboxWith(lengths: readonly number[]) {
+  const outbox = new Outbox(() => {});
+  const sender = { token: "t", forgotten: false };
+  const verdicts: string[] = [];
+  const add = (length: number, at: number) =>
+    outbox.add(
+      sender,
+      { kind: "checkpoint", value: "é".repeat(length) },
+      ({ verdict }) => verdicts.push(`${at + 1} ${verdict}`),
+    );
+  lengths.forEach(add);
+  const take = () => (JSON.parse(outbox.take() ?? "[]") as { seq: number }[]).map(({ seq }) => seq);
+  return { outbox, sender, verdicts, add, take };
+}
+
+Deno.test("one batch is under way at a time, and repeated reports go before newer ones", () => {
+  const { outbox, verdicts, add, take } = outboxWith([1, 1]);
+  assert.deepEqual(take(), [1, 2]);
+  add(1, 2);
+  assert.deepEqual(take(), []);
+  assert.equal(outbox.settle([OK, { verdict: "retry" }]), true);
+  assert.deepEqual(take(), [2, 3]);
+  assert.equal(outbox.settle([OK, OK]), false);
+  assert.deepEqual(verdicts, ["1 ok", "2 ok", "3 ok"]);
+});
+
+Deno.test("a batch has at most 1,000 reports, and stays under a mebibyte", () => {
+  assert.equal(outboxWith(Array(1_500).fill(1)).take().length, 1_000);
+  assert.deepEqual(outboxWith([190_000, 190_000, 190_000]).take(), [1, 2]);
+});
+
+Deno.test("a batch that is too large is split, and only the report that can't fit is refused", () => {
+  const { outbox, verdicts, take } = outboxWith([10, 5_000, 10]);
+  for (let batch = take(); batch.length > 0; batch = take()) {
+    if (batch.includes(2)) outbox.settleTooLarge();
+    else outbox.settle(batch.map(() => OK));
+  }
+  assert.deepEqual(verdicts, ["1 ok", "2 refused", "3 ok"]);
+});
+
+Deno.test("the reports of a forgotten attempt are not sent", () => {
+  const { sender, verdicts, take } = outboxWith([1]);
+  sender.forgotten = true;
+  assert.deepEqual([take(), verdicts], [[], ["1 stale"]]);
+});
