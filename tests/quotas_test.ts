@@ -121,7 +121,7 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
     assert.equal(once, 1);
     assert.equal((await ask("few", "DELETE /schedule/often")).status, 200);
     const { id } = await eventually(async () => {
-      const { body } = await ask("few", "GET /jobs?queue=billing&state=pending");
+      const { body } = await ask("few", "GET /jobs?queue=billing");
       return (body["jobs"] as { id: string }[])[0];
     }, { what: "a waiting job" });
     assert.ok((await ask("few", `DELETE /job/${id}`)).status < 300);

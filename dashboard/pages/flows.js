@@ -239,7 +239,7 @@ function actions(flow, load) {
   };
   return [
     ["failed", "cancelled"].includes(flow.state)
-      ? button("Retry", () => act(() => post(`${path}/retry`), "The job will run again", load), {
+      ? button("Retry", () => act(() => post(`${path}/retry`), "The flow will run again", load), {
         kind: "primary",
         needs: "write",
       })

@@ -76,7 +76,9 @@ function countsRoute({ alerts }: AlertDeps): Route {
     id: "countAlerts",
     tag: "alerts",
     summary: "Count this node's alert events by kind since it started",
-    responses: { 200: { description: "The counts", schema: alertCountsResponseSchema } },
+    responses: {
+      200: { description: "The number of incidents", schema: alertCountsResponseSchema },
+    },
     handle: () => ({ raised: Object.fromEntries(alerts.raised()) }),
   });
 }

@@ -89,7 +89,9 @@ function countsRoute(): Route {
     tag: "jobs",
     summary: "Count jobs by state and by queue",
     query: countsQuery,
-    responses: { 200: { description: "The counts", schema: countsResponseSchema } },
+    responses: {
+      200: { description: "The number of jobs by state and queue", schema: countsResponseSchema },
+    },
     handle: ({ query: { queue } }, { jobs, principal }) => {
       assertQueueAccess(principal, queue);
       return counts(jobs, queue);
@@ -108,7 +110,9 @@ function matchesRoute(clock: Clock): Route {
     description:
       "Repeat the request with the returned cursor until it is null, and add up the counts.",
     query: matchesQuery,
-    responses: { 200: { description: "The counts", schema: matchesResponseSchema } },
+    responses: {
+      200: { description: "The number of matching jobs", schema: matchesResponseSchema },
+    },
     handle: async ({ query }, { jobs }) => {
       const filter = jobFilter(query);
       const terms = JSON.stringify([filter, "count"]);

@@ -68,7 +68,7 @@ function listRoute(): Route {
     tag: "queues",
     summary: "List the queues that have jobs or settings, or are in the configuration",
     responses: {
-      200: { description: "All calendars, sorted by name", schema: queuesResponseSchema },
+      200: { description: "All queues, sorted by name", schema: queuesResponseSchema },
     },
     handle: async (_, { jobs }) => {
       const [known, counts] = await Promise.all([jobs.queueSettings(), jobs.counts()]);

@@ -29,7 +29,7 @@ export function documentationRoutes(
       id: "openApi",
       tag: "operations",
       summary: "Get the OpenAPI document",
-      responses: { 200: { description: "The document", schema: z.looseObject({}) } },
+      responses: { 200: { description: "The OpenAPI document", schema: z.looseObject({}) } },
       handle: async () => jsonText((await (written ??= write())).text),
     }),
     route({

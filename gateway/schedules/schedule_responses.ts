@@ -155,7 +155,7 @@ export const nextResponseSchema = z.strictObject({
 /** The same of a schedule that is not stored. */
 export const previewResponseSchema = nextResponseSchema.extend({
   change: z.enum(["created", "changed", "unchanged"]).optional()
-    .meta({ description: "What a PUT would do." }),
+    .meta({ description: "The effect that saving this schedule would have." }),
   warnings,
 }).meta({ id: "SchedulePreviewed" });
 

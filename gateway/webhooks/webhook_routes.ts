@@ -66,7 +66,7 @@ function listRoute({ webhooks }: WebhookDeps): Route {
     tag,
     summary: "List the webhooks",
     responses: {
-      200: { description: "All calendars, sorted by name", schema: webhooksResponseSchema },
+      200: { description: "All webhooks", schema: webhooksResponseSchema },
     },
     handle: async () => ({ webhooks: (await webhooks.list()).map(webhookView) }),
   });
@@ -85,7 +85,7 @@ function createRoute({ webhooks, rules }: WebhookDeps): Route {
     body: { schema: webhookPostSchema },
     responses: {
       201: { description: "The webhook, and its secret", schema: webhookCreatedResponseSchema },
-      409: { description: "A key with this name exists, or there are too many keys" },
+      409: { description: "A webhook with this id exists, or there are too many webhooks" },
     },
     handle: async ({ body }) => {
       const problems = problemsOf(body, rules);
@@ -141,7 +141,7 @@ function deleteRoute({ webhooks }: WebhookDeps): Route {
     tag,
     summary: "Delete a webhook and drop its undelivered events",
     params,
-    responses: { 200: { description: "The revoked key", schema: webhookResponseSchema } },
+    responses: { 200: { description: "The deleted webhook", schema: webhookResponseSchema } },
     handle: async ({ params: { id } }) => result(await webhooks.remove(id), id),
   });
 }

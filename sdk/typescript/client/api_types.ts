@@ -2575,7 +2575,7 @@ export interface components {
                 readonly note?: "dst-gap" | "dst-overlap" | "excluded" | "moved";
             }[];
             /**
-             * @description What a PUT would do.
+             * @description The effect that saving this schedule would have.
              * @enum {string}
              */
             readonly change?: "created" | "changed" | "unchanged";
@@ -4232,7 +4232,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The counts */
+            /** @description The number of jobs by state and queue */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4276,7 +4276,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The counts */
+            /** @description The number of matching jobs */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -4855,7 +4855,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All calendars, sorted by name */
+            /** @description All queues, sorted by name */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6191,7 +6191,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The counts */
+            /** @description The number of incidents */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6354,7 +6354,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All calendars, sorted by name */
+            /** @description All webhooks */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6396,7 +6396,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["WebhookCreated"];
                 };
             };
-            /** @description A key with this name exists, or there are too many keys */
+            /** @description A webhook with this id exists, or there are too many webhooks */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6493,7 +6493,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The revoked key */
+            /** @description The deleted webhook */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7526,7 +7526,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The document */
+            /** @description The OpenAPI document */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
