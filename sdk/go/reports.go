@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"runtime"
 	"time"
 )
 
 const (
+	reportLoops      = 2  // so that the worker, the node and its store don't have to take turns
+	batchEndsMin     = 16 // fewer ends aren't worth dividing between the loops
 	batchReportsMax  = 1000
 	batchBytesMax    = 900 << 10 // nginx allows 1 MiB by default
 	requestBytesMax  = 3 << 20   // a node's limit
+	batchLinger      = time.Millisecond
 	reportRetryDelay = 250 * time.Millisecond
 
 	logLineBytesMax   = 16 << 10 // the node keeps 4,096 characters
@@ -36,6 +38,7 @@ type report struct {
 type outbox struct {
 	ended        bool      // its end is queued, and nothing may follow
 	endReplaced  bool      // its own end was refused
+	sending      bool      // a request has some of its reports, and later ones must not overtake them
 	retryAt      time.Time // its reports wait until then
 	lastLog      *report
 	lastProgress *report
@@ -84,6 +87,9 @@ func (w *Worker) queueEnd(a *attempt, body reportBody) {
 		w.slotsFreed.notify()
 	}
 	a.ended = true
+	if w.running--; w.running == 0 {
+		w.allEnded.notify()
+	}
 }
 
 func (w *Worker) queueProgress(a *attempt, percent float64) {
@@ -132,7 +138,7 @@ func (w *Worker) appendLogLine(a *attempt, line string) {
 func (w *Worker) reportLoop(ctx context.Context) {
 	lengthMax, failures := batchReportsMax, 0
 	for ctx.Err() == nil {
-		runtime.Gosched() // lets handlers that are about to end join this batch
+		w.linger()
 		batch, p := w.takeBatch(lengthMax)
 		if len(batch) == 0 {
 			select {
@@ -154,11 +160,29 @@ func (w *Worker) reportLoop(ctx context.Context) {
 	}
 }
 
+// linger gives attempts that have just begun a moment to end, so that short jobs are reported in
+// full batches.
+func (w *Worker) linger() {
+	w.mu.Lock()
+	running, left := w.running, time.Until(w.lastBegun.Add(batchLinger))
+	select {
+	case <-w.allEnded: // from earlier attempts
+	default:
+	}
+	w.mu.Unlock()
+	if running > 0 && left > 0 {
+		select {
+		case <-w.allEnded:
+		case <-time.After(left):
+		}
+	}
+}
+
 // takeBatch returns the next reports to send, and a poll for the slots that their ends free.
 func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now, size, full, hasEnd := time.Now(), len(w.declaration), false, false
+	now, size, full, ends := time.Now(), len(w.declaration), false, 0
 	queued := w.reports
 	w.reports = nil
 	for _, r := range queued {
@@ -166,7 +190,7 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 		if w.held[a.Token] != a {
 			continue
 		}
-		if full || a.retryAt.After(now) {
+		if full || a.sending || a.retryAt.After(now) {
 			w.reports = append(w.reports, r)
 			continue
 		}
@@ -175,17 +199,23 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 			continue
 		}
 		size += len(r.text) + 1
-		if full = len(batch) == lengthMax || len(batch) > 0 && size > batchBytesMax; full {
+		if full = len(batch) == lengthMax || ends == w.batchEndsMax || len(batch) > 0 && size > batchBytesMax; full {
 			w.reports = append(w.reports, r)
 			continue
 		}
 		batch = append(batch, r)
 		if r.isEnd && a.hasSlot {
 			w.releaseSlot(a)
-			hasEnd = true
+			ends++
 		}
 	}
-	if hasEnd {
+	for _, r := range batch {
+		r.attempt.sending = true
+	}
+	if full {
+		w.reportsQueued.notify() // for the other loop
+	}
+	if ends > 0 {
 		p = w.openPoll()
 		if w.free > 0 {
 			w.slotsFreed.notify()
@@ -222,6 +252,9 @@ func (w *Worker) sendBatch(ctx context.Context, batch []*report, p *poll) error 
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, r := range batch {
+		r.attempt.sending = false
+	}
 	switch {
 	case err == nil:
 		w.applyVerdicts(batch, answer.Verdicts)

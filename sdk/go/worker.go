@@ -39,16 +39,17 @@ type WorkerOptions struct {
 
 // Worker asks Orrery for jobs and runs each in a goroutine.
 //
-// Three loops talk to the nodes, each with one request at a time: polls.go waits for jobs, reports.go
+// Three kinds of loops talk to the nodes, each with one request at a time: polls.go waits for jobs, reports.go
 // sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
 // the leases.
 type Worker struct {
-	client      *Client
-	declaration json.RawMessage
-	handlers    map[string]Handler
-	middleware  func(context.Context, func(context.Context) error) error
-	lease       time.Duration
-	log         *slog.Logger
+	client       *Client
+	declaration  json.RawMessage
+	handlers     map[string]Handler
+	middleware   func(context.Context, func(context.Context) error) error
+	lease        time.Duration
+	batchEndsMax int
+	log          *slog.Logger
 
 	base          context.Context // the parent of handlers' contexts
 	endLoops      context.CancelFunc
@@ -59,16 +60,19 @@ type Worker struct {
 	reportsQueued signal
 	heartbeatDue  signal
 	mayBeIdle     signal
+	allEnded      signal
 	stopOnce      sync.Once
 	stopErr       error
 
-	mu      sync.Mutex
-	state   workerState
-	free    int                 // slots that neither an attempt nor a poll has
-	held    map[string]*attempt // by token, until the node has their end
-	polls   pollLedger
-	reports []*report
-	seq     int64
+	mu        sync.Mutex
+	state     workerState
+	free      int // slots that neither an attempt nor a poll has
+	running   int // attempts without an end
+	lastBegun time.Time
+	held      map[string]*attempt // by token, until the node has their end
+	polls     pollLedger
+	reports   []*report
+	seq       int64
 }
 
 type workerState int
@@ -108,9 +112,11 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		reportsQueued: make(signal, 1),
 		heartbeatDue:  make(signal, 1),
 		mayBeIdle:     make(signal, 1),
+		allEnded:      make(signal, 1),
 		free:          cmp.Or(options.Concurrency, defaultConcurrency),
 		held:          map[string]*attempt{},
 	}
+	w.batchEndsMax = max(batchEndsMin, (w.free+reportLoops-1)/reportLoops)
 	if w.middleware == nil {
 		w.middleware = func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }
 	}
@@ -173,7 +179,11 @@ func (w *Worker) Start(ctx context.Context) error {
 	w.state = workerRunning
 	w.base = context.WithoutCancel(ctx)
 	ctx, w.endLoops = context.WithCancel(w.base)
-	for _, loop := range []func(context.Context){w.pollLoop, w.reportLoop, w.heartbeatLoop} {
+	loops := []func(context.Context){w.pollLoop, w.heartbeatLoop}
+	for range reportLoops {
+		loops = append(loops, w.reportLoop)
+	}
+	for _, loop := range loops {
 		w.loops.Add(1)
 		go func() {
 			defer w.loops.Done()
@@ -289,6 +299,8 @@ func (w *Worker) begin(assigned *assignment) {
 	a := &attempt{assignment: assigned, worker: w, stop: stop, forgotten: make(chan struct{}), hasSlot: true}
 	w.held[a.Token] = a
 	w.free--
+	w.running++
+	w.lastBegun = time.Now()
 	if handler, known := w.handlers[a.Name]; known && w.state == workerRunning {
 		go a.run(ctx, handler)
 	} else {

@@ -350,6 +350,36 @@ func TestReportsAreRepeatedWithTheirNumberAndBeforeLaterOnes(t *testing.T) {
 	equal(t, node.expect("completed").Seq > first.Seq, true)
 }
 
+func TestSlowReportHoldsUpOnlyItsOwnAttempt(t *testing.T) {
+	node, arrived, release := newFakeNode(t), make(chan struct{}), make(chan struct{})
+	node.intercept = func(work sentWork) int {
+		if len(work.Reports) > 0 && work.Reports[0].Kind == "log" {
+			close(arrived)
+			<-release
+		}
+		return 0
+	}
+	ending := make(chan struct{})
+	node.attempts <- &assignment{Token: "slow", Name: "test", Payload: "1"}
+	node.attempts <- &assignment{Token: "other", Name: "test", Payload: "null"}
+	node.start(WorkerOptions{Handlers: []Handler{testJob.Handle(func(ctx context.Context, payload any) (any, error) {
+		if payload != nil {
+			defer close(ending)
+			Logf(ctx, "first")
+			<-arrived
+		} else {
+			<-ending
+			time.Sleep(5 * time.Millisecond) // the slow attempt's end is queued first
+		}
+		return nil, nil
+	})}})
+	first := receive(t, node.reports)
+	close(release)
+	equal(t, first.Token, "other")
+	node.expect("log")
+	equal(t, node.expect("completed").Token, "slow")
+}
+
 func TestLostAnswerIsReportedWhileAnEarlierPollWaits(t *testing.T) {
 	node, waiting, lost := newFakeNode(t), make(chan struct{}), make(chan int64, 1)
 	var once sync.Once
