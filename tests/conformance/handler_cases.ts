@@ -248,6 +248,23 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     assert.deepEqual(outcomes(job), ["timeout", "timeout"]);
   },
 
+  async "a handler's declared queue applies to jobs that name none"(scene) {
+    const job = await scene.ends(await scene.submit("declared", { do: [] }, { queue: undefined }));
+    assert.equal(job.queue, scene.queue);
+  },
+
+  async "a handler's declared schedule exists, and its jobs run"(scene) {
+    const id = scene.name("scheduled");
+    type Page = { schedules: { id: string; nextAt: string }[] };
+    const { nextAt } = await until(
+      async () => (await scene.api<Page>("GET", `/schedules?name=${id}`)).schedules[0],
+      () => `the schedule ${id}`,
+    );
+    assert.match(nextAt, /-01-01T03:00:00/);
+    const { jobId } = await scene.api<{ jobId: string }>("POST", `/schedule/${id}/trigger`);
+    assert.equal((await scene.ends(jobId)).queue, scene.queue);
+  },
+
   async "the worker is listed with what its handlers declare"(scene, { pid }) {
     type Listed = { pid: number; sdk: string; handlers: { name: string; queue?: string }[] };
     const listed = await until(async () => {

@@ -98,6 +98,14 @@ def test_ambiguous_times_are_refused(options: dict[str, Any]) -> None:
         job_request("ship", options)
 
 
+def test_a_schedule_has_durations_and_counts() -> None:
+    schedule = {"every": timedelta(minutes=1), "misfire": {"max": 3}, "payload": {"a_b": 1}}
+    declared = orrery.handler(schedule=schedule)(ship.function).declaration["schedule"]
+    assert declared == {**schedule, "every": "60000ms"}
+    with pytest.raises(orrery.UnsendableError, match="jitter must be a timedelta"):
+        orrery.handler(schedule={"every": "1h", "jitter": 30})(ship.function)
+
+
 def test_durations() -> None:
     texts = ["1h30m", "90 min", "1.5h"]
     assert [milliseconds(text, "delay") for text in texts] == [5_400_000] * 3

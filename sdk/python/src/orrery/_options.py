@@ -98,28 +98,30 @@ class NewJob(_HasName, SubmitOptions, total=False):
 
 
 _DURATIONS = frozenset(
-    {"delay", "timeout", "expires", "base", "max", "window", "wait", "max_wait", "every"}
+    {"delay", "timeout", "expires", "base", "window", "wait", "max_wait", "every"}
     | {*Sla.__annotations__, *Retention.__annotations__}
 )
+# Elsewhere, `max` is a count and `jitter` a fraction.
+_DURATIONS_WITHIN = frozenset({("retry", "max"), ("schedule", "jitter")})
 
 
 def camel_case(name: str) -> str:
     return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
 
 
-def for_api(options: Mapping[str, Any]) -> dict[str, Any]:
+def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
     """Renames the fields, and writes durations and times. A payload stays as it is."""
-    return {camel_case(name): _value(name, value) for name, value in options.items()}
+    return {camel_case(name): _value(name, value, within) for name, value in options.items()}
 
 
-def _value(name: str, value: Any) -> object:
+def _value(name: str, value: Any, within: str) -> object:
     if name == "payload" or value is None or isinstance(value, str):
         return value
     if isinstance(value, datetime):
         return with_time_zone(value, name).isoformat()
-    if name in _DURATIONS or isinstance(value, timedelta):
+    if name in _DURATIONS or (within, name) in _DURATIONS_WITHIN or isinstance(value, timedelta):
         return f"{milliseconds(value, name)}ms"
-    return for_api(value) if isinstance(value, Mapping) else value
+    return for_api(value, name) if isinstance(value, Mapping) else value
 
 
 def job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:
