@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const FOLDERS = ["", "docs", "docs/adr"];
 /** The folders of source files: a path in the manual begins with one of them. */
 const SOURCE =
-  /^(actors|bench|bin|config|deploy|docs|examples|gateway|node|runtime|services|sim|tests|tools)\//;
+  /^(actors|bench|bin|cli|config|dashboard|deploy|docs|examples|executor|gateway|node|runtime|sdk|services|sim|tests|tools)\//;
 
 const pages = new Map(
   FOLDERS.flatMap((folder) =>
@@ -39,7 +39,9 @@ function problemOf(path: string, link: string): string | undefined {
 
 Deno.test("links in the manual lead to files and headings that exist", () => {
   const problems = [...pages].flatMap(([path, page]) =>
-    [...page.matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = ""]) => link)
+    [...page.replaceAll(/`[^`\n]+`/g, "code").matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = ""]) =>
+      link
+    )
       .filter((link) => !/^\w+:/.test(link))
       .map((link) => problemOf(path, link))
   );
