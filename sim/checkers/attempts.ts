@@ -6,6 +6,7 @@
  * @module
  */
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import { type JobState, LOST_ATTEMPTS_MAX, type RunningAttempt } from "../../actors/job/state.ts";
 import type { SimEvent } from "../record/events.ts";
@@ -103,12 +104,21 @@ function endFlaw(
   }
   const fits = possible.some((end) => {
     const { states, counted, lost } = consequenceOf(end, before);
-    return states.includes(after.state) && after.counted === before.counted + counted &&
+    const isAllowed = states.includes(after.state) || hasExpiredUnbegun(end, { before, after });
+    return isAllowed && after.counted === before.counted + counted &&
       after.lost === before.lost + lost;
   });
   if (fits) return null;
   return `an attempt that ended ${possible.map(({ kind }) => kind).join(" or ") || "not at all"} ` +
     `made it ${after.state}, counted ${before.counted} → ${after.counted}, lost ${before.lost} → ${after.lost}`;
+}
+
+/** A job whose first attempt never began expires at once, if its time has passed meanwhile. */
+function hasExpiredUnbegun(end: End, { before, after }: Record<"before" | "after", JobState>) {
+  const neverBegan = end.kind === "never-was" || end.kind === "unknown-handler" ||
+    end.kind === "interrupted" && end.begun === false;
+  return neverBegan && before.attempts.length === 0 && after.state === "cancelled" &&
+    (after.finishedAtMs ?? -Infinity) >= (expiresAtMs(before.spec) ?? Infinity);
 }
 
 /** The table. */

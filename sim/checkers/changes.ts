@@ -25,7 +25,9 @@ export const expiry: Checker = {
       if (before.state === "cancelled") return;
       const earlyMs = (byMs ?? Infinity) - ARM_AHEAD_MS - wall.latestSince(0);
       if (earlyMs > 0) fail(id, `dropped ${earlyMs} ms before it expired`);
-      if (!isNew) fail(id, "dropped, though it had begun");
+      // Whether a start may be taken back is the subject of attempts.ts.
+      const isTakenBack = before.running !== null && job.startedAtMs === null;
+      if (!isNew && !isTakenBack) fail(id, "dropped, though it had begun");
     },
   }),
 };
