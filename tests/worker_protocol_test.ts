@@ -425,3 +425,22 @@ Deno.test("the waiting poll of a paused worker gets neither new jobs nor the one
   assert.equal(only(await other.poll(1, 2_000)).jobId, lost.id);
   assert.deepEqual(outcomes(await job(lost.id)), ["lost"]);
 });
+
+Deno.test("a backlog from before the worker came is drained with two writes a job, and no read", async () => {
+  const { ask, pass, world, workerOf } = await setup();
+  await ask("POST /jobs", Array.from({ length: 200 }, () => ({ name: "greet" })));
+  await pass(500);
+  const { store, system } = world;
+  const load = store.load.bind(store);
+  let read = 0;
+  store.load = (ids, options) => (read += ids.length, load(ids, options));
+  const before = system.work;
+  const one = workerOf("one");
+  let held = await one.poll(50);
+  for (let requests = 0; requests < 4; requests++) {
+    assert.equal(held.length, 50);
+    const reports = held.map(({ token }) => ({ token, kind: "completed" }));
+    held = (await one.work({ reports, poll: one.nextPoll(50) })).attempts;
+  }
+  assert.deepEqual([held.length, system.work - before, read], [0, 400, 0]);
+});

@@ -84,6 +84,7 @@ export function jobBehaviour(
     },
     concludes,
     resident: (job) => job.running !== null,
+    wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakes: {
       wake: (id, lane) => {
         const worker = workerOf(id);

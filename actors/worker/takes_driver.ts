@@ -6,7 +6,7 @@
  * worker's free slots are offered to one node at a time, and never booked twice.
  *
  * Invariants: worker.T1. A job starts for a worker only within its queue's limits, and takes none of the node's slots.
- * worker.T2. Jobs are announced only if their limits would let one start, so that takes don't come back empty again and
+ * worker.T2. Jobs are announced only if their limits would let one start, or after a full take, so that takes don't come back empty again and
  * again. worker.T3. Every attempt that is started for a take is in its answer, or is given back as never begun.
  * @module
  */
@@ -182,7 +182,10 @@ export class Takes {
     this.#woken.set(id, woken);
     take.pending++;
     take.expectedChars += backlog.chars;
-    if (--take.free === 0 || take.expectedChars >= ANSWER_CHARS_MAX) this.#close(take);
+    if (--take.free > 0 && take.expectedChars < ANSWER_CHARS_MAX) return "held";
+    this.#close(take);
+    // There are probably more, and the next poll needn't wait until that is certain.
+    if (backlog.lanes.size === 0) this.#announce(backlog);
     return "held";
   }
 

@@ -96,6 +96,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
   readonly cached?: true;
+  /** True: it is due and only waits for capacity, so its snapshot is kept with those of new actors; absent: never. */
+  wakesSoon?(state: State): boolean;
   /**
    * The message that a wake-up becomes, by the lane that had room for the actor; and, if it has any, the message for an
    * actor that is due but waits for room. Absent: actors of this kind are never woken.

@@ -145,6 +145,7 @@ export class Cell<State, Message, Reply, Effect> {
       this.#handle(envelope);
     }
     if (this.#status !== "ready" || this.behaviour.resident?.(this.#state as State)) return;
+    if (this.behaviour.wakesSoon?.(this.#state as State)) this.host.keep?.(this.#snapshot!);
     this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state: this.#state });
   }
 

@@ -57,6 +57,8 @@ export interface CellHost<Effect> {
   unreadable(snapshot: Snapshot, error: unknown, done: (deleted: boolean) => void): void;
   /** Throws if `before` could not be read back with these changes. */
   assertReadable(before: Snapshot, stored: Stored, body: string | undefined): void;
+  /** Keeps the committed snapshot of an actor that leaves, to save its next load. */
+  keep?(snapshot: Snapshot): void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `commitOwed` when a provisional step must be committed (actor.B4). */

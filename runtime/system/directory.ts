@@ -180,6 +180,7 @@ export class Directory {
       crashed: (id, crash) => this.#crashed(id, crash),
       unreadable: (snapshot, error, done) => void unreadable.setAside(snapshot, error).then(done),
       assertReadable: (before, stored, body) => unreadable.assertReadable(before, stored, body),
+      keep: (snapshot) => this.loader.keep(snapshot),
       left: (cell, idle) => {
         if (idle) this.loader.idle.keep(idle);
         this.#left(cell);

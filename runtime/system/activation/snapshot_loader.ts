@@ -3,7 +3,8 @@
  *
  * Invariants: system.L1. Each cell is answered once, with `loaded` or `loadFailed`; loads asked for in one turn of the
  * event loop go out together, `LOAD_IDS_MAX` per call.
- * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent.
+ * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent, or
+ *   by the actor itself when it leaves.
  * system.L3. An actor of which only the id is remembered is fresh for one read, if that finds it as it was inserted.
  * @module
  */
@@ -40,7 +41,7 @@ export class SnapshotLoader {
     const idle = this.idle.take(cell.id);
     if (idle) return cell.loaded(idle.snapshot, false, idle.state);
     const fresh = this.#takeFresh(cell.id);
-    if (fresh) return cell.loaded(fresh, true);
+    if (fresh) return cell.loaded(fresh, fresh.version === 1);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
   }
 
@@ -60,7 +61,15 @@ export class SnapshotLoader {
    * `FRESH_CHARS_MAX` is kept; the rest is dropped, since those actors wait in a queue that is paused or long.
    */
   remember(snapshot: Snapshot): void {
-    if (!this.#expected.delete(snapshot.id)) return;
+    if (this.#expected.delete(snapshot.id)) this.#cache(snapshot);
+  }
+
+  /** Caches the snapshot of an actor that leaves memory, and will be woken soon. It doesn't count as fresh. */
+  keep(snapshot: Snapshot): void {
+    if (snapshot.version > 1) this.#cache(snapshot);
+  }
+
+  #cache(snapshot: Snapshot): void {
     this.#old.delete(snapshot.id); // At most one per id, whatever was deleted and inserted again.
     this.#young.set(snapshot.id, snapshot);
     this.#youngChars += snapshot.head.length + snapshot.body.length;
