@@ -130,7 +130,11 @@ export class HandlerLanes implements WakeAdmission {
     const { dispatcher, slots, remoteWorkers } = this.#options;
     if (remoteWorkers?.orphans.holdsBack) return "no-queue"; // (worker.O2)
     const name = handlerOfLane(entry.lane);
-    if (name === undefined) return dispatcher.reserve(entry);
+    if (name === undefined) {
+      const room = dispatcher.reserve(entry);
+      // `no-slot` would also skip the lanes of remote workers, whose jobs need no slot.
+      return room === "no-slot" && remoteWorkers?.registry.servesAny ? "no-queue" : room;
+    }
     const isGuest = this.#guests.has(entry.id);
     if (!this.hasHandler(name)) {
       if (isGuest) return "no-lane";
