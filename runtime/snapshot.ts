@@ -53,6 +53,17 @@ export interface DueEntry {
   readonly wakeAtMs: number;
   readonly lane: string;
   readonly rank: number;
+  /** Only in the announcement of an insert: the actor was not due yet when it was created. */
+  readonly delayed?: true;
+}
+
+/** The entry to announce for an actor that was just inserted, and wakes at `wakeAtMs`. */
+export function insertedEntry(
+  { id, createdAtMs, index: { lane, rank } }: Pick<Snapshot, "id" | "createdAtMs" | "index">,
+  wakeAtMs: number,
+): DueEntry {
+  const entry = { id, wakeAtMs, lane, rank };
+  return wakeAtMs > createdAtMs ? { ...entry, delayed: true } : entry;
 }
 
 /** The kind of the actors in `lane`. */

@@ -15,7 +15,7 @@ import type { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
+import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
@@ -408,8 +408,9 @@ export class NodeSystem implements ActorSystem {
   }
 
   /** An actor was inserted with a transition of another one, unless it existed: then its wake-up has no effect. */
-  #insertedWithTransition({ id, index: { wakeAtMs, lane, rank } }: Draft): void {
-    if (wakeAtMs !== null) this.#wakeups.inserted({ id, wakeAtMs, lane, rank });
+  #insertedWithTransition(draft: Draft): void {
+    const { wakeAtMs } = draft.index;
+    if (wakeAtMs !== null) this.#wakeups.inserted(insertedEntry(draft, wakeAtMs));
   }
 
   #gained(shards: readonly ShardId[]): void {

@@ -39,8 +39,8 @@ import {
 /** An entry in memory, in the future or in its lane. */
 interface Held extends DueEntry {
   readonly arrival: number;
-  /** It was not due yet when it came, and its actor was not notified since: see `overdue`. */
-  cameEarly: boolean;
+  /** Since when it waits for room, if its actor may not know yet that it is due (see `overdue`); otherwise Infinity. */
+  waitsSinceMs: number;
   /** False once it was moved, removed or taken: heaps drop it when they reach it. */
   live: boolean;
 }
@@ -75,9 +75,11 @@ export class NearWindow {
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
   #arrivals = 0;
+  /** Entries that wake before this may have become due while no window held them. */
+  #unwatchedUntilMs: number;
 
   constructor(nowMs: number, private readonly bounds: WindowBounds = WINDOW_BOUNDS) {
-    this.#horizonMs = nowMs;
+    this.#horizonMs = this.#unwatchedUntilMs = nowMs;
     this.#queues = new ReadyQueues({ bounds, isLive, left: ({ id }) => this.#drop(id) });
   }
 
@@ -106,10 +108,10 @@ export class NearWindow {
         this.#lanesRead(event);
         break;
       case "lane-read":
-        this.#laneRead(event);
+        this.#laneRead(event, nowMs);
         break;
       case "recent-read":
-        this.#recentRead(event);
+        this.#recentRead(event, nowMs);
         break;
       case "ahead-read":
         this.#aheadRead(event, nowMs);
@@ -123,6 +125,7 @@ export class NearWindow {
       case "gained":
         this.#rounds.wantAll();
         this.#blockedAtMs = null;
+        this.#unwatchedUntilMs = nowMs;
         this.#cutHorizon(nowMs);
         break;
       case "lost":
@@ -172,13 +175,13 @@ export class NearWindow {
     return next && next.wakeAtMs - ARM_AHEAD_MS;
   }
 
-  /** Up to `limit` entries that became due here and have waited for room since before `dueBeforeMs`. */
+  /** Up to `limit` entries that were stored before they were due, and have waited for room since before `dueBeforeMs`. */
   overdue(options: { dueBeforeMs: number; limit: number }): DueEntry[] {
     const found: DueEntry[] = [];
     for (const held of this.#held.values()) {
       if (found.length === options.limit) break;
-      if (!held.cameEarly || held.wakeAtMs >= options.dueBeforeMs) continue;
-      held.cameEarly = false;
+      if (held.waitsSinceMs >= options.dueBeforeMs) continue;
+      held.waitsSinceMs = Infinity;
       found.push(held);
     }
     return found;
@@ -208,10 +211,14 @@ export class NearWindow {
   /** `before`: the actor's entry that was taken. An actor whose wake time stays keeps its place among equals. */
   #hold(entry: DueEntry, nowMs: number, before?: OrderedEntry): void {
     const known = this.#held.get(entry.id);
-    if (known && sameEntry(known, entry)) return;
+    if (known && sameEntry(known, entry)) {
+      if (entry.delayed) known.waitsSinceMs = entry.wakeAtMs;
+      return;
+    }
     const earlier = known ?? before;
     const arrival = earlier?.wakeAtMs === entry.wakeAtMs ? earlier.arrival : undefined;
-    const held = this.#put(entry, entry.wakeAtMs > nowMs, arrival);
+    const wasEarly = entry.delayed || entry.wakeAtMs > nowMs;
+    const held = this.#put(entry, wasEarly ? entry.wakeAtMs : Infinity, arrival);
     if (held.wakeAtMs <= nowMs + ARM_AHEAD_MS) return this.#queues.offer(held, { scanned: false });
     this.#future.push(held);
     if (this.#future.size > 2 * this.bounds.futureMax) this.#cutFuture();
@@ -219,13 +226,18 @@ export class NearWindow {
 
   #put(
     { id, wakeAtMs, lane, rank }: DueEntry,
-    cameEarly: boolean,
+    waitsSinceMs: number,
     arrival = ++this.#arrivals,
   ): Held {
     this.#drop(id);
-    const held: Held = { id, wakeAtMs, lane, rank, arrival, cameEarly, live: true };
+    const held: Held = { id, wakeAtMs, lane, rank, arrival, waitsSinceMs, live: true };
     this.#held.set(id, held);
     return held;
+  }
+
+  /** Holds a due entry that a read has found. */
+  #putFound(entry: DueEntry, nowMs: number): Held {
+    return this.#put(entry, entry.wakeAtMs < this.#unwatchedUntilMs ? nowMs : Infinity);
   }
 
   #drop(id: ActorId): void {
@@ -272,10 +284,10 @@ export class NearWindow {
     this.#horizonMs = Math.max(this.#horizonMs, Math.min(event.completeToMs, untilMs));
   }
 
-  #laneRead(event: AnswerTo<"lane-read">): void {
+  #laneRead(event: AnswerTo<"lane-read">, nowMs: number): void {
     for (const entry of this.#news(event.lane, event.entries)) {
       if (this.#held.has(entry.id)) continue;
-      this.#queues.offer(this.#put(entry, false), { scanned: true });
+      this.#queues.offer(this.#putFound(entry, nowMs), { scanned: true });
     }
     const { lane, entries, whole, passedOver } = event;
     const end = entries.at(-1);
@@ -289,11 +301,11 @@ export class NearWindow {
     this.#queues.lanesFound(lanes, { first: this.#rounds.read(page) || isAll });
   }
 
-  #recentRead({ entries }: AnswerTo<"recent-read">): void {
+  #recentRead({ entries }: AnswerTo<"recent-read">, nowMs: number): void {
     this.#recent = "none";
     for (const entry of this.#news("read-recent", entries)) {
       if (this.#held.has(entry.id)) continue;
-      this.#queues.offer(this.#put(entry, false), { scanned: false });
+      this.#queues.offer(this.#putFound(entry, nowMs), { scanned: false });
     }
   }
 

@@ -368,6 +368,18 @@ Deno.test("overdue() returns entries that became due here and wait, once each", 
   assert.deepEqual(overdue(), []);
 });
 
+Deno.test("overdue() returns entries that became due before the node began, once they have waited here", () => {
+  const { window, model, clock, started } = setup();
+  model.put(dueEntry("missed", NOW_MS - 60_000));
+  started();
+  const overdue = () =>
+    window.overdue({ dueBeforeMs: clock.nowMs - 500, limit: 9 }).map(({ id }) => id);
+  assert.deepEqual(overdue(), [], "a backlog that drains quickly costs no further loads");
+  clock.nowMs += 600;
+  assert.deepEqual(overdue(), ["missed"]);
+  assert.deepEqual(overdue(), []);
+});
+
 Deno.test("reading goes on from a horizon that time has reached, however much is held beyond it (wakeups.W1)", () => {
   const { reads, feed, tick, announce, clock } = setup();
   tick();

@@ -10,7 +10,7 @@ import { Fault } from "../../fault.ts";
 import type { ShardId } from "../../ids.ts";
 import { WINDOW_RESCAN_MS } from "../../limits.ts";
 import type { ShardOwnership } from "../../shards/shard_ownership_driver.ts";
-import type { Draft, Snapshot } from "../../snapshot.ts";
+import { type Draft, insertedEntry, type Snapshot } from "../../snapshot.ts";
 import type { GroupCommit } from "../../store/group_commit.ts";
 import type { WakeupsDriver } from "../../wakeups/wakeups_driver.ts";
 import type { CreateOutcome } from "../actor_system.ts";
@@ -60,15 +60,15 @@ export class Inserter {
 
   #inserted(snapshot: Snapshot, epoch: number): void {
     const { loader, ownership, wakeups, remoteNodes } = this.options;
-    const { id, shard, index: { wakeAtMs, lane, rank } } = snapshot;
+    const { id, shard, index: { wakeAtMs } } = snapshot;
     if (wakeAtMs === null) return loader.unexpect(id);
     if (remoteNodes !== undefined && ownership.epochOf(shard) === undefined) {
       loader.unexpect(id);
-      return remoteNodes.scheduled({ id, wakeAtMs, lane, rank, epoch }, shard);
+      return remoteNodes.scheduled({ ...insertedEntry(snapshot, wakeAtMs), epoch }, shard);
     }
     if (this.#isSoon(wakeAtMs)) loader.remember(snapshot);
     else loader.unexpect(id);
-    wakeups.scheduled({ id, wakeAtMs, lane, rank });
+    wakeups.scheduled(insertedEntry(snapshot, wakeAtMs));
   }
 
   #isSoon(wakeAtMs: number): boolean {
