@@ -1,5 +1,6 @@
 /** The worker protocol, as docs/worker-protocol.md describes it, against one node on a virtual clock. */
 import assert from "node:assert/strict";
+import { defineJob } from "../actors/executor/define.ts";
 import type { ErrorReport } from "../actors/executor/port.ts";
 import type { z } from "../deps.ts";
 import type { workAnswerSchema, workerListSchema } from "../gateway/workers/worker_views.ts";
@@ -26,8 +27,15 @@ function only<Item>(items: readonly Item[] | undefined): Item {
   return items![0]!;
 }
 
+/** Keeps a slot of the node. */
+const endless = defineJob({ name: "endless", run: () => new Promise<never>(() => {}) });
+
 async function setup(config: Record<string, unknown> = {}) {
-  const world = makeWorld({ handlers: [], config, startMs: Date.parse("2027-01-01T00:00:00Z") });
+  const world = makeWorld({
+    handlers: [endless],
+    config,
+    startMs: Date.parse("2027-01-01T00:00:00Z"),
+  });
   const { clock, gateway } = world;
   const until = async <Value>(promise: Promise<Value>): Promise<Value> => {
     let isOver = false;
@@ -147,7 +155,7 @@ Deno.test("workers' jobs take none of the node's slots, but keep the limits of t
   const { submit, ask, workerOf } = await setup({ node: { slots: 1 } });
   const one = workerOf("one");
   await one.work({});
-  await submit({ name: "sleep", payload: { ms: 60_000 } });
+  await submit({ name: "endless" });
   await ask("PUT /queue/narrow", { concurrency: 2 });
   for (let at = 0; at < 5; at++) await submit({ queue: "narrow" });
   const first = await one.poll(10);
@@ -443,4 +451,47 @@ Deno.test("a backlog from before the worker came is drained with two writes a jo
     held = (await one.work({ reports, poll: one.nextPoll(50) })).attempts;
   }
   assert.deepEqual([held.length, system.work - before, read], [0, 400, 0]);
+});
+
+Deno.test("a worker gets its jobs while jobs of the same queue wait for the node's slots", async () => {
+  const { submit, pass, workerOf } = await setup({ node: { slots: 1 } });
+  const one = workerOf("one");
+  await one.work({});
+  for (let at = 0; at < 3; at++) await submit({ name: "endless" });
+  await pass(100);
+  const { id } = await submit();
+  assert.equal(only(await one.poll()).jobId, id);
+});
+
+Deno.test("a result and a checkpoint with line breaks are stored in one line, with all digits", async () => {
+  const { submit, until, world, workerOf } = await setup();
+  const one = workerOf("one");
+  const { id } = await submit();
+  const [sent, stored] = [
+    '{\n  "a b": 12345678901234567890\n}\n',
+    '{"a b":12345678901234567890}',
+  ];
+  const ends = [{ kind: "checkpoint", value: sent }, { kind: "interrupted" }];
+  await one.report(only(await one.poll()), ...ends);
+  const second = only(await one.poll());
+  assert.equal(second.checkpoint, stored);
+  await one.report(second, { kind: "completed", result: sent });
+  const request = new Request(`http://localhost/job/${id}`);
+  const text = await (await until(Promise.resolve(world.gateway.fetch(request)))).text();
+  assert.ok(text.includes(`"result":${stored}`), text);
+});
+
+Deno.test("a job whose delay is over before it is stored is listed as pending in a paused queue", async () => {
+  const { submit, ask, pass, world } = await setup();
+  await ask("PUT /queue/default", { paused: true });
+  const { store, clock } = world;
+  const apply = store.apply.bind(store);
+  store.apply = async (batch) => {
+    await new Promise<void>((resolve) => clock.after(50, resolve));
+    return await apply(batch);
+  };
+  const { id } = await submit({ delay: 10 });
+  await pass(1_500);
+  const { jobs } = await ask<{ jobs: Job[] }>("GET /jobs?state=pending");
+  assert.equal(only(jobs).id, id);
 });

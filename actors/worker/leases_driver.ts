@@ -48,7 +48,10 @@ const OK: Verdict = { verdict: "ok" };
 const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
 const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
 const OVER: Verdict = { verdict: "stale", message: "the attempt has ended" };
-const NOT_CANCELLED: Verdict = { verdict: "refused", message: "nobody has cancelled the job" };
+const NOT_CANCELLED: Verdict = {
+  verdict: "refused",
+  message: "the job was not cancelled: report cancelled only after a stop order with that reason",
+};
 
 /** A verdict; null: this node doesn't supervise the attempt. */
 export type LocalVerdict = Verdict | null;
@@ -202,7 +205,10 @@ export class Leases {
     }
     if (this.#leases.get(token) === undefined) {
       // It has ended here meanwhile, which its job didn't accept yet: its steps may be unreadable.
-      const outcome = this.#lost(lease, "had it while it couldn't be taken over");
+      const outcome = this.#lost(
+        lease,
+        "was running it when its node went down, and no other node could take it over",
+      );
       return void await this.#tell(key, { kind: "ended", token, outcome, supervisor: self.boot });
     }
     if (lease.state !== "taking-over") return;
@@ -261,7 +267,7 @@ export class Leases {
         known.push(token);
         if (lease.stop !== undefined) stop.push({ token, reason: lease.stop.reason });
       } else if (worker.poll <= finishedPoll) {
-        const why = "has dropped it without reporting its end";
+        const why = "dropped it without reporting its end";
         this.#end(lease, lease.isReceived ? this.#lost(lease, why) : NOT_RECEIVED);
       }
     }

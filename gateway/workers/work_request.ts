@@ -26,6 +26,7 @@ import {
 import { z } from "../../deps.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
+import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { covers, type Principal } from "../../services/access/permissions.ts";
@@ -281,8 +282,9 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
   const { token, seq } = report;
   switch (report.kind) {
     case "progress":
-    case "checkpoint":
       return report;
+    case "checkpoint":
+      return { ...report, value: inOneLine(report.value) };
     case "log":
       return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
     case "step": {
@@ -300,12 +302,17 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
     case "submit":
       return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
     case "completed": {
-      const outcome = { kind: "ok", result: report.result ?? "null" } as const;
+      const outcome = { kind: "ok", result: inOneLine(report.result ?? "null") } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
     }
     default:
       return { kind: "end", token, outcome: outcomeOf(report, nowMs) };
   }
+}
+
+/** Stored JSON is copied into answers and event streams, where a line break would end a record. */
+function inOneLine(text: string): string {
+  return new JsonPart(text).text;
 }
 
 function callOf({ request, payload, step, restored }: Call): JobRequestCall {
@@ -334,7 +341,7 @@ function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
     case "interrupted": {
       const error = {
         name: "Interrupted",
-        message: "the attempt was interrupted: its worker stops",
+        message: "the attempt was interrupted because its worker is shutting down",
       };
       return { kind: "interrupted", error, ...(end.begun === false && { begun: false }) };
     }

@@ -162,7 +162,9 @@ export class WorkerService {
     const { registry, polls } = this.#deps.workers;
     const { id } = worker;
     if (poll !== undefined && !isRunning) {
-      if (polls.size >= POLLS_MAX) throw new Refused("busy", "too many polls wait at this node");
+      if (polls.size >= POLLS_MAX) {
+        throw new Refused("busy", "too many polls are waiting at this node");
+      }
       const why = this.#whyNoPoll(id, poll.number);
       if (why !== null) throw new Refused("worker-conflict", why);
     }
@@ -176,10 +178,10 @@ export class WorkerService {
   #whyNoPoll(id: string, number: number): string | null {
     const { registry } = this.#deps.workers;
     if ((registry.get(id)?.state ?? "working") !== "working") {
-      return `worker ${id} has said that it stops; a worker that starts again needs a new id`;
+      return `worker ${id} has reported that it is shutting down; a restarted worker needs a new id`;
     }
     if (number > registry.heartbeatOf(id).finishedPoll) return null;
-    return `worker ${id} has said that its poll ${number} is finished; each poll needs a higher number`;
+    return `worker ${id} has already reported poll ${number} as finished; each poll needs a higher number`;
   }
 
   /** `until`: the poll waits as long as this instead of its `waitMs`, for jobs that the reported ends make room for. */
