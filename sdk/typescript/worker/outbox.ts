@@ -8,6 +8,8 @@ import type { Report, Verdict } from "./protocol.ts";
 const BATCH_REPORTS_MAX = 1_000;
 /** With the rest of the request, this stays under the 1 MiB that nginx allows. */
 const BATCH_BYTES_MAX = 768 * 1024;
+/** A node's limit. It may close the connection of a larger request before its 413 is read, so that is never sent. */
+const REQUEST_BYTES_MAX = 3 * 1024 * 1024;
 
 const STALE: Verdict = { verdict: "stale", message: "the attempt is over" };
 const TOO_LARGE: Verdict = {
@@ -60,7 +62,13 @@ export class Outbox {
       if (entry.sender.forgotten) entry.settle(STALE);
       else {
         const text = entry.text ??= textOf(entry);
-        const bytes = this.#sentBytes + Buffer.byteLength(text);
+        const size = Buffer.byteLength(text);
+        if (size > REQUEST_BYTES_MAX) {
+          entry.settle(TOO_LARGE);
+          taken++;
+          continue;
+        }
+        const bytes = this.#sentBytes + size;
         if (texts.length === BATCH_REPORTS_MAX || texts.length > 0 && bytes > this.#bytesMax) break;
         this.#sentBytes = bytes;
         this.#sent.push(entry);

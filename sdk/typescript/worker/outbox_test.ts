@@ -49,3 +49,8 @@ Deno.test("the reports of a forgotten attempt are not sent", () => {
   sender.forgotten = true;
   assert.deepEqual([take(), verdicts], [[], ["1 stale"]]);
 });
+
+Deno.test("a report that is larger than any request is refused without being sent", () => {
+  const { verdicts, take } = outboxWith([10, 2_000_000, 10]);
+  assert.deepEqual([take(), verdicts], [[1, 3], ["2 refused"]]);
+});

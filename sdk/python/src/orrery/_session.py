@@ -24,7 +24,9 @@ from ._runners import Runners
 logger = logging.getLogger("orrery")
 
 HELD_MAX = 10_000
+_POLL_SIZE_MAX = 256
 _POLL_WAIT_MS = 20_000
+_REQUEST_BYTES_MAX = 3 << 20
 _RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
@@ -173,7 +175,12 @@ class Session:
         if reports:
             parts += [b',"reports":[', b",".join([report.encoded for report in reports]), b"]"]
         timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll else 0)
-        response = transport.send("POST", "/work", b"".join([*parts, b"}"]), timeout)
+        body = b"".join([*parts, b"}"])
+        if len(body) > _REQUEST_BYTES_MAX:
+            # A node may close the connection before its 413 is read, and that would be repeated.
+            detail = f"the request has {len(body)} bytes, but a node takes {_REQUEST_BYTES_MAX}"
+            raise RefusedError(413, {"status": 413, "detail": detail})
+        response = transport.send("POST", "/work", body, timeout)
         if not response.ok:
             raise response.refusal()
         answer = response.body
@@ -215,7 +222,7 @@ class Session:
     def _open_poll(self, wait_ms: int) -> _Poll | None:
         """Reserves the free slots, if there are any."""
         room = min(self._concurrency - len(self._running), HELD_MAX - len(self._held))
-        free = min(256, room - sum(self._open_polls.values()))
+        free = min(_POLL_SIZE_MAX, room - sum(self._open_polls.values()))
         if free <= 0 or self._state is not None:
             return None
         self._last_poll += 1
@@ -249,7 +256,7 @@ class Session:
                     if "timeoutMs" in data:
                         self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
                     attempts.append(attempt)
-            if len(attempts) < poll.free:
+            if len(attempts) < poll.free or poll.free == _POLL_SIZE_MAX:
                 self._can_poll.notify()
         if attempts:
             try:

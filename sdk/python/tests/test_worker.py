@@ -1,0 +1,123 @@
+"""The worker against a stand-in for a node. tests/conformance drives it against real ones."""
+
+import json
+import threading
+import time
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+import pytest
+
+import orrery
+
+
+class Node(ThreadingHTTPServer):
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Request)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.due: list[dict[str, Any]] = []
+        self.reports: list[dict[str, Any]] = []
+        self.got_reports = threading.Event()
+        self.takes_reports = threading.Event()
+        self.takes_reports.set()
+        self.lock = threading.Lock()
+
+    def add(self, name: str, count: int) -> None:
+        with self.lock:
+            self.due += [
+                {"token": f"{name}-{at}", "jobId": str(at), "name": name, "payload": "null"}
+                for at in range(count)
+            ]
+
+    def answer(self, request: dict[str, Any]) -> dict[str, Any]:
+        if reports := request.get("reports", []):
+            self.got_reports.set()
+            self.takes_reports.wait()
+        with self.lock:
+            self.reports += reports
+            free = request.get("poll", {}).get("free", 0)
+            attempts, self.due = self.due[:free], self.due[free:]
+        if free and not attempts:
+            time.sleep(0.05)
+        verdicts = [{"verdict": "ok"}] * len(reports)
+        times = {"heartbeatMs": 2000, "waitedMs": 0}
+        return {"attempts": attempts, "verdicts": verdicts, "stop": [], **times}
+
+
+class Request(BaseHTTPRequestHandler):
+    server: Node
+
+    def do_POST(self) -> None:
+        length = int(self.headers["content-length"])
+        if length > 3 << 20:
+            return  # The connection closes while the worker is still sending.
+        body = json.dumps(self.server.answer(json.loads(self.rfile.read(length)))).encode()
+        self.send_response(200)
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+@pytest.fixture
+def node() -> Iterator[Node]:
+    with Node() as node:
+        threading.Thread(target=node.serve_forever, args=[0.05]).start()
+        yield node
+        node.takes_reports.set()
+        node.shutdown()
+
+
+def eventually(holds: Callable[[], object]) -> bool:
+    deadline = time.monotonic() + 15
+    while not holds() and time.monotonic() < deadline:
+        time.sleep(0.01)
+    return bool(holds())
+
+
+def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
+    @orrery.handler
+    def export(ctx: orrery.Context, payload: None) -> str:
+        return "x" * (4 << 20)
+
+    node.add("export", 1)
+    with orrery.Worker([export], url=node.url, stop_timeout="0s"):
+        assert eventually(lambda: node.reports)
+    [end] = node.reports
+    assert (end["kind"], end["retryable"]) == ("failed", False)
+    assert "too large" in end["error"]["message"]
+
+
+def test_all_slots_are_used_again_after_more_ends_than_one_poll_replaces(node: Node) -> None:
+    slots = 300
+    may_end = {"first": threading.Event(), "second": threading.Event()}
+    begun: list[orrery.Context] = []
+    ended: list[str] = []
+
+    def handler_of(name: str) -> orrery.Handler[None, None]:
+        @orrery.handler(name)
+        def run(ctx: orrery.Context, payload: None) -> None:
+            begun.append(ctx)
+            may_end[name].wait()
+            ended.append(name)
+
+        return run
+
+    node.add("first", slots)
+    node.add("second", slots)
+    node.takes_reports.clear()
+    with orrery.Worker(map(handler_of, may_end), url=node.url, concurrency=slots):
+        try:
+            assert eventually(lambda: len(begun) == slots)
+            begun[0].log("The node holds this request, so all ends are in the next one.")
+            assert node.got_reports.wait(15)
+            may_end["first"].set()
+            assert eventually(lambda: len(ended) == slots)
+            node.takes_reports.set()
+            assert eventually(lambda: len(begun) == 2 * slots)
+        finally:
+            for event in may_end.values():
+                event.set()
