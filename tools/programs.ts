@@ -35,13 +35,20 @@ export const PROGRAMS: readonly Program[] = [
     tests: "servers with certificates of their own, and signing in",
   },
   { name: "pg_ctlcluster", package: "postgresql", tests: "importing from pg-boss" },
-  { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
   { name: "promtool", package: "prometheus", tests: "metrics and rules, read by Prometheus" },
   {
     name: "prometheus-alertmanager",
     package: "prometheus-alertmanager",
     tests: "alerts, taken by Alertmanager",
   },
+];
+
+/** Those of `deno task test:cluster`. */
+export const CLUSTER_PROGRAMS: readonly Program[] = [
+  { name: "redis-server", package: "redis-server", tests: "all tests of clusters and of Redis" },
+  { name: "nginx", package: "nginx", tests: "workers behind a proxy" },
+  { name: "openssl", package: "openssl", tests: "Redis with TLS" },
+  { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
 ];
 
 /** Those of `deno task test:deploy`. */

@@ -9,7 +9,15 @@
 import { bundleNode } from "./bundle/node_bundle.ts";
 import { provideRedis } from "./redis.ts";
 import { isInstalled, skippedParts } from "./programs.ts";
-import { HEAVY_SUITES, parseAsked, planAll, planAsked, type TestRun } from "./test_plan.ts";
+import {
+  HEAVY_SUITES,
+  isInSuite,
+  parseAsked,
+  planAll,
+  planAsked,
+  planFiles,
+  type TestRun,
+} from "./test_plan.ts";
 import { testFiles, unitTestFiles } from "./test_files.ts";
 import { describeRun, describeTotals } from "./test_report.ts";
 import { writeSuites } from "./test_suites.ts";
@@ -81,15 +89,12 @@ const asked = parseAsked(Deno.args.slice(suite === undefined ? 0 : 1));
 
 /** The tests to run; ends the program when a word matches nothing. */
 function plan(): readonly TestRun[] {
-  const files = testFiles().filter((file) => file.startsWith(suite?.folder ?? ""));
-  if (suite === undefined && asked.words.length === 0) {
+  const files = testFiles().filter((file) => suite === undefined || isInSuite(file, suite));
+  if (asked.words.length === 0) {
+    if (suite !== undefined) return planFiles(files, asked.flags);
     return planAll(files, { unit: writeSuites(unitTestFiles()), flags: asked.flags });
   }
-  const words = suite !== undefined && asked.words.length === 0 ? [suite.folder] : asked.words;
-  const { runs, unknown } = planAsked({ ...asked, words }, {
-    files,
-    textOf: Deno.readTextFileSync,
-  });
+  const { runs, unknown } = planAsked(asked, { files, textOf: Deno.readTextFileSync });
   if (unknown.length === 0) return runs;
   console.error(
     `no test file and no test has ${unknown.map((one) => `"${one}"`).join(", ")} in its name`,

@@ -6,7 +6,7 @@
  * first, so that none of them runs alone at the end.
  * @module
  */
-import { DEPLOY_PROGRAMS, type Program, SDK_PROGRAMS } from "./programs.ts";
+import { CLUSTER_PROGRAMS, DEPLOY_PROGRAMS, type Program, SDK_PROGRAMS } from "./programs.ts";
 import { REAL_TESTS } from "./test_files.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
@@ -14,7 +14,8 @@ import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 export interface HeavySuite {
   /** The command that runs it is `deno task test:NAME`. */
   readonly name: string;
-  readonly folder: string;
+  /** How the paths of its files begin. */
+  readonly paths: readonly string[];
   /** What it tests, for the line that says that it was skipped. */
   readonly tests: string;
   readonly programs: readonly Program[];
@@ -25,16 +26,22 @@ export interface HeavySuite {
 /** Each also has a task in `deno.json` and a line in `.ci/run`. */
 export const HEAVY_SUITES: readonly HeavySuite[] = [
   {
+    name: "cluster",
+    paths: ["tests/cluster_", "tests/store_redis_", "tests/store_upstash_"],
+    tests: "most faults of clusters, rolling upgrades, and the kinds of Redis",
+    programs: CLUSTER_PROGRAMS,
+  },
+  {
     name: "deploy",
-    folder: "tests/deploy/",
+    paths: ["tests/deploy/"],
     tests: "the image, Kubernetes, proxies, systemd and Jaeger",
     programs: DEPLOY_PROGRAMS,
     asRoot: "the image",
   },
   {
     name: "sdk",
-    folder: "tests/conformance/",
-    tests: "the clients and workers for Node, Python and Go",
+    paths: ["tests/conformance/", "tests/package_"],
+    tests: "the installed package, and the clients and workers for Node, Python and Go",
     programs: SDK_PROGRAMS,
   },
 ];
@@ -116,14 +123,23 @@ export function planAll(
   files: readonly string[],
   { unit, flags = [] }: { readonly unit: readonly string[]; readonly flags?: readonly string[] },
 ): TestRun[] {
-  const isHeavy = (file: string) => HEAVY_SUITES.some(({ folder }) => file.startsWith(folder));
+  const isHeavy = (file: string) => HEAVY_SUITES.some((suite) => isInSuite(file, suite));
   const real = files.filter((file) => file.startsWith(REAL_TESTS) && !isHeavy(file));
-  const rank = (file: string) => (LONG_ONES.indexOf(file) + 1) || LONG_ONES.length + 1;
   return [
     { name: "unit tests", args: [...unitTestArguments(unit), ...flags] },
-    ...real.toSorted((one, other) => rank(one) - rank(other) || (one < other ? -1 : 1))
-      .map((file) => runOf(file, flags)),
+    ...planFiles(real, flags),
   ];
+}
+
+export function isInSuite(file: string, { paths }: HeavySuite): boolean {
+  return paths.some((path) => file.startsWith(path));
+}
+
+/** A run for each file, the long ones first. */
+export function planFiles(files: readonly string[], flags: readonly string[]): TestRun[] {
+  const rank = (file: string) => (LONG_ONES.indexOf(file) + 1) || LONG_ONES.length + 1;
+  return files.toSorted((one, other) => rank(one) - rank(other) || (one < other ? -1 : 1))
+    .map((file) => runOf(file, flags));
 }
 
 /**

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { HEAVY_SUITES, parseAsked, planAll, planAsked } from "./test_plan.ts";
 
-const FILES = ["actors/job/ending_test.ts", "tests/a_test.ts", "tests/cluster_test.ts"];
+const FILES = ["actors/job/ending_test.ts", "tests/a_test.ts", "tests/clustered_test.ts"];
 const texts: Record<string, string> = {
   "actors/job/ending_test.ts": 'Deno.test("a lost attempt")',
   "tests/a_test.ts": 'Deno.test("a drain")',
-  "tests/cluster_test.ts": 'Deno.test("a lost node")',
+  "tests/clustered_test.ts": 'Deno.test("a lost node")',
 };
 const world = { files: FILES, textOf: (file: string) => texts[file] ?? "" };
 
@@ -14,15 +14,15 @@ Deno.test("planAll() has one run of all unit tests, and one for each file with r
   assert.ok(unit?.args.includes("--parallel") && unit.args.includes("suite_test.ts"));
   assert.deepEqual(real.map(({ name }) => name).sort(), [
     "tests/a_test.ts",
-    "tests/cluster_test.ts",
+    "tests/clustered_test.ts",
   ]);
   for (const { name, args } of real) assert.equal(args.at(-1), name);
 });
 
 Deno.test("planAll() leaves out the heavy suites, and each has a task and a line in CI", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
-  for (const { name, folder } of HEAVY_SUITES) {
-    assert.equal(planAll([`${folder}a_test.ts`], { unit: [] }).length, 1);
+  for (const { name, paths } of HEAVY_SUITES) {
+    assert.equal(planAll(paths.map((path) => `${path}a_test.ts`), { unit: [] }).length, 1);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
     assert.ok(Deno.readTextFileSync(".ci/run").includes(`\nsuite test:${name} `));
   }
@@ -33,12 +33,12 @@ Deno.test("planAsked() matches a word with part of a path, else for part of a te
     const { runs, unknown } = planAsked({ words, flags: [] }, world);
     return { runs: runs.map(({ args }) => args.slice(4).join(" ")), unknown };
   };
-  assert.deepEqual(named(["cluster"]), { runs: ["tests/cluster_test.ts"], unknown: [] });
+  assert.deepEqual(named(["cluster"]), { runs: ["tests/clustered_test.ts"], unknown: [] });
   assert.deepEqual(named(["./tests/a_test.ts"]), { runs: ["tests/a_test.ts"], unknown: [] });
   assert.deepEqual(named(["a lost"]), {
     runs: [
       "--filter a lost actors/job/ending_test.ts",
-      "--filter a lost tests/cluster_test.ts",
+      "--filter a lost tests/clustered_test.ts",
     ],
     unknown: [],
   });
