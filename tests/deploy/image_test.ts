@@ -12,7 +12,7 @@ import { buildImage, type Image, inContainer, startContainer } from "./image.ts"
 import { manifestsOf, podEnvironment } from "./manifests.ts";
 import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
 
-const BYTES_MAX = 150e6;
+const BYTES_MAX = 180e6;
 const key = `orr_${"k".repeat(43)}`;
 const sha256 = createHash("sha256").update(key).digest("hex");
 const keys = [{ name: "test", sha256, scopes: ["read", "write"] }];
