@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { hasRedis } from "../tools/redis.ts";
+import { eventually } from "./support/eventually.ts";
 import { readLedger } from "./support/reconciliation.ts";
 import { RedisProcess } from "./support/redis_process.ts";
 import { Workspace } from "./support/workspace.ts";
@@ -46,6 +47,12 @@ for (const kind of ["SQLite", "Redis"]) {
       const before = await submit("paused", { runAt });
       await node.end("SIGTERM");
       ({ node, client } = await workspace.serve(store));
+      // The order holds once the node has read its backlog.
+      await eventually(async () => {
+        const metrics = await (await fetch(`${node.url}/metrics`)).text();
+        const held = Number(/^orrery_wakeups_held (\d+)/m.exec(metrics)?.[1]);
+        return held >= before.length || undefined;
+      }, { what: "the backlog in memory" });
       const { id } = await client.submit({ id: "0-last", name: "ledger", queue: "paused", runAt });
       await client.queue("paused", { paused: false });
       await assertOrder([...before, id]);
