@@ -3,10 +3,9 @@
  * `deno run -A tests/surface/surface.ts` records its additions.
  */
 import assert from "node:assert/strict";
-import { readKept } from "../tests/surface/kept.ts";
+import { readAllKept } from "../tests/surface/kept.ts";
 import { lost, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
-import { RELEASES } from "../tests/support/previous_release.ts";
 
 /** Accepted changes, with the reason why no program of an earlier release breaks. */
 const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
@@ -48,8 +47,7 @@ for (const [kind, read] of Object.entries(SURFACE)) {
   Deno.test(`nothing is gone of what users hold on to: ${kind}`, async () => {
     const changed = CHANGED[kind] ?? [];
     const now = await read();
-    const kept = await Promise.all(RELEASES.map((version) => readKept(version, kind)));
-    const lines = kept.flatMap((then) => lost(then, now));
+    const lines = (await readAllKept(kind)).flatMap((then) => lost(then, now));
     assert.deepEqual(lines.filter((line) => !changed.some((one) => one.test(line))), []);
     for (const one of changed) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
   });

@@ -13,12 +13,13 @@ import { openStore } from "../../runtime/store/open_driver.ts";
 import type { Insert } from "../../runtime/store/port.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { assertOpens, workspaceFor, worldOf, writeStoreFile } from "../stored/opening.ts";
+import { assertOpens } from "../stored/opening.ts";
+import { worldOf } from "../stored/releases.ts";
+import { STORES } from "../stored/stores.ts";
 import { eventually } from "../support/eventually.ts";
 import { HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { RELEASES } from "../support/previous_release.ts";
-import { Receiver } from "../support/receiver.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -98,19 +99,18 @@ Deno.test("orrery copy-store", {
     await test.step(`data of ${version} goes from SQLite to PostgreSQL, MongoDB and Redis`, async () => {
       const world = await worldOf(version, "sqlite");
       await using workspace = await Workspace.create({ config: { shards: 4 } });
-      writeStoreFile(workspace.path("old.db"), world);
+      await using old = await STORES.sqlite.start();
+      await old.restore(world.texts);
       const stores = newChain();
       const reports = [];
       for (const [at, to] of stores.entries()) {
-        reports.push(await copy(workspace, { from: stores[at - 1] ?? "sqlite:old.db", to }));
+        reports.push(await copy(workspace, { from: stores[at - 1] ?? old.url, to }));
       }
       assert.ok(reports[0]!.journalLines > 0);
       assert.deepEqual(reports.slice(1), [reports[0], reports[0]]);
       // The first two have been sources since.
-      for (const store of LONG || version === "0.2.0" ? stores : stores.slice(-1)) {
-        await using receiver = Receiver.start();
-        await using own = await workspaceFor(receiver);
-        await assertOpens(world, own, { receiver, store });
+      for (const url of LONG || version !== "0.1.0" ? stores : stores.slice(-1)) {
+        await assertOpens(world, { url, version });
       }
     });
   }

@@ -4,24 +4,14 @@
  */
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { DatabaseSync } from "node:sqlite";
 import { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
-import type { Release } from "../support/previous_release.ts";
-import type { Receiver } from "../support/receiver.ts";
-import { Workspace } from "../support/workspace.ts";
-import type { StoredWorld } from "./make.ts";
-import { assertGoesOnSince02, MAKER_HANDLER, READ_SINCE_0_2 } from "./since_0_2.ts";
-import { configOf, readAll, SIGNING_SECRET, tellHook } from "./world.ts";
+import { Receiver } from "../support/receiver.ts";
+import type { Workspace } from "../support/workspace.ts";
+import { additionsOf, type StoredWorld, workspaceFor } from "./releases.ts";
+import { type Opened, readAll, SIGNING_SECRET, tellHook } from "./world.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** What a release stored, and what its API answered. */
-export async function worldOf(version: Release, kind: string): Promise<StoredWorld> {
-  return JSON.parse(
-    await Deno.readTextFile(new URL(`${version}/${kind}.json`, import.meta.url)),
-  );
-}
 
 /** Fails unless `now` has everything of `then`; it may have more, other words in `detail`, and another `version`. */
 function assertKept(now: unknown, then: unknown, where: string): void {
@@ -127,34 +117,24 @@ async function assertFindsHandler(client: Client, workspace: Workspace): Promise
   await become(client, "/job/unknown", { state: "completed" });
 }
 
-/** A node finds everything of the world in `store`, by default the workspace's file, and goes on with its work. */
+/** A node finds everything of a release's world in the store at `url`, and goes on with its work. */
 export async function assertOpens(
   { answers, told, key }: StoredWorld,
-  workspace: Workspace,
-  { receiver, store }: { readonly receiver: Receiver; readonly store?: string },
+  { url, version, postgres }: Pick<Opened, "version" | "postgres"> & { readonly url: string },
 ): Promise<void> {
-  const isFirst = key === undefined;
-  if (!isFirst) await workspace.writeHandler("maker", MAKER_HANDLER);
-  const node = await workspace.start(store === undefined ? {} : { store });
+  await using receiver = Receiver.start();
+  await using workspace = await workspaceFor(version, receiver);
+  const node = await workspace.start({ store: url });
   const client = new Client(() => node.url, key);
-  const now = await readAll(client, isFirst ? [] : READ_SINCE_0_2);
+  const additions = additionsOf(version);
+  const now = await readAll(client, additions.flatMap(({ read }) => read));
   for (const [path, then] of Object.entries(answers)) assertKept(now[path], then, path);
   await assertGoesOn(client);
-  if (!isFirst) await assertGoesOnSince02(client);
+  for (const one of additions) await one.assertGoesOn({ version, client, workspace, postgres });
   await assertFindsHandler(client, workspace);
   await assertTells(client, { receiver, then: told });
-  assert.deepEqual(node.lines.filter(({ event }) => /^(record|actor)\./.test(`${event}`)), []);
-}
-
-/** A workspace with the handlers and configuration of the worlds. */
-export function workspaceFor(receiver: Receiver): Promise<Workspace> {
-  const handlers = ["flaky", "stepwise", "talkative"];
-  return Workspace.create({ handlers, config: configOf(receiver.url) });
-}
-
-/** Writes the SQLite file of a world. */
-export function writeStoreFile(path: string, world: StoredWorld): void {
-  const database = new DatabaseSync(path);
-  database.exec(world.texts.join(";\n"));
-  database.close();
+  const complaints = node.lines.filter(({ event }) =>
+    /^(record\.|actor\.|secrets\.locked)/.test(`${event}`)
+  );
+  assert.deepEqual(complaints, []);
 }

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import type { Client } from "../support/client.ts";
+import type { Addition, Opened } from "./world.ts";
 
 const LONG = "3650d";
 const STILL = { name: "echo", queue: "still" };
@@ -13,7 +14,7 @@ const STILL = { name: "echo", queue: "still" };
 const CHANNEL_SECRET = "the routing key of the stored channel";
 
 /** Submits a child, has a step, and then fails once, with a cause. */
-export const MAKER_HANDLER = `export default {
+const MAKER_HANDLER = `export default {
   name: "maker",
   isolation: "inline",
   async run(ctx) {
@@ -49,8 +50,7 @@ const REQUESTS: readonly (readonly [request: string, json?: unknown])[] = [
   ["PUT /alerts/rules/lost", { on: ["node.lost"], channels: ["pager"], throttle: "1h" }],
 ];
 
-/** Paths to read whose answers stay the same. */
-export const READ_SINCE_0_2 = [
+const READ = [
   ...["expiring", "made", "half-made", "half-made/steps"].map((id) => `/job/${id}`),
   "/queue/tenants",
   "/schedule/of-flows",
@@ -58,15 +58,15 @@ export const READ_SINCE_0_2 = [
   "/alerts/rules",
 ];
 
-export async function fillSince02(client: Client): Promise<void> {
+async function fill(client: Client): Promise<void> {
   for (const [request, json] of REQUESTS) await ask(client, request, json);
   await client.reach("made", "completed");
   await client.reach("half-made", "retrying");
 }
 
 /** Stores what changes the answers to all later requests. Returns the secret of an API key. */
-export async function finishSince02(client: Client): Promise<string> {
-  // Version 0.2.0 stores it, answers 500, and never starts on this store again.
+async function finish(client: Client): Promise<string> {
+  // Version 0.2.0 stores it, answers 500, and never starts on this store again. Later versions refuse it.
   await client.send("/calendar/mistyped", {
     method: "PUT",
     json: { dates: ["0001-01-01", "2027-12-25"] },
@@ -75,16 +75,20 @@ export async function finishSince02(client: Client): Promise<string> {
   return String(key["key"]);
 }
 
-export async function assertGoesOnSince02(client: Client): Promise<void> {
-  assert.match(
-    JSON.stringify(await ask(client, "GET /alerts/channels")),
-    /"name":"pager"[^}]*"hasSecret":true/,
-  );
+async function assertMendsCalendar(client: Client): Promise<void> {
   const { dates } = await ask(client, "GET /calendar/mistyped");
   assert.deepEqual(dates, ["0001-01-01", "2027-12-25"]);
   const again = await client.send("/calendar/mistyped", { method: "PUT", json: { dates } });
   assert.equal(again.status, 400);
   await ask(client, "PUT /calendar/mistyped", { dates: ["2027-12-25"] });
+}
+
+async function assertGoesOn({ client, version }: Opened): Promise<void> {
+  assert.match(
+    JSON.stringify(await ask(client, "GET /alerts/channels")),
+    /"name":"pager"[^}]*"hasSecret":true/,
+  );
+  if (version === "0.2.0") await assertMendsCalendar(client);
 
   await ask(client, "POST /job/half-made/run");
   assert.equal((await client.reach("half-made", "completed")).result, "made in attempt 1");
@@ -94,3 +98,12 @@ export async function assertGoesOnSince02(client: Client): Promise<void> {
   }
   await client.reach("expiring", "completed");
 }
+
+export const SINCE_0_2: Addition = {
+  since: "0.2.0",
+  files: { "handlers/maker.ts": MAKER_HANDLER },
+  read: READ,
+  fill,
+  finish,
+  assertGoesOn,
+};

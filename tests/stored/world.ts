@@ -6,7 +6,37 @@
  */
 import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
+import type { PostgresProcess } from "../support/postgres_process.ts";
+import type { Release } from "../support/previous_release.ts";
 import type { Receiver } from "../support/receiver.ts";
+import type { Workspace } from "../support/workspace.ts";
+
+/** A node on a restored store. */
+export interface Opened {
+  /** The release that wrote it. */
+  readonly version: Release;
+  readonly client: Client;
+  readonly workspace: Workspace;
+  /** The server, if the store was restored from a dump of PostgreSQL. */
+  readonly postgres?: PostgresProcess | undefined;
+}
+
+/** Further data, which the stores have from some release on. */
+export interface Addition {
+  readonly since: Release;
+  /** Texts by their paths in the workspace. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Further sections of `cluster.json`. */
+  readonly config?: Readonly<Record<string, unknown>>;
+  /** Paths to read whose answers stay the same. */
+  readonly read: readonly string[];
+  fill(client: Client): Promise<void>;
+  /** Stores what must come after the answers were read. May return the secret of an API key. */
+  finish(client: Client): Promise<string | undefined>;
+  /** Stores what a running node would consume. */
+  afterKill?(store: Pick<Opened, "postgres">): Promise<void>;
+  assertGoesOn(opened: Opened): Promise<void>;
+}
 
 /** The longest that anything is kept. */
 const LONG = "3650d";

@@ -10,7 +10,14 @@ import { typesOf } from "./program.ts";
 import { NOTHING, type Shape, shapeOf } from "./shape.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const IMPORTED = ["mod.ts", "node.ts", "gateway/client.ts"];
+const IMPORTED = [
+  "mod.ts",
+  "node.ts",
+  "gateway/client.ts",
+  "sdk/typescript/worker.ts",
+  "testing.ts",
+];
+const MANIFESTS = ["package.json", "sdk/npm/package.json"];
 const FOLDERS = [
   "actors",
   "cli",
@@ -39,6 +46,20 @@ export function readImports(): Shape {
     return source === undefined ? [] : [[path, readMembers(program, source)]];
   });
   return shapeOf(["modules"], Object.fromEntries(modules));
+}
+
+/** The programs of the npm packages, and the paths that can be imported or required. */
+export function readPackages(): Shape {
+  const packages = MANIFESTS.map((path) => {
+    const { name, bin = {}, exports } = JSON.parse(Deno.readTextFileSync(`${ROOT}${path}`));
+    const programs = Object.keys(bin).map((program) => [program, "program"]);
+    const paths = Object.entries<string | object>(exports).map(([path, target]) => [
+      path,
+      shapeOf(typeof target === "string" ? ["file"] : Object.keys(target)),
+    ]);
+    return [name, shapeOf(["package"], Object.fromEntries([...programs, ...paths]))];
+  });
+  return shapeOf(["packages"], Object.fromEntries(packages));
 }
 
 /** The names in the program's texts. */

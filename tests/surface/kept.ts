@@ -3,6 +3,8 @@
  * its number.
  * @module
  */
+import { existsSync } from "node:fs";
+import { RELEASES } from "../support/previous_release.ts";
 import { partsOf, type Shape } from "./shape.ts";
 
 /** Shorter texts are repeated where they occur. */
@@ -46,8 +48,14 @@ export async function keep(version: string, kind: string, shape: Shape): Promise
   await Deno.writeTextFile(fileOf(version, kind), `${JSON.stringify(kept, null, 2)}\n`);
 }
 
-/** Reads the shape of a kind. */
-export async function readKept(version: string, kind: string): Promise<Shape> {
+/** The shapes of a kind in all releases that have it. */
+export async function readAllKept(kind: string): Promise<Shape[]> {
+  const versions = RELEASES.filter((version) => existsSync(fileOf(version, kind)));
+  if (versions.length === 0) throw new Error(`no release has recorded its ${kind}`);
+  return await Promise.all(versions.map((version) => readKept(version, kind)));
+}
+
+async function readKept(version: string, kind: string): Promise<Shape> {
   const { shape, shared }: Kept = JSON.parse(await Deno.readTextFile(fileOf(version, kind)));
   const read: Shape[] = [];
   const whole = (one: Shape): Shape => {

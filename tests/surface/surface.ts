@@ -5,8 +5,9 @@
  * @module
  */
 import { VERSION } from "../../version.ts";
-import { readImports, readNames } from "./code.ts";
+import { readImports, readNames, readPackages } from "./code.ts";
 import { keep } from "./kept.ts";
+import { readGo, readPython, readSql } from "./languages.ts";
 import { readGraph, readProblems, readRoutes } from "./served.ts";
 import type { Shape } from "./shape.ts";
 import { readCommands, readConfiguration, readMetrics, readStart } from "./started.ts";
@@ -22,9 +23,20 @@ export const SURFACE: Readonly<Record<string, () => Shape | Promise<Shape>>> = {
   metrics: readMetrics,
   imports: readImports,
   names: readNames,
+  packages: readPackages,
 };
+
+/** The kinds that can only be read with another program. */
+export const OTHER_LANGUAGES = {
+  python: { read: readPython, needs: "python3" },
+  go: { read: readGo, needs: "go" },
+  sql: { read: readSql, needs: "pg_ctlcluster" },
+} as const;
 
 if (import.meta.main) {
   await Deno.mkdir(new URL(`kept/${VERSION}`, import.meta.url), { recursive: true });
   for (const [kind, read] of Object.entries(SURFACE)) await keep(VERSION, kind, await read());
+  for (const [kind, { read }] of Object.entries(OTHER_LANGUAGES)) {
+    await keep(VERSION, kind, await read());
+  }
 }
