@@ -27,13 +27,8 @@ export const BROWSER = {
 /** Those of `deno task test`. */
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
-  BROWSER,
   { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },
-  {
-    name: "openssl",
-    package: "openssl",
-    tests: "servers with certificates of their own, and signing in",
-  },
+  { name: "openssl", package: "openssl", tests: "servers with certificates of their own" },
   { name: "pg_ctlcluster", package: "postgresql", tests: "importing from pg-boss" },
   { name: "promtool", package: "prometheus", tests: "metrics and rules, read by Prometheus" },
   {
@@ -41,6 +36,35 @@ export const PROGRAMS: readonly Program[] = [
     package: "prometheus-alertmanager",
     tests: "alerts, taken by Alertmanager",
   },
+];
+
+/** Those of `deno task test:browser`. */
+export const BROWSER_PROGRAMS: readonly Program[] = [
+  BROWSER,
+  { name: "redis-server", package: "redis-server", tests: "the dashboard of a cluster" },
+  { name: "nginx", package: "nginx", tests: "the dashboard behind a proxy" },
+  { name: "openssl", package: "openssl", tests: "signing in" },
+];
+
+/** Those of `deno task test:faults`. */
+export const FAULT_PROGRAMS: readonly Program[] = [
+  { name: "redis-server", package: "redis-server", tests: "the random tests on Redis" },
+];
+
+/** Those of `deno task test:upgrades`. */
+export const UPGRADE_PROGRAMS: readonly Program[] = [
+  { name: "git", package: "git", tests: "rolling upgrades" },
+  { name: "redis-server", package: "redis-server", tests: "Redis of earlier releases" },
+  { name: "pg_ctlcluster", package: "postgresql", tests: "PostgreSQL of earlier releases" },
+  { name: "pgbouncer", package: "pgbouncer", tests: "PostgreSQL of earlier releases" },
+  { name: "mongod", tests: "MongoDB of earlier releases" },
+  { name: "node", package: "nodejs", tests: "the Node library of earlier releases" },
+  {
+    name: "python3",
+    package: "python3-pip python3-venv",
+    tests: "the Python library of earlier releases",
+  },
+  { name: "go", tests: "the Go library of earlier releases" },
 ];
 
 /** Those of `deno task test:cluster`. */

@@ -3,8 +3,8 @@
  * @module
  */
 
-/** Where the tests with real processes are. */
-export const REAL_TESTS = "tests/";
+/** The files of tests with real processes: all in `tests/`, except those of whole nodes on a virtual clock. */
+const REAL_TESTS = /^tests\/(?!virtual\/)/;
 const PASSED_OVER = /^(\..*|node_modules|data|artefacts|dist)$/;
 
 /** Every test file, sorted. */
@@ -22,5 +22,5 @@ export function testFiles(): string[] {
 
 /** Those without real processes. */
 export function unitTestFiles(): string[] {
-  return testFiles().filter((file) => !file.startsWith(REAL_TESTS));
+  return testFiles().filter((file) => !REAL_TESTS.test(file));
 }

@@ -8,21 +8,21 @@
  */
 import {
   BROKER_PROGRAMS,
+  BROWSER_PROGRAMS,
   CLUSTER_PROGRAMS,
   DATABASE_PROGRAMS,
   DEPLOY_PROGRAMS,
+  FAULT_PROGRAMS,
   type Program,
   SDK_PROGRAMS,
+  UPGRADE_PROGRAMS,
 } from "./programs.ts";
-import { REAL_TESTS } from "./test_files.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 
 /** Tests that are too heavy for `deno task test`. */
 export interface HeavySuite {
-  /** The command that runs it is `deno task test:NAME`. */
+  /** Its files are in `tests/NAME/`, and `deno task test:NAME` runs them. */
   readonly name: string;
-  /** How the paths of its files begin. */
-  readonly paths: readonly string[];
   /** What it tests, for the line that says that it was skipped. */
   readonly tests: string;
   readonly programs: readonly Program[];
@@ -36,74 +36,87 @@ export interface HeavySuite {
 export const HEAVY_SUITES: readonly HeavySuite[] = [
   {
     name: "brokers",
-    paths: ["tests/brokers/"],
     tests: "Kafka, RabbitMQ and SQS",
     programs: BROKER_PROGRAMS,
   },
   {
+    name: "browser",
+    tests: "the dashboard and signing in, in a browser",
+    programs: BROWSER_PROGRAMS,
+  },
+  {
     name: "cluster",
-    paths: ["tests/cluster_", "tests/store_redis_", "tests/store_upstash_"],
-    tests: "most faults of clusters, rolling upgrades, and the kinds of Redis",
+    tests: "clusters and their faults, and the kinds of Redis",
     programs: CLUSTER_PROGRAMS,
   },
   {
     name: "databases",
-    paths: ["tests/databases/"],
     tests: "PostgreSQL and MongoDB as stores",
     programs: DATABASE_PROGRAMS,
     runsPerCore: 1.5,
   },
   {
     name: "deploy",
-    paths: ["tests/deploy/"],
     tests: "the image, Kubernetes, proxies, systemd and Jaeger",
     programs: DEPLOY_PROGRAMS,
     asRoot: "the image",
   },
   {
+    name: "faults",
+    tests: "killed nodes, full disks, hostile handlers, and the long random tests",
+    programs: FAULT_PROGRAMS,
+  },
+  {
     name: "sdk",
-    paths: ["tests/conformance/", "tests/package_"],
-    tests: "the installed package, and the clients and workers for Node, Python and Go",
+    tests: "the installed packages, and the clients and workers for Node, Python and Go",
     programs: SDK_PROGRAMS,
+  },
+  {
+    name: "upgrades",
+    tests: "the data, nodes, clients and workers of earlier releases",
+    programs: UPGRADE_PROGRAMS,
+    runsPerCore: 1.5,
   },
 ];
 
-/** Long files of {@link REAL_TESTS}, those that wait mixed with those that compute; the others follow by name. */
+/** The tests with real processes that `deno task test` runs. */
+const NODE_SUITE = { name: "node" };
+
+/** Long files, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
-  "tests/guarantees_test.ts",
+  "tests/faults/guarantees_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
   "tests/databases/postgres_guarantees_test.ts",
-  "tests/package_test.ts",
-  "tests/dashboard_test.ts",
-  "tests/cluster_store_faults_test.ts",
-  "tests/alerts_test.ts",
-  "tests/schedule_test.ts",
-  "tests/cluster_events_test.ts",
-  "tests/sla_test.ts",
-  "tests/store_redis_faults_test.ts",
-  "tests/store_redis_kinds_test.ts",
-  "tests/node_signals_test.ts",
-  "tests/cluster_moves_test.ts",
-  "tests/sign_in_test.ts",
-  "tests/executor_test.ts",
-  "tests/cluster_test.ts",
-  "tests/node_terminal_test.ts",
-  "tests/store_redis_cluster_test.ts",
-  "tests/store_redis_tls_test.ts",
-  "tests/node_hostile_handlers_test.ts",
-  "tests/transport_process_test.ts",
-  "tests/node_kill_test.ts",
-  "tests/store_redis_test.ts",
-  "tests/transport_strangers_test.ts",
-  "tests/webhooks_test.ts",
-  "tests/quotas_test.ts",
-  "tests/executor_hostile_test.ts",
-  // After those with a browser, for which it would wait.
-  "tests/cluster_cut_test.ts",
-  "tests/unique_test.ts",
-  "tests/sim_test.ts",
-  "tests/span_export_test.ts",
-  "tests/traces_test.ts",
+  "tests/sdk/package_test.ts",
+  "tests/browser/dashboard_test.ts",
+  "tests/cluster/store_faults_test.ts",
+  "tests/node/alerts_test.ts",
+  "tests/node/schedule_test.ts",
+  "tests/cluster/events_test.ts",
+  "tests/node/sla_test.ts",
+  "tests/cluster/store_redis_faults_test.ts",
+  "tests/cluster/store_redis_kinds_test.ts",
+  "tests/node/signals_test.ts",
+  "tests/cluster/moves_test.ts",
+  "tests/browser/sign_in_test.ts",
+  "tests/node/executor_test.ts",
+  "tests/cluster/cluster_test.ts",
+  "tests/node/terminal_test.ts",
+  "tests/cluster/store_redis_cluster_test.ts",
+  "tests/cluster/store_redis_tls_test.ts",
+  "tests/faults/node_hostile_handlers_test.ts",
+  "tests/cluster/transport_process_test.ts",
+  "tests/faults/node_kill_test.ts",
+  "tests/cluster/store_redis_test.ts",
+  "tests/cluster/transport_strangers_test.ts",
+  "tests/node/webhooks_test.ts",
+  "tests/node/quotas_test.ts",
+  "tests/faults/executor_hostile_test.ts",
+  "tests/cluster/cut_test.ts",
+  "tests/node/unique_test.ts",
+  "tests/faults/sim_test.ts",
+  "tests/node/span_export_test.ts",
+  "tests/node/traces_test.ts",
 ];
 
 /** One process of Deno's test runner. */
@@ -142,21 +155,20 @@ export function parseAsked(args: readonly string[]): Asked {
   return { words, flags };
 }
 
-/** All but the heavy suites: the unit tests in `unit` together, and each of `files` with real processes by itself. */
+/** All but the heavy suites: the unit tests in `unit` together, and each of `files` in `tests/node/` by itself. */
 export function planAll(
   files: readonly string[],
   { unit, flags = [] }: { readonly unit: readonly string[]; readonly flags?: readonly string[] },
 ): TestRun[] {
-  const isHeavy = (file: string) => HEAVY_SUITES.some((suite) => isInSuite(file, suite));
-  const real = files.filter((file) => file.startsWith(REAL_TESTS) && !isHeavy(file));
+  const real = files.filter((file) => isInSuite(file, NODE_SUITE));
   return [
     { name: "unit tests", args: [...unitTestArguments(unit), ...flags] },
     ...planFiles(real, flags),
   ];
 }
 
-export function isInSuite(file: string, { paths }: HeavySuite): boolean {
-  return paths.some((path) => file.startsWith(path));
+export function isInSuite(file: string, { name }: { readonly name: string }): boolean {
+  return file.startsWith(`tests/${name}/`);
 }
 
 /** A run for each file, the long ones first. */

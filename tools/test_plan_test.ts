@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { HEAVY_SUITES, parseAsked, planAll, planAsked } from "./test_plan.ts";
+import { testFiles, unitTestFiles } from "./test_files.ts";
+import { HEAVY_SUITES, isInSuite, parseAsked, planAll, planAsked } from "./test_plan.ts";
 
-const FILES = ["actors/job/ending_test.ts", "tests/a_test.ts", "tests/clustered_test.ts"];
+const FILES = ["actors/job/ending_test.ts", "tests/node/a_test.ts", "tests/node/clustered_test.ts"];
 const texts: Record<string, string> = {
   "actors/job/ending_test.ts": 'Deno.test("a lost attempt")',
-  "tests/a_test.ts": 'Deno.test("a drain")',
-  "tests/clustered_test.ts": 'Deno.test("a lost node")',
+  "tests/node/a_test.ts": 'Deno.test("a drain")',
+  "tests/node/clustered_test.ts": 'Deno.test("a lost node")',
 };
 const world = { files: FILES, textOf: (file: string) => texts[file] ?? "" };
 
@@ -13,19 +14,28 @@ Deno.test("planAll() has one run of all unit tests, and one for each file with r
   const [unit, ...real] = planAll(FILES, { unit: ["suite_test.ts"] });
   assert.ok(unit?.args.includes("--parallel") && unit.args.includes("suite_test.ts"));
   assert.deepEqual(real.map(({ name }) => name).sort(), [
-    "tests/a_test.ts",
-    "tests/clustered_test.ts",
+    "tests/node/a_test.ts",
+    "tests/node/clustered_test.ts",
   ]);
   for (const { name, args } of real) assert.equal(args.at(-1), name);
 });
 
 Deno.test("planAll() leaves out the heavy suites, and each has a task and a line in CI", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
-  for (const { name, paths } of HEAVY_SUITES) {
-    assert.equal(planAll(paths.map((path) => `${path}a_test.ts`), { unit: [] }).length, 1);
+  for (const { name } of HEAVY_SUITES) {
+    assert.equal(planAll([`tests/${name}/a_test.ts`], { unit: [] }).length, 1);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
     assert.ok(Deno.readTextFileSync(".ci/run").includes(`\nsuite test:${name} `));
   }
+});
+
+Deno.test("every test file is run by the test command or by a suite", () => {
+  const files = testFiles();
+  const run = [...unitTestFiles(), ...planAll(files, { unit: [] }).map(({ name }) => name)];
+  const left = files.filter((file) =>
+    !run.includes(file) && !HEAVY_SUITES.some((suite) => isInSuite(file, suite))
+  );
+  assert.deepEqual(left, [], "move these into the folder of a suite");
 });
 
 Deno.test("planAsked() matches a word with part of a path, else for part of a test's name", () => {
@@ -33,12 +43,15 @@ Deno.test("planAsked() matches a word with part of a path, else for part of a te
     const { runs, unknown } = planAsked({ words, flags: [] }, world);
     return { runs: runs.map(({ args }) => args.slice(4).join(" ")), unknown };
   };
-  assert.deepEqual(named(["cluster"]), { runs: ["tests/clustered_test.ts"], unknown: [] });
-  assert.deepEqual(named(["./tests/a_test.ts"]), { runs: ["tests/a_test.ts"], unknown: [] });
+  assert.deepEqual(named(["cluster"]), { runs: ["tests/node/clustered_test.ts"], unknown: [] });
+  assert.deepEqual(named(["./tests/node/a_test.ts"]), {
+    runs: ["tests/node/a_test.ts"],
+    unknown: [],
+  });
   assert.deepEqual(named(["a lost"]), {
     runs: [
       "--filter a lost actors/job/ending_test.ts",
-      "--filter a lost tests/clustered_test.ts",
+      "--filter a lost tests/node/clustered_test.ts",
     ],
     unknown: [],
   });

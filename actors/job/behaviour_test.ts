@@ -9,7 +9,7 @@ import { JOB_STATES, type JobMessage, type JobStateName } from "./messages.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 import type { JobState } from "./state.ts";
 
-/** Dismissing changes no state: tests/failures_test.ts has it. */
+/** Dismissing changes no state: tests/node/failures_test.ts has it. */
 type Kind = Exclude<JobMessage["kind"], "dismiss" | "restore">;
 
 const behaviour = jobBehaviour();

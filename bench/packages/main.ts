@@ -8,7 +8,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { allLoaded, withExecutor } from "../../tests/executor_harness.ts";
+import { allLoaded, withExecutor } from "../../tests/support/executor_harness.ts";
 import { installHandlers, listHandlers } from "./project.ts";
 import { startServers } from "./servers.ts";
 

@@ -63,7 +63,7 @@ export async function* examine(
   yield* about("connections", checkConnections(config));
   const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);
   if (rollback !== false && version === undefined) {
-    yield error("rollback", `the version must be ${EARLIER_VERSIONS.join(" or ")}`);
+    yield error("rollback", `the version must be one of ${EARLIER_VERSIONS.join(", ")}`);
   }
   // Opening a store that doesn't exist would create it.
   if (content === "absent") {

@@ -22,4 +22,4 @@
 package orrery
 
 // Version is the version of this library.
-const Version = "0.3.0"
+const Version = "0.4.0"

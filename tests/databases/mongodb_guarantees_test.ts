@@ -2,8 +2,8 @@
  * The random test of the guarantees (../guarantees_test.ts) on MongoDB.
  * @module
  */
-import { guaranteesTest } from "../guarantees/seeds.ts";
-import { failServer, type TestStore } from "../guarantees/stores.ts";
+import { guaranteesTest } from "../faults/guarantees/seeds.ts";
+import { failServer, type TestStore } from "../faults/guarantees/stores.ts";
 import { HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 
 /** Three nodes whose MongoDB is killed, or stops answering. */

@@ -2,8 +2,8 @@
  * The random test of the guarantees (../guarantees_test.ts) on PostgreSQL, directly and behind PgBouncer.
  * @module
  */
-import { guaranteesTest } from "../guarantees/seeds.ts";
-import { failServer, type TestStore } from "../guarantees/stores.ts";
+import { guaranteesTest } from "../faults/guarantees/seeds.ts";
+import { failServer, type TestStore } from "../faults/guarantees/stores.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { createClient, type SqlTransaction } from "../../sdk/typescript/client.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { PYTHON, run } from "../conformance/languages.ts";
+import { PYTHON, run } from "../sdk/conformance/languages.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application, PAYLOAD_HANDLER } from "./application.ts";

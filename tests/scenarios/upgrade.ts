@@ -39,10 +39,16 @@ const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
 const MISUNDERSTOOD =
   /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
 
-/** For each release, a request that uses a later feature, and a part of that feature's title. */
-const NEW_SINCE: Readonly<Record<Release, { request: [string, unknown]; title: string }>> = {
+interface NewFeature {
+  readonly request: [line: string, json: unknown];
+  readonly title: string;
+}
+
+/** For each release, a request that uses a later feature, and a part of that feature's title. Null: it reads all. */
+const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.1.0": { request: ["POST /job", { name: "echo", expires: "1h" }], title: "expiry" },
   "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
+  "0.3.0": null,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */
@@ -101,10 +107,11 @@ export async function upgrade(
   const sources = { args, env: {}, readFile: () => undefined };
   const findings = await Array.fromAsync(examine(sources, { rollback: from }));
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
-  if (upgraded.size === options.names.length) {
-    await ask(rig.nodes[0]!.client, ...NEW_SINCE[from].request);
+  const feature = NEW_SINCE[from];
+  if (feature !== null && upgraded.size === options.names.length) {
+    await ask(rig.nodes[0]!.client, ...feature.request);
     const after = await Array.fromAsync(examine(sources, { rollback: from }));
-    assert.ok(after.some(({ message }) => message.includes(NEW_SINCE[from].title)));
+    assert.ok(after.some(({ message }) => message.includes(feature.title)));
   }
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
@@ -140,7 +147,9 @@ async function assertGateRefuses(
   [fresh, old]: readonly RigNode[],
   version: Release,
 ): Promise<void> {
-  const { request: [line, json], title } = NEW_SINCE[version];
+  const feature = NEW_SINCE[version];
+  if (feature === null) return;
+  const { request: [line, json], title } = feature;
   const [method = "", path = ""] = line.split(" ");
   const { status, body } = await eventually(async () => {
     const answer = await fresh!.client.send<{ detail: string }>(path, { method, json });
@@ -167,7 +176,11 @@ async function cross(
     await mixedTraffic({ from, to, team, receiver, id: `${name}${turn}` });
     // The events of a job that the other node owns.
     const [id = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `seen-${name}${turn}`, count: 1 });
-    const api = createClient({ url: process.url, key: ADMIN_KEY });
+    // Each node is asked by the client of the other version.
+    const create: typeof createClient = at === 0
+      ? (await import(`${await folderOfRelease(version)}gateway/client.ts`)).createClient
+      : createClient;
+    const api = create({ url: process.url, key: ADMIN_KEY });
     const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
     assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
   }));

@@ -6,7 +6,7 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Page } from "../browser/deps.ts";
-import { Provider } from "../oidc/deps.ts";
+import { Provider } from "../node/oidc/deps.ts";
 
 /** The registration of this program. */
 export const CLIENT = { id: "orrery", secret: "provider-s3cret" };

@@ -26,8 +26,11 @@ export async function folderOfRelease(version: Release): Promise<string> {
   const commit = COMMITS[version];
   const folder = `${ROOT}.cache/releases/${commit}/`;
   const installed = `${folder}installed`;
-  if (await Deno.stat(installed).catch(() => false)) return folder;
   await Deno.mkdir(folder, { recursive: true });
+  // Other test files may want it at the same time.
+  using lock = await Deno.open(`${folder}lock`, { create: true, write: true });
+  await lock.lock(true);
+  if (await Deno.stat(installed).catch(() => false)) return folder;
   await run("git", ["archive", `--output=${folder}source.tar`, commit], ROOT);
   await run("tar", ["-xf", "source.tar", "--exclude=*_test.ts", "--exclude=*.md"], folder);
   await run(Deno.execPath(), ["install", "--quiet", "--frozen"], folder);

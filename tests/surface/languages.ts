@@ -3,7 +3,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { GO, PYTHON, run } from "../conformance/languages.ts";
+import { GO, PYTHON, run } from "../sdk/conformance/languages.ts";
 import { openPostgres } from "../databases/postgres_store.ts";
 import { PostgresProcess } from "../support/postgres_process.ts";
 import { NOTHING, type Shape, shapeOf } from "./shape.ts";

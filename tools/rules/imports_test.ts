@@ -51,7 +51,7 @@ Deno.test("checkImports() lets third parties in through deps.ts alone", () => {
     ["runtime/ids_test.ts", "node:assert/strict", false],
     ["runtime/ids_test.ts", "fast-check", false],
     ["runtime/ids_test.ts", "hono", true],
-    ["tests/executor_handlers/good.ts", "orrery", false],
+    ["tests/handlers/executor/good.ts", "orrery", false],
     ["gateway/app.ts", "orrery", false],
     ["executor/worker/spans.ts", "@opentelemetry/api", false],
   ];

@@ -2,7 +2,7 @@
  * Makes room for the SDK in a process that was started with `OTEL_DENO=true`.
  *
  * Deno then registers itself with OpenTelemetry's API and traces HTTP before our code runs, and has no switch to stop.
- * This is the only file that uses Deno's internals for it. tests/span_export_test.ts fails if they change.
+ * This is the only file that uses Deno's internals for it. tests/node/span_export_test.ts fails if they change.
  * @module
  */
 import type { ContextManager, OtelTracer } from "../../../deps.ts";

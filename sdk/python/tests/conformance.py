@@ -1,4 +1,4 @@
-"""The program that tests/conformance/ drives. With the setting `async`, it uses asyncio."""
+"""The program that tests/sdk/conformance/ drives. With the setting `async`, it uses asyncio."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""What is particular to Python about waits. tests/conformance has what all languages share."""
+"""What is particular to Python about waits. tests/sdk/conformance has what all languages share."""
 
 import asyncio
 import json

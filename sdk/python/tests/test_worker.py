@@ -1,4 +1,4 @@
-"""The worker against a stand-in for a node. tests/conformance drives it against real ones."""
+"""The worker against a stand-in for a node. tests/sdk/conformance drives it against real ones."""
 
 import json
 import threading

@@ -1,4 +1,4 @@
-// Command conformance is the Go program that tests/conformance/README.md describes.
+// Command conformance is the Go program that tests/sdk/conformance/README.md describes.
 package main
 
 import (

@@ -1,0 +1,41 @@
+/** The dashboard in a real browser. Steps share a node and a tab, whose starts cost more than most steps do. */
+import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
+import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
+import { looksRight } from "./dashboard/looks.ts";
+import { BILL, doesTasks } from "./dashboard/tasks.ts";
+import { openPage } from "../support/browser.ts";
+import { Client } from "../support/client.ts";
+import { browserTest, runSteps, USUAL_LOOK } from "../support/dashboard_look.ts";
+import { fill, startDashboardNode } from "../support/dashboard_node.ts";
+import { Workspace } from "../support/workspace.ts";
+
+browserTest("the dashboard shows, and does what it is told", async (test, browser) => {
+  const { workspace, node: { url }, client } = await startDashboardNode();
+  await using _ = workspace;
+  await fill(client);
+  await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
+    "a partly loaded page is loaded again": loadsAgain,
+    "every page, both themes, wide and narrow: no error, no violation": looksRight,
+    ...ACTIONS,
+  });
+});
+
+browserTest("a new node with keys is run from the dashboard", async (test, browser) => {
+  await using workspace = await Workspace.create({
+    config: { queues: { mail: {} }, webhooks: { allowPrivate: true }, security: { keys: KEYS } },
+  });
+  await workspace.writeHandler("bill", BILL);
+  const node = await workspace.start();
+  const client = new Client(() => node.url, "boss");
+  const tab = await openPage(browser, USUAL_LOOK);
+  await runSteps(test, { ...tab, url: node.url, client }, {
+    "a key is asked for, stays in the tab, and says what is offered": signsIn,
+    "a key is made, narrowed and revoked": managesKeys,
+    "the API reference sends a request with a key": triesRequests,
+    "ordinary tasks are done on the page alone": doesTasks,
+    async "a node that is gone is reported"(visit) {
+      await node.end("SIGKILL");
+      await missesNode(visit);
+    },
+  });
+});

@@ -1,0 +1,93 @@
+/**
+ * Jobs that wait on a real node: in its sandbox and on a worker, through a crash, and many at once on few slots.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
+import workflow from "../handlers/workflow.ts";
+import { eventually } from "../support/eventually.ts";
+import { nodeSuite, type SuiteContext } from "../support/suite.ts";
+import { LONG } from "../support/test_length.ts";
+
+const PARENTS = LONG ? 10_000 : 300;
+const ITEMS = 260;
+
+/** Runs the workflow under this name; `meanwhile` is called while it waits for its approval. */
+async function runWorkflow({ node }: SuiteContext, name: string, meanwhile = async () => {}) {
+  const { id } = await createClient({ url: node().url }).submit(name, { items: ITEMS });
+  const job = () => createClient({ url: node().url }).job(id);
+  const { checkpoint } = await eventually(async () => {
+    const now = await job().get();
+    assert.equal(now.error, null);
+    return now.state === "scheduled" && now.waitingFor?.[0]?.turn === 2 ? now : undefined;
+  }, { what: "the wait for the approval" });
+  await meanwhile();
+  const sent = await fetch(`${node().url}/job/${id}/signal/approval`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: '{ "amount": 12.50 }',
+  });
+  assert.deepEqual([sent.status, await sent.json()], [202, { id, signal: "approval" }]);
+
+  assert.deepEqual(await job().result(), {
+    declined: checkpoint,
+    approval: { amount: 12.5 },
+    sum: ITEMS * (ITEMS - 1) / 2,
+    failure: "thrown",
+  });
+  assert.equal((await job().get()).attempt, 1);
+  const { lines } = await job().logs();
+  assert.deepEqual(lines.map(({ text }) => text.slice(25)), ["begun", "approved"]);
+  const timeline = await (await fetch(`${node().url}/job/${id}/timeline`)).text();
+  assert.match(timeline, /"result":\{"amount":12\.50\}/);
+  const { entries } = await job().timeline();
+  assert.deepEqual(entries.map(({ kind, state }) => `${kind} ${state}`), [
+    "step failed",
+    "sleep completed",
+    "step completed",
+    "call completed",
+    "signal completed",
+    "each completed",
+    "call failed",
+    "signal abandoned",
+  ]);
+  const steps = await (await fetch(`${node().url}/job/${id}/steps`)).json();
+  assert.deepEqual(steps, { steps: [{ name: "beside", result: null }] });
+}
+
+nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 10 } } }, {
+  "a workflow runs on a worker": async (context) => {
+    const handlers = [{ ...workflow, name: "remote" }];
+    const worker = createWorker({ url: context.node().url, handlers });
+    await worker.start();
+    await runWorkflow(context, "remote").finally(() => worker.stop({ timeout: 0 }));
+  },
+
+  "a workflow runs in the sandbox, and goes on after its node was killed": async (context) => {
+    await context.workspace.writeHandler(
+      "parent",
+      `export default [
+        { name: "parent", run: (ctx, n) => ctx.call("echo", n) },
+        { name: "sneaky", run: (ctx) => ctx.call("http", { url: "http://localhost/" }) },
+        { name: "sneaky-each", run: (ctx) => ctx.callEach("command", [{ argv: ["true"] }]) },
+      ];`,
+    );
+    await runWorkflow(context, "workflow", () => context.restart("SIGKILL"));
+  },
+
+  "a child may do only what its sandboxed parent may": async ({ node }) => {
+    const client = createClient({ url: node().url });
+    for (const name of ["sneaky", "sneaky-each"]) {
+      const { error } = await (await client.submit(name, null)).ended();
+      assert.match(error?.message ?? "", /child job was refused.*needs the permission/);
+    }
+  },
+
+  [`${PARENTS} parents that await children all complete on 10 slots`]: async ({ node }) => {
+    const client = createClient({ url: node().url });
+    const numbers = Array.from({ length: PARENTS }, (_, n) => n);
+    const jobs = await Promise.all(numbers.map((n) => client.submit("parent", n)));
+    assert.deepEqual(await Promise.all(jobs.map((job) => job.result())), numbers);
+  },
+});

@@ -1,0 +1,204 @@
+/**
+ * The worker library against a real node, in Deno. tests/sdk/conformance/ tries it in Node.js with faults of a cluster, and
+ * tests/sdk/package_test.ts as users install it.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { z } from "../../deps.ts";
+import { createClient, JobNotCompletedError } from "../../sdk/typescript/client.ts";
+import { createWorker, defineJob, type WorkerOptions } from "../../sdk/typescript/worker.ts";
+import { bundleForNode } from "../../tools/sdk/bundle.ts";
+import { eventually } from "../support/eventually.ts";
+import { nodeSuite, type SuiteContext } from "../support/suite.ts";
+
+/** A started worker and a client of the suite's node. */
+async function connect({ node }: SuiteContext, options: Omit<WorkerOptions, "url">) {
+  const { url } = node();
+  const worker = createWorker({ url, ...options });
+  await worker.start();
+  const client = createClient({ url });
+  return { worker, client, [Symbol.asyncDispose]: () => worker.stop({ timeout: 0 }) };
+}
+
+function aborted(signal: AbortSignal): Promise<unknown> {
+  return new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+nodeSuite("the worker library", {}, {
+  "runs a backlog, never more at once than its concurrency": async (context) => {
+    const load = { now: 0, most: 0 };
+    const double = defineJob({
+      name: "double",
+      async run(_ctx, n: number) {
+        load.most = Math.max(load.most, ++load.now);
+        await new Promise((resolve) => setTimeout(resolve, n % 5));
+        load.now--;
+        return n * 2;
+      },
+    });
+    const jobs = await Promise.all(
+      Array.from(
+        { length: 40 },
+        (_, payload) => context.client.submit({ name: "double", payload }),
+      ),
+    );
+    await using _ = await connect(context, { handlers: [double], concurrency: 7 });
+    const results = (await context.client.complete(jobs)).map(({ result }) => result);
+    assert.deepEqual(results, jobs.map((_, n) => n * 2));
+    assert.ok(load.most > 1 && load.most <= 7, `${load.most} at once`);
+  },
+
+  "keeps steps, their submissions, checkpoints and logs over a retry": async (context) => {
+    let charges = 0;
+    const order = defineJob({
+      name: "order",
+      retry: { attempts: 2, base: 1 },
+      async run(ctx) {
+        const child = await ctx.step("charge", () => (charges++, ctx.submit("echo", "receipt")));
+        ctx.log("attempt", ctx.attempt);
+        await ctx.progress(50);
+        if (ctx.attempt === 2) return [ctx.lastCheckpoint, child, await ctx.submit("echo", "mail")];
+        await ctx.checkpoint({ row: 3 });
+        throw new Error("once");
+      },
+    });
+    await using app = await connect(context, { handlers: [order] });
+    const job = await app.client.submit("order", null);
+    const [checkpoint, ...children] = await job.result() as [unknown, ...string[]];
+    assert.deepEqual([checkpoint, charges], [{ row: 3 }, 1]);
+    const results = await Promise.all(children.map((id) => app.client.job(id).result()));
+    assert.deepEqual(results, ["receipt", "mail"]);
+    const logged = (await job.logs()).lines.map(({ text }) => text).join("\n");
+    assert.match(logged, /^\S+ attempt 1\n\S+ attempt 2$/);
+  },
+
+  "fails a job whose submission is refused, even if it doesn't wait for it": async (context) => {
+    const careless = defineJob({
+      name: "careless",
+      run: (ctx) => void ctx.submit("echo", 1, { priority: 99 }),
+    });
+    await using app = await connect(context, { handlers: [careless] });
+    const job = await app.client.submit("careless", null);
+    await assert.rejects(job.result(), /SubmissionRefused.*priority/);
+  },
+
+  "checks a payload against the handler's schema": async (context) => {
+    const schema = z.object({ to: z.string().trim() });
+    const mail = defineJob({ name: "mail", schema, run: (_ctx, { to }) => to });
+    await using app = await connect(context, { handlers: [mail] });
+    assert.equal(await (await app.client.submit("mail", { to: " Ada " })).result(), "Ada");
+    const invalid = await app.client.submit("mail", { to: 7 });
+    await assert.rejects(invalid.result(), /invalid payload: .*to/);
+    assert.equal((await invalid.get()).attempts?.length, 1);
+  },
+
+  "signals a handler at its time-out and when its job is cancelled": async (context) => {
+    const patient = defineJob({ name: "patient", run: (ctx) => aborted(ctx.signal) });
+    await using app = await connect(context, { handlers: [patient], lease: "2s" });
+    const late = await app.client.submit("patient", null, { timeout: 50, retry: { attempts: 1 } });
+    await assert.rejects(late.result(), /TimeoutError/);
+    const job = await app.client.submit("patient", null);
+    await context.client.reach(job.id, "running");
+    await job.cancel();
+    await assert.rejects(job.result(), JobNotCompletedError);
+    assert.equal((await job.get()).state, "cancelled");
+  },
+
+  "keeps a job that blocks the event loop, and loses none that comes meanwhile": async (
+    context,
+  ) => {
+    let runs = 0;
+    const crunch = defineJob({
+      name: "crunch",
+      async run(_ctx, ms: number) {
+        runs++;
+        await new Promise((resolve) => setTimeout(resolve, 50)); // The next poll is sent.
+        block(ms);
+      },
+    });
+    await using app = await connect(context, { handlers: [crunch], lease: "1s" });
+    const next = await app.client.submit("crunch", 0, { delay: 400, delivery: "at-most-once" });
+    const long = await app.client.submit("crunch", 2_200, { delivery: "at-most-once" });
+    await Promise.all([long.result(), next.result()]);
+    assert.equal(runs, 2);
+  },
+
+  "keeps all digits of long numbers in Node.js": async ({ workspace, node }) => {
+    const program = workspace.path("worker.mjs");
+    await bundleForNode("tests/sdk/conformance/node/main.ts", program);
+    const settings = { url: node().url, prefix: "node.", queues: ["default"], stopMs: 0 };
+    await using _ = new Deno.Command("node", {
+      args: [program, "worker", JSON.stringify(settings)],
+      stdout: "null",
+    }).spawn();
+    const payload = {
+      ids: [2n ** 63n + 1n, -(2n ** 60n) - 1n],
+      text: '"9007199254740993"',
+      n: 0.5,
+    };
+    const job = await createClient({ url: node().url }).submit("node.echo", payload);
+    assert.deepEqual(await job.result(), payload);
+  },
+
+  "stop() waits for jobs, and interrupts those that take too long": async (context) => {
+    const gate = Promise.withResolvers<string>();
+    const quick = defineJob({ name: "quick", run: () => gate.promise });
+    let runs = 0;
+    const slow = defineJob({ name: "slow", run: (ctx) => ++runs > 1 || aborted(ctx.signal) });
+    await using app = await connect(context, { handlers: [quick, slow] });
+    const first = await app.client.submit("quick", null);
+    const second = await app.client.submit("slow", null, { retry: { attempts: 1 } });
+    await context.client.reach(first.id, "running");
+    await eventually(() => runs === 1 || undefined, { what: () => "the slow job's start" });
+    const stopped = app.worker.stop({ timeout: 200 });
+    setTimeout(() => gate.resolve("done"), 20);
+    await stopped;
+    assert.equal((await first.get()).result, "done");
+    const { body } = await context.client.request<{ workers: unknown[] }>("/workers");
+    assert.deepEqual(body.workers, []);
+    await app.worker.start();
+    assert.equal(await second.result(), true);
+  },
+
+  "start() rejects a refused declaration, and passes over an address that is down": async (
+    context,
+  ) => {
+    const handlers = [defineJob({ name: "second", run: () => "ran" })];
+    const { url } = context.node();
+    await assert.rejects(createWorker({ url, handlers, queues: ["no queue"] }).start(), /400/);
+    const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const down = `http://127.0.0.1:${listener.addr.port}`;
+    listener.close();
+    const warnings: string[] = [];
+    const onWarning = (text: string) => void warnings.push(text);
+    const worker = createWorker({ url: [down, url], handlers, onWarning });
+    await worker.start();
+    assert.equal(await (await createClient({ url }).submit("second", null)).result(), "ran");
+    await worker.stop();
+    assert.match(warnings.join("\n"), /^no answer from .*keeps trying\nconnected again$/);
+  },
+});
+
+Deno.test("createWorker says what is wrong with its options", () => {
+  const handler = defineJob({ name: "a", run() {} });
+  const valid = { url: "http://127.0.0.1:1", handlers: [handler] };
+  const mistakes: [object, RegExp][] = [
+    [{ url: undefined }, /`url` must be an address/],
+    [{ url: "localhost:8080" }, /`url` must be an address/],
+    [{ key: "secret\n" }, /^(?!.*secret).*`key`/],
+    [{ concurrency: 0 }, /`concurrency`/],
+    [{ lease: 15 }, /`lease`/],
+    [{ queue: "mail" }, /unknown option `queue`/],
+    [{ handlers: [] }, /at least one handler/],
+    [{ handlers: [undefined] }, /handlers\[0\] must be a handler/],
+    [{ handlers: [handler, handler] }, /two handlers have the name "a"/],
+    [{ handlers: [{ ...handler, timeout: "soon" }] }, /handler "a": `timeout`/],
+  ];
+  for (const [options, message] of mistakes) {
+    assert.throws(() => createWorker({ ...valid, ...options }), message);
+  }
+});

@@ -1,0 +1,89 @@
+import { hashOfKey } from "../../../services/keys/key_ring.ts";
+import { hasRedis } from "../../../tools/redis.ts";
+import { ClusterRig } from "../../support/cluster_rig.ts";
+import { CLIENT_CASES } from "./client_cases.ts";
+import { FAULT_CASES } from "./fault_cases.ts";
+import { HANDLER_CASES } from "./handler_cases.ts";
+import { type Language, LANGUAGES } from "./languages.ts";
+import { KEYS, Scene, type Stage } from "./scene.ts";
+import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
+
+/** How many cases with workers of their own run at once for each language. They mostly wait. */
+const FAULT_LANES = 2;
+
+const keys = [
+  { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
+  { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
+];
+
+/** Runs a case and records how it ended. Never rejects. */
+type Check = (title: string, run: () => Promise<void>) => Promise<void>;
+
+async function build(language: Language, rig: ClusterRig): Promise<Stage> {
+  const folder = rig.workspace.path(language.name);
+  await Deno.mkdir(folder);
+  return {
+    nodes: rig.nodes.map(({ process }) => process.url),
+    command: await language.build(folder),
+    settings: language.settings,
+  };
+}
+
+/** `other` is the stage of another language, unless only one is tested. */
+async function checkLanguage(
+  language: Language,
+  { stage, other }: { readonly stage: Stage; readonly other: Promise<Stage> },
+  check: Check,
+): Promise<void> {
+  let scenes = 0;
+  const newScene = (on = stage) => new Scene(on, `${language.name}-${++scenes}`);
+  {
+    await using scene = newScene();
+    const worker = await scene.worker({ url: (await scene.balancer()).url });
+    await Promise.all(
+      Object.entries(HANDLER_CASES).map(([title, run]) => check(title, () => run(scene, worker))),
+    );
+    await Promise.all(
+      Object.entries(WAIT_CASES).map(([title, run]) => check(title, () => run(scene, worker))),
+    );
+    const balancer = await scene.balancer();
+    const client = scene.client({ url: balancer.url });
+    for (const [title, run] of Object.entries(CLIENT_CASES)) {
+      await check(title, () => run({ scene, client, balancer }));
+    }
+  }
+  const faults = Object.entries({ ...FAULT_CASES, ...WAIT_FAULT_CASES }).values();
+  await Promise.all(Array.from({ length: FAULT_LANES }, async () => {
+    for (const [title, run] of faults) {
+      await check(title, async () => {
+        await using scene = newScene();
+        await using otherScene = newScene(await other.catch(() => stage));
+        await run(scene, otherScene);
+      });
+    }
+  }));
+}
+
+Deno.test("clients and workers of all languages", { ignore: !await hasRedis() }, async (test) => {
+  await using rig = await ClusterRig.start(["a", "b"], {
+    key: KEYS.user,
+    config: { security: { keys } },
+  });
+  await rig.untilBalanced();
+  // The cases run side by side, but Deno's steps can't: each step shows a case that has ended.
+  let shown: Promise<unknown> = Promise.resolve();
+  const stages = LANGUAGES.map((language) => build(language, rig));
+  await Promise.all(LANGUAGES.map((language, at) => {
+    const check: Check = async (title, run) => {
+      const ended = run();
+      await ended.catch(() => {});
+      shown = shown.then(() => test.step(`${language.name}: ${title}`, () => ended));
+    };
+    return check("its program builds and starts", async () => {
+      // Two on, because both kinds of Python handlers are next to each other.
+      const other = stages[(at + (stages.length > 2 ? 2 : 1)) % stages.length]!;
+      await checkLanguage(language, { stage: await stages[at]!, other }, check);
+    });
+  }));
+  await shown;
+});

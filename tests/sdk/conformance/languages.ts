@@ -1,0 +1,87 @@
+/**
+ * Languages: how each language's program is built and started, and which tools check its library.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { isInstalled } from "../../../tools/programs.ts";
+import { bundleForNode } from "../../../tools/sdk/bundle.ts";
+import { ROOT } from "../../support/node_process.ts";
+
+/** One client and worker. */
+export interface Language {
+  readonly name: string;
+  /** It is skipped without this program. */
+  readonly needs: string;
+  /** Builds the program in `folder`, and returns the command that starts it. */
+  build(folder: string): Promise<readonly string[]>;
+  /** Further settings of the program. */
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
+export const PYTHON = `${ROOT}sdk/python`;
+export const GO = `${ROOT}sdk/go`;
+
+/** Runs a command and returns its output. Rejects with the output if it fails. */
+export async function run(
+  [program, ...args]: readonly string[],
+  { cwd = ROOT, env = {} }: { readonly cwd?: string; readonly env?: Record<string, string> } = {},
+): Promise<string> {
+  const ended = await new Deno.Command(program!, { args, cwd, env, stdin: "null" }).output();
+  const output = new TextDecoder().decode(ended.stdout) + new TextDecoder().decode(ended.stderr);
+  if (!ended.success) throw new Error(`${program} ${args.join(" ")} failed:\n${output}`);
+  return output;
+}
+
+/** The interpreter of an environment with the pinned tools. It is kept for later runs. */
+export async function pythonWithTools(): Promise<string> {
+  const requirements = `${PYTHON}/requirements-dev.txt`;
+  const hash = createHash("sha1").update(await Deno.readFile(requirements))
+    .update(await run(["python3", "--version"])).digest("hex");
+  const folder = `${ROOT}.cache/python-${hash.slice(0, 12)}`;
+  const python = `${folder}/bin/python`;
+  if (!existsSync(`${folder}/complete`)) {
+    await run(["python3", "-m", "venv", "--clear", folder]);
+    await run([python, "-m", "pip", "install", "--quiet", "--requirement", requirements]);
+    await Deno.writeTextFile(`${folder}/complete`, "");
+  }
+  return python;
+}
+
+/** Installs the package as users do, so that the tests miss whatever its wheel lacks. */
+async function installPython(folder: string): Promise<readonly string[]> {
+  const python = `${folder}/venv/bin/python`;
+  await run(["python3", "-m", "venv", "--without-pip", `${folder}/venv`]);
+  await run(["python3", "-m", "pip", "--python", python, "install", "--quiet", PYTHON]);
+  return [python, `${PYTHON}/tests/conformance.py`];
+}
+
+const ALL: readonly Language[] = [
+  {
+    name: "node",
+    needs: "node",
+    async build(folder) {
+      await bundleForNode(`${ROOT}tests/sdk/conformance/node/main.ts`, `${folder}/main.mjs`);
+      return ["node", `${folder}/main.mjs`];
+    },
+  },
+  { name: "python", needs: "python3", build: installPython },
+  { name: "python-async", needs: "python3", build: installPython, settings: { async: true } },
+  {
+    name: "go",
+    needs: "go",
+    async build(folder) {
+      await run(["go", "build", "-o", folder, "./internal/conformance"], { cwd: GO });
+      return [`${folder}/conformance`];
+    },
+  },
+];
+
+const asked = Deno.env.get("ORRERY_SDKS")?.split(",") ?? ALL.map(({ name }) => name);
+const unknown = asked.filter((name) => !ALL.some((one) => one.name === name));
+if (unknown.length > 0) throw new Error(`ORRERY_SDKS names an unknown language: ${unknown}`);
+
+/** Those that `ORRERY_SDKS` names, or all, as far as they are installed. */
+export const LANGUAGES = ALL.filter(({ name, needs }) =>
+  asked.includes(name) && isInstalled(needs)
+);

@@ -1,0 +1,302 @@
+/**
+ * The Node.js program of the conformance suite; ../README.md says what it does.
+ * @module
+ */
+import { writeSync } from "node:fs";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type AnyHandlers,
+  type Client,
+  createClient,
+  JobNotCompletedError,
+  RefusedError,
+  UnreachableError,
+} from "../../../../sdk/typescript/client.ts";
+import { readJson, writeJson } from "../../../../sdk/typescript/client/json_text.ts";
+import { createWorker, defineJob, type HandlerContext } from "../../../../sdk/typescript/worker.ts";
+
+interface Settings {
+  readonly url: string;
+  readonly key?: string | null;
+  readonly prefix: string;
+  readonly queues: readonly string[];
+  readonly concurrency: number;
+  readonly leaseMs: number;
+  readonly stopMs: number;
+}
+
+/** Each `op` has only some of the fields. */
+interface Action extends Submission {
+  readonly op: string;
+  readonly attempt?: number;
+  readonly fresh?: boolean;
+  readonly value: unknown;
+  readonly text: string;
+  readonly times: number;
+  readonly percent: number;
+  readonly ms: number;
+  readonly message: string;
+  readonly retryable?: boolean;
+  readonly retryAfterMs?: number;
+  readonly do: readonly Action[];
+  readonly kind: string;
+  readonly as?: string;
+  readonly signal: string;
+  readonly untilMs?: number;
+  readonly timeoutMs?: number;
+  readonly detached?: boolean;
+  readonly items: readonly unknown[];
+  readonly concurrency?: number;
+  readonly of: readonly Action[];
+}
+
+interface Submission {
+  readonly name: string;
+  readonly payload: unknown;
+  readonly id?: string;
+  readonly key?: string;
+  readonly queue?: string;
+  readonly priority?: number;
+  readonly delayMs?: number;
+  readonly uniqueKey?: string;
+}
+
+interface Call extends Submission {
+  readonly call: string;
+  readonly id: string;
+  readonly jobs: readonly Submission[];
+  readonly idempotencyKey?: string;
+}
+
+/** The value of an action that gives none. */
+const NOTHING = Symbol("nothing");
+
+function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission) {
+  return {
+    ...(id !== undefined && { id }),
+    ...(key !== undefined && { key }),
+    ...(queue !== undefined && { queue }),
+    ...(priority !== undefined && { priority }),
+    ...(delayMs !== undefined && { delay: delayMs }),
+    ...(uniqueKey !== undefined && { unique: { key: uniqueKey } }),
+  };
+}
+
+/** Unbuffered, because a handler may block the event loop next. */
+function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
+  writeSync(1, `${JSON.stringify({ event: "say", text, jobId, attempt, fence })}\n`);
+}
+
+function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unknown[]> {
+  const isResumed = ctx.lastCheckpoint !== null;
+  const all = async (actions: readonly Action[]): Promise<unknown[]> => {
+    const values = [];
+    for (const action of actions) {
+      if ((action.attempt ?? ctx.attempt) !== ctx.attempt || action.fresh && isResumed) continue;
+      const value = await perform(ctx, action, all);
+      if (value !== NOTHING) values.push(value);
+    }
+    return values;
+  };
+  return all(script.do);
+}
+
+function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
+  const { as, queue, timeoutMs, untilMs, detached = false, concurrency = 100 } = action;
+  const named = as === undefined ? {} : { name: as };
+  const child = { ...named, ...(queue !== undefined && { queue }) };
+  switch (action.kind) {
+    case "signal":
+      return ctx.waitFor(action.signal, { ...named, ...(timeoutMs && { timeout: timeoutMs }) })
+        .then((body) => body === undefined ? "timed out" : { body });
+    case "call":
+      return ctx.call(action.name, action.payload, { ...child, detached });
+    case "each":
+      return ctx.callEach(action.name, action.items, { ...child, concurrency }).then(
+        async (batch) => {
+          const results = [];
+          for await (const one of batch) {
+            results.push(one.state === "completed" ? one.result : one.error?.name);
+          }
+          return { total: batch.total, failed: batch.failed, results };
+        },
+      );
+    default:
+      return ctx.sleep(untilMs === undefined ? action.ms : new Date(untilMs), named)
+        .then(() => "slept");
+  }
+}
+
+async function perform(
+  ctx: HandlerContext,
+  action: Action,
+  all: (actions: readonly Action[]) => Promise<unknown[]>,
+): Promise<unknown> {
+  switch (action.op) {
+    case "value":
+      return action.value;
+    case "repeat":
+      return action.text.repeat(action.times);
+    case "context": {
+      const { jobId, attempt, idempotencyKey, fence, lastCheckpoint, parents } = ctx;
+      const scheduledForMs = ctx.scheduledFor.getTime();
+      return { jobId, attempt, idempotencyKey, fence, scheduledForMs, lastCheckpoint, parents };
+    }
+    case "say":
+      say(ctx, action.text);
+      break;
+    case "log":
+      ctx.log(action.text);
+      break;
+    case "progress":
+      await ctx.progress(action.percent);
+      break;
+    case "checkpoint":
+      await ctx.checkpoint(action.value);
+      break;
+    case "sleep":
+      await sleep(action.ms, undefined, { signal: ctx.signal }).catch((error) => {
+        say(ctx, "stopped");
+        throw error;
+      });
+      break;
+    case "ignore":
+      await sleep(action.ms);
+      break;
+    case "compute":
+      for (const endMs = Date.now() + action.ms; Date.now() < endMs;);
+      break;
+    case "fail": {
+      const { name, retryable, retryAfterMs } = action;
+      const retryAfter = retryAfterMs === undefined ? undefined : `${retryAfterMs}ms`;
+      throw Object.assign(new Error(action.message), { name, retryable, retryAfter });
+    }
+    case "postpone":
+      return ctx.postpone(action.ms);
+    case "submit":
+      return await ctx.submit(action.name, action.payload, optionsOf(action));
+    case "step":
+      return await ctx.step(action.name, () => all(action.do));
+    case "try":
+      return await all(action.do).catch(() => "caught");
+    case "wait":
+      return await wait(ctx, action);
+    case "start":
+      wait(ctx, action);
+      break;
+    case "all":
+      return await Promise.all(action.of.map((one) => wait(ctx, one)));
+    case "race":
+      return await Promise.race(action.of.map((one) => wait(ctx, one)));
+    case "beside": {
+      const started = wait(ctx, action.of[0]!);
+      return [...await all(action.do), await started];
+    }
+    case "rescue":
+      return await all(action.do).catch(({ name, message }) => ({ name, message }));
+    case "finally":
+      return await all(action.do).finally(() => ctx.log(action.text));
+    default:
+      throw new Error(`unknown op ${action.op}`);
+  }
+  return NOTHING;
+}
+
+async function work(settings: Settings): Promise<void> {
+  const { url, key, prefix, queues, concurrency, leaseMs, stopMs } = settings;
+  const [queue = "default"] = queues;
+  const echo = (_ctx: HandlerContext, payload: unknown) => payload;
+  const handlers = [
+    defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
+    defineJob({ name: `${prefix}script`, bigint: true, grace: "1s", run: runScript }),
+    defineJob({
+      name: `${prefix}declared`,
+      bigint: true,
+      queue,
+      timeout: "1s",
+      retry: { attempts: 2, backoff: "fixed", base: 100 },
+      run: runScript,
+    }),
+    defineJob({
+      name: `${prefix}scheduled`,
+      bigint: true,
+      queue,
+      schedule: { cron: "0 3 1 1 *" },
+      run: echo,
+    }),
+  ];
+  const worker = createWorker({
+    url,
+    key: key ?? undefined,
+    handlers,
+    queues,
+    concurrency,
+    lease: leaseMs,
+  });
+  process.once("SIGTERM", () => worker.stop({ timeout: stopMs }).then(() => process.exit(0)));
+  await worker.start();
+  writeSync(1, '{"event":"ready"}\n');
+}
+
+async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown> {
+  switch (call.call) {
+    case "submit":
+      return (await client.submit(call.name, call.payload, optionsOf(call))).id;
+    case "submitMany": {
+      const jobs = call.jobs.map((job) => ({
+        name: job.name,
+        payload: job.payload,
+        ...optionsOf(job),
+      }));
+      return (await client.submitMany(jobs)).map(({ kind }) => kind);
+    }
+    case "together":
+      return await Promise.all(
+        call.jobs.map((one) => answer(client, one as Call).then((ok) => ({ ok }), errorOf)),
+      );
+    case "get":
+      return await client.job(call.id).get();
+    case "result":
+      return await client.job(call.id).result();
+    case "cancel":
+      await client.job(call.id).cancel();
+      return null;
+    case "retry":
+      await client.job(call.id).retry();
+      return null;
+    case "signal":
+      await client.job(call.id).signal(call.name, call.payload, {
+        idempotencyKey: call.idempotencyKey,
+      });
+      return null;
+    case "timeline":
+      return await client.job(call.id).timeline();
+    case "logs":
+      return (await client.job(call.id).logs()).lines.map(({ text }) => text);
+    default:
+      throw new Error(`unknown call ${call.call}`);
+  }
+}
+
+function errorOf(error: unknown): object {
+  if (error instanceof RefusedError) return { error: "refused", status: error.status };
+  if (error instanceof UnreachableError) return { error: "unreachable" };
+  if (error instanceof JobNotCompletedError) {
+    return { error: "not-completed", state: error.job.state };
+  }
+  throw error;
+}
+
+async function serveCalls({ url, key }: Settings): Promise<void> {
+  const client = createClient({ url, key: key ?? undefined, bigint: true });
+  for await (const line of createInterface({ input: process.stdin })) {
+    const call = readJson(line, true) as Call;
+    const outcome = await answer(client, call).then((ok) => ({ ok }), errorOf);
+    process.stdout.write(`${writeJson(outcome)}\n`);
+  }
+}
+
+const [mode, settings = ""] = process.argv.slice(2);
+await (mode === "worker" ? work : serveCalls)(JSON.parse(settings));

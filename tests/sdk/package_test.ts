@@ -1,0 +1,247 @@
+/**
+ * The package as npm's users get it: packed, installed into an empty folder, and used there: a node, the command line,
+ * the client and tests of handlers, in Node. The installed files are read-only, and install scripts don't run.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import { freePort } from "../../bench/harness/redis.ts";
+import { isInstalled } from "../../tools/programs.ts";
+import { VERSION } from "../../version.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
+import { checkBundles, checkModuleKinds } from "../support/installed_library.ts";
+import { OtlpCollector } from "../support/otlp_collector.ts";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+const CLIENT = `import { createClient } from "orrery/client";
+const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
+console.log(await job.result());`;
+/** Parts of a test node that could use what Deno has and Node.js 20 lacks. */
+const TEST_NODE = `import { createTestNode } from "orrery/testing";
+const { client, pass } = createTestNode();
+await client.submitMany(Array(3).fill({ name: "noop" }));
+await pass("2m");
+const { cursor } = await client.jobs({ limit: 2 });
+const { jobs } = await client.jobs({ limit: 2, cursor });
+console.log(jobs.length, (await client.history()).total.completed);`;
+/** As Jest loads it. */
+const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
+const { createTestNode } = require("orrery/testing");
+const { defineJob } = require("orrery/worker");
+const handlers = [defineJob({ name: "no", run: () => Promise.reject(new Error("no")) })];
+createTestNode({ handlers }).client.submit("no").then((job) => job.result())
+  .catch((error) => console.log(error instanceof JobNotCompletedError));`;
+const HANDLER = `import { greet } from "greet";
+import { defineJob } from "orrery";
+import "@/service";
+export default defineJob({ name: "greet", run: (_ctx, { to }: { to: string }) => greet(to) });`;
+/** With these, the handler needs both compilers. */
+const TSCONFIG = `{"compilerOptions": {"paths": {"@/*": ["./src/*"]},
+  "experimentalDecorators": true, "emitDecoratorMetadata": true}}`;
+
+/** `--install-links`: installs as from a registry, not as a link to the folder. Engine warnings are errors. */
+const INSTALL = ["--engine-strict", "--ignore-scripts", "--install-links", "--prefer-offline"];
+
+/** Runs a program to its end; returns its output, or fails with it. */
+async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program, {
+    args,
+    cwd,
+    stdin: "null",
+    signal: AbortSignal.timeout(HANGS_AFTER_MS),
+    env: {
+      NO_COLOR: "1",
+      npm_config_audit: "false",
+      npm_config_fund: "false",
+      // Deno builds the package, and may not be installed globally.
+      PATH: `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`,
+    },
+  }).output();
+  const decoder = new TextDecoder();
+  const said = decoder.decode(stdout);
+  assert.ok(success, `${program} ${args.join(" ")}\n${said}\n${decoder.decode(stderr)}`);
+  return said;
+}
+
+/** A local package for the project, so that only Orrery's packages come from a registry. */
+async function writeProject(dir: string): Promise<void> {
+  await Deno.mkdir(`${dir}/greet`, { recursive: true });
+  await Deno.mkdir(`${dir}/handlers`);
+  await Deno.mkdir(`${dir}/src`);
+  const files = {
+    "package.json": '{"type": "module"}',
+    "greet/package.json": '{"name": "greet", "version": "1.0.0", "main": "index.js"}',
+    "greet/index.js": "exports.greet = (to) => `Hello, ${to}!`;",
+    "handlers/greet.ts": HANDLER,
+    "tsconfig.json": TSCONFIG,
+    "src/service.ts": "const note = () => {};\n@note class Service {}",
+    "paging.js": TEST_NODE,
+    "client.js": CLIENT,
+    "common.cjs": COMMON_JS_TEST,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${dir}/${name}`, text);
+  }
+}
+
+/** Every file of a folder, with a stamp that changes when it is written. */
+async function stampsOf(dir: string): Promise<string> {
+  return await run(dir, "find", ".", "-printf", "%p %s %T@\n");
+}
+
+Deno.test({
+  name:
+    "the packed package runs jobs, the command line, the client and tests where it is installed",
+  ignore: !isInstalled("npm"),
+  async fn(test) {
+    // A space and an accent, which a URL that is taken for a path would have encoded.
+    const dir = await Deno.makeTempDir({ prefix: "orrery-package- café" });
+    try {
+      await run(ROOT, "npm", "pack", "--pack-destination", dir);
+      const [tarball = ""] = Array.from(Deno.readDirSync(dir), ({ name }) => name);
+      await writeProject(dir);
+      await run(dir, "npm", "install", ...INSTALL, tarball, "./greet");
+      const installed = await stampsOf(`${dir}/node_modules/orrery`);
+      const orrery = `${dir}/node_modules/.bin/orrery`;
+
+      await test.step("a node runs a handler that imports a package of the project", async () => {
+        await using node = new Deno.Command(orrery, {
+          args: ["node", "--http", "127.0.0.1:0"],
+          cwd: dir,
+          stdin: "null",
+          stdout: "piped",
+          stderr: "inherit",
+        }).spawn();
+        const url = await readyUrl(node.stdout);
+        const args = ["--url", url, "submit", "greet", '{"to":"you"}', "--id", "one", "--follow"];
+        assert.match(await run(dir, orrery, ...args), /completed/);
+        assert.match(await run(dir, orrery, "--url", url, "get", "one"), /Hello, you!/);
+        assert.equal(await run(dir, "node", "client.js", url), "Hello, Node!\n");
+        const read = await fetch(`${url}/files/jobs`, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify({ content: btoa("name,to\ngreet,all") }),
+        });
+        assert.match(await read.text(), /"payload":\{"to":"all"\}/);
+        const swaggerUi = await fetch(`${url}/docs/swagger-ui-bundle.js`);
+        assert.match(await swaggerUi.text(), /SwaggerUIBundle/);
+        const page = await (await fetch(url)).text();
+        const parser = await fetch(`${url}/${/dashboard\/\w+\/deps\.js/.exec(page)?.[0]}`);
+        assert.match(await parser.text(), /function createParser/);
+        assert.doesNotMatch(page, /assets\.js|api_types\.js/);
+        await run(dir, orrery, "--url", url, "backup", "backup.db");
+      });
+      await test.step("its backup is shrunk, with the permissions that the program has", async () => {
+        assert.match(await run(dir, orrery, "vacuum", "backup.db"), /2 jobs .* down from/);
+      });
+      await test.step("the libzmq that it brings is found", async () => {
+        const code =
+          `import { addonPaths } from "./node_modules/orrery/dist/runtime/transport/zmq/library.js";
+          console.log(Deno.statSync(addonPaths()[0]).isFile);`;
+        const args = ["eval", "--no-config", "--node-modules-dir=manual", code];
+        assert.equal(await run(dir, Deno.execPath(), ...args), "true\n");
+      });
+      await test.step("with OTEL_DENO and gzip it starts, and compresses a complete trace", async () => {
+        await using collector = OtlpCollector.start();
+        const gzip = {
+          OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
+          OTEL_EXPORTER_OTLP_LOGS_COMPRESSION: "gzip",
+        };
+        await using node = new Deno.Command(orrery, {
+          args: ["node", "--http", "127.0.0.1:0"],
+          cwd: dir,
+          env: { ...collector.env("a"), OTEL_DENO: "true", ...gzip },
+          stdin: "null",
+          stdout: "piped",
+        }).spawn();
+        await run(dir, "node", "client.js", await readyUrl(node.stdout));
+        const [attempt] = await collector.until(1, ({ name }) => name === "process default");
+        await collector.until(3, ({ traceId }) => traceId === attempt?.traceId);
+        assert.equal(collector.requests[0]?.headers.get("content-encoding"), "gzip");
+      });
+      await test.step("the clients of the brokers that it brings try to connect", async () => {
+        const address = `127.0.0.1:${freePort()}`;
+        const connections = {
+          kafka: { type: "kafka", hosts: [address], namespaces: null },
+          amqp: { type: "amqp", hosts: [address], namespaces: null },
+          sqs: {
+            type: "sqs",
+            region: "us-east-1",
+            endpoint: `http://${address}`,
+            namespaces: null,
+          },
+        };
+        await Deno.writeTextFile(`${dir}/brokers.json`, JSON.stringify({ connections }));
+        const { stdout } = await new Deno.Command(orrery, {
+          args: ["doctor", "--config", "brokers.json", "--http", "127.0.0.1:0"],
+          cwd: dir,
+          env: {
+            AWS_ACCESS_KEY_ID: "dummy",
+            AWS_SECRET_ACCESS_KEY: "dummy",
+            AWS_EC2_METADATA_DISABLED: "true",
+          },
+        }).output();
+        for (const name of Object.keys(connections)) {
+          assert.match(
+            new TextDecoder().decode(stdout),
+            RegExp(`connections.${name}.*ECONNREFUSED`),
+          );
+        }
+      });
+      await test.step("it explains Plug'n'Play", async () => {
+        const asYarn = 'process.versions.pnp = "3"; require(process.argv[1])';
+        await assert.rejects(run(dir, "node", "-e", asYarn, orrery), /nodeLinker node-modules/);
+      });
+      await test.step("init writes a test that passes", async () => {
+        await run(dir, orrery, "init");
+        await run(dir, "npm", "test");
+      });
+      await test.step("a test node has pages and a history in Node.js", async () => {
+        assert.equal(await run(dir, "node", "paging.js"), "1 3\n");
+      });
+      await test.step("a test node runs a worker's handler from CommonJS", async () => {
+        assert.equal(await run(dir, "node", "common.cjs"), "true\n");
+      });
+      await using node = new Deno.Command(orrery, {
+        args: ["node", "--http", "127.0.0.1:0"],
+        cwd: dir,
+        stdin: "null",
+        stdout: "piped",
+      }).spawn();
+      const url = await readyUrl(node.stdout);
+      const library = (dir: string, name: string) => ({
+        dir,
+        name,
+        url,
+        node: (...args: string[]) => run(dir, "node", ...args),
+      });
+      await test.step("client and worker compile and run under each module setting", async () => {
+        await checkModuleKinds(library(dir, "orrery"));
+      });
+      await test.step("orrery-sdk has them without the server, also for bundles", async () => {
+        const app = `${dir}/application`;
+        await Deno.mkdir(app);
+        await Deno.writeTextFile(`${app}/package.json`, "{}");
+        await run(`${ROOT}sdk/npm`, "npm", "pack", "--pack-destination", app);
+        await run(app, "npm", "install", ...INSTALL, `orrery-sdk-${VERSION}.tgz`);
+        assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
+        await checkModuleKinds(library(app, "orrery-sdk"));
+        await checkBundles(library(app, "orrery-sdk"));
+      });
+      assert.equal(await stampsOf(`${dir}/node_modules/orrery`), installed);
+    } finally {
+      await Deno.remove(dir, { recursive: true });
+    }
+  },
+});
+
+/** The node's address from this log, once it is ready; the rest is read and dropped. */
+async function readyUrl(log: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {
+  let text = "";
+  void (async () => {
+    for await (const part of log.pipeThrough(new TextDecoderStream())) text += part;
+  })();
+  const find = () => /"event":"node.ready","http":"([^"]+)"/.exec(text)?.[1];
+  return await eventually(find, { what: () => `the ready line in\n${text}` });
+}

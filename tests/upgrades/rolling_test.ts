@@ -1,0 +1,16 @@
+import { hasRedis } from "../../tools/redis.ts";
+import { THERE_AND_BACK, upgrade } from "../scenarios/upgrade.ts";
+import { hasRelease, RELEASES } from "../support/previous_release.ts";
+import { LONG } from "../support/test_length.ts";
+
+const SIZE = LONG
+  ? { ...THERE_AND_BACK, jobsPerSecond: 500 }
+  : { names: ["a", "b"], upgraded: ["a"], turns: ["b"], jobsPerSecond: 5 };
+
+for (const from of RELEASES) {
+  Deno.test(
+    `nodes of ${from} and of this version are one cluster while they replace each other`,
+    { ignore: !await hasRedis() || !await hasRelease(from) },
+    async () => void await upgrade({ ...SIZE, from }),
+  );
+}
