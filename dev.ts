@@ -5,6 +5,7 @@
  * @module
  */
 import { configure, runNode } from "./main.ts";
+import type { RunningNode } from "./node.ts";
 import { devSources, OWN_DIR } from "./node/dev/dev_sources.ts";
 import { variablesOf } from "./node/dev/env_file.ts";
 import { reportJobs } from "./node/dev/job_reporter.ts";
@@ -56,17 +57,18 @@ Starts a development node for the project in DIR (default: the current folder). 
 cluster.json. It accepts the same flags as a node:
 `;
 
-async function main(): Promise<void> {
-  if (Deno.args.includes("--help")) {
+/** Starts the node with the arguments of `orrery dev`. It runs until it is stopped, which ends the process. */
+export async function runDevNode(args: string[]): Promise<RunningNode> {
+  if (args.includes("--help")) {
     print(`${HELP}${helpText().slice(helpText().indexOf("\n") + 1)}`);
-    return;
+    Deno.exit(0);
   }
-  const [first = "", ...rest] = Deno.args;
+  const [first = "", ...rest] = args;
   const hasDir = first !== "" && !first.startsWith("-");
   if (hasDir) enter(first);
   takeEnvironment();
   const { sources, hasOwnStore } = devSources({
-    args: hasDir ? rest : Deno.args,
+    args: hasDir ? rest : args,
     env: Deno.env.toObject(),
     readFile: readTextFileIfAny,
   });
@@ -90,11 +92,12 @@ async function main(): Promise<void> {
   });
   reportJobs({ jobs: node.jobs, clock: systemClock, paint, print });
   const watched = watchProject(Deno.cwd(), { clock: systemClock, changed: () => node.reload() });
-  await watched.catch((error) => {
+  watched.catch((error) => {
     log("warn", "cannot watch files for changes: run `orrery handlers reload` after saving", {
       error,
     });
   });
+  return node;
 }
 
-if (import.meta.main) await main();
+if (import.meta.main) await runDevNode(Deno.args);

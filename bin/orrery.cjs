@@ -27,7 +27,7 @@ function findDeno() {
     return require("deno/install_api.cjs").runInstall();
   } catch (error) {
     console.error(`orrery: npm has installed no Deno for this machine: ${error.message}`);
-    console.error("Install orrery again, with optional packages.");
+    console.error("Install Orrery again from git or its tarball, with optional packages.");
     process.exit(EXIT_FAILED);
   }
 }

@@ -31,6 +31,13 @@ Deno.test("package.json has the version of deno.json, and the packages that the 
   assert.deepEqual(named, pins);
 });
 
+Deno.test("both packages are built with the Deno that orrery brings", () => {
+  const { deno } = read("package.json").optionalDependencies;
+  for (const path of ["package.json", "sdk/npm/package.json"]) {
+    assert.ok(read(path).scripts.prepare.includes(` deno@${deno} `), path);
+  }
+});
+
 Deno.test("orrery-sdk has the version of orrery, and the same version of its one dependency", () => {
   const { version, dependencies } = read("package.json");
   const sdk = read("sdk/npm/package.json");

@@ -107,6 +107,7 @@ export const DEPLOY_PROGRAMS = [
 export const SDK_PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "the conformance of all languages" },
   { name: "node", package: "nodejs", tests: "the Node library" },
+  { name: "git", package: "git", tests: "packing and installing" },
   { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
 ];

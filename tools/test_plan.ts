@@ -87,6 +87,7 @@ const LONG_ONES: readonly string[] = [
   "tests/faults/guarantees_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
   "tests/databases/postgres_guarantees_test.ts",
+  "tests/sdk/git_install_test.ts",
   "tests/sdk/package_test.ts",
   "tests/browser/dashboard_test.ts",
   "tests/cluster/store_faults_test.ts",

@@ -35,6 +35,8 @@ test("hello greets", async () => {
 
 const FILES = { "handlers/hello.mjs": HANDLER, "test/hello.test.mjs": TEST } as const;
 const SCRIPTS = { dev: "orrery dev", test: "node --test" } as const;
+const INSTALL_NOTE =
+  'Both need Orrery in this project, installed from git or a tarball: "orrery" on npm is another project.';
 /** What `npm init` writes for want of anything better. */
 const NO_TEST = /no test specified/;
 
@@ -49,7 +51,8 @@ export const INIT_COMMAND: ProgramCommand = {
       world.print(written ? `created ${name}` : `${name} already exists: left unchanged`);
     }
     world.print(extendManifest(`${dir}/package.json`));
-    world.print("`npx orrery dev` starts a node, `node --test` runs the test.");
+    world.print("`npx --no-install orrery dev` starts a node, `node --test` runs the test.");
+    world.print(INSTALL_NOTE);
     return Promise.resolve(EXIT.done);
   },
 };

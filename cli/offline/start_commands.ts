@@ -16,7 +16,7 @@ function start(summary: string, takes: string, example: string): ProgramCommand 
     examples: [example],
     run: (_plan, world) => {
       world.complain(
-        `this entry point can't start a node: use \`npx orrery ${example}\`, or in a ` +
+        `this entry point can't start a node: use \`npx --no-install orrery ${example}\`, or in a ` +
           `checkout \`deno task ${task}\``,
       );
       return Promise.resolve(EXIT.usage);

@@ -46,6 +46,7 @@ const ADDITIONS = /\n\s*(\||\d+ \||hint:|at |\d+: )[\s\S]*$/;
 const NAME = /\bname\s*:\s*["'`]([^"'`\n]{1,200})["'`]/g;
 /** A package's name without its version. */
 const PACKAGE = /^(?:npm:\/?)?((?:@[^/]+\/)?[^/@]+)/;
+const OWN_PACKAGE = /^orrery(-sdk)?$/;
 
 const RULES: readonly Rule[] = [
   [/^Import "([^"]+)" not a dependency/, ([, name = ""], install) => missingPackage(name, install)],
@@ -150,6 +151,10 @@ async function installerOf({ url }: HandlerFile): Promise<string> {
 
 function missingPackage(specifier: string, install: string): string {
   const name = PACKAGE.exec(specifier)?.[1] ?? specifier;
+  if (OWN_PACKAGE.test(name)) {
+    return `the package \`${name}\` is not installed: install it in the folder of the handlers from ` +
+      "Orrery's repository or a tarball, not by its name, which on npm is not ours";
+  }
   return `the package \`${name}\` is not installed: run \`${install}${name}\` in the folder of the handlers`;
 }
 

@@ -34,6 +34,11 @@ const CASES: readonly (readonly [name: string, message: string, said: string])[]
   ],
   [
     "TypeError",
+    `Import "orrery/client" not a dependency and not in import map from "${URL_OF}"${AT}`,
+    "the package `orrery` is not installed: install it in the folder of the handlers from Orrery's repository or a tarball, not by its name, which on npm is not ours (send.ts, line 3, column 8)",
+  ],
+  [
+    "TypeError",
     `npm package 'dajs' does not exist.${AT}`,
     "there is no package named `dajs`: correct the import (send.ts, line 3, column 8)",
   ],

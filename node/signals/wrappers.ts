@@ -1,5 +1,5 @@
 /**
- * Wrappers: the processes that `npx orrery node` and `deno task node` leave above the node.
+ * Wrappers: the processes that `npx` and `deno task` leave above the node.
  *
  * Intuition: users who start a node in the background by such a command only know the command's process. `npx` ends by
  * a signal without passing it on, and SIGKILL is never passed on: the node would run on unnoticed, and keep its store

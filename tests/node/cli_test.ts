@@ -302,7 +302,7 @@ nodeSuite("the command line", {
     );
     assert.match(await done(context, "completion", "bash"), /^complete -F _orrery orrery$/m);
     for (const start of ["node", "dev", "doctor", "copy-store"]) {
-      assert.match((await cli(context, start)).err, new RegExp(`npx orrery ${start}`));
+      assert.match((await cli(context, start)).err, new RegExp(`npx --no-install orrery ${start}`));
     }
     // These have tests of their own.
     tried.add("keygen").add("init").add("backup").add("restore").add("vacuum");

@@ -1,19 +1,17 @@
 /**
- * The package as npm's users get it: packed, installed into an empty folder, and used there: a node, the command line,
+ * The package as npm's users get it: packed in a fresh clone, installed into an empty folder, and used there: a node, the command line,
  * the client and tests of handlers, in Node. The installed files are read-only, and install scripts don't run.
  * @module
  */
 import assert from "node:assert/strict";
-import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
 import { freePort } from "../../bench/harness/redis.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { VERSION } from "../../version.ts";
-import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { checkBundles, checkModuleKinds } from "../support/installed_library.ts";
 import { OtlpCollector } from "../support/otlp_collector.ts";
+import { brokenLinks, readPages } from "../../tools/manual_links.ts";
+import { NewMachine, readyUrl } from "./new_machine.ts";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
 console.log(await job.result());`;
@@ -43,27 +41,6 @@ const TSCONFIG = `{"compilerOptions": {"paths": {"@/*": ["./src/*"]},
 /** `--install-links`: installs as from a registry, not as a link to the folder. Engine warnings are errors. */
 const INSTALL = ["--engine-strict", "--ignore-scripts", "--install-links", "--prefer-offline"];
 
-/** Runs a program to its end; returns its output, or fails with it. */
-async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(program, {
-    args,
-    cwd,
-    stdin: "null",
-    signal: AbortSignal.timeout(HANGS_AFTER_MS),
-    env: {
-      NO_COLOR: "1",
-      npm_config_audit: "false",
-      npm_config_fund: "false",
-      // Deno builds the package, and may not be installed globally.
-      PATH: `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`,
-    },
-  }).output();
-  const decoder = new TextDecoder();
-  const said = decoder.decode(stdout);
-  assert.ok(success, `${program} ${args.join(" ")}\n${said}\n${decoder.decode(stderr)}`);
-  return said;
-}
-
 /** A local package for the project, so that only Orrery's packages come from a registry. */
 async function writeProject(dir: string): Promise<void> {
   await Deno.mkdir(`${dir}/greet`, { recursive: true });
@@ -86,23 +63,25 @@ async function writeProject(dir: string): Promise<void> {
 }
 
 /** Every file of a folder, with a stamp that changes when it is written. */
-async function stampsOf(dir: string): Promise<string> {
-  return await run(dir, "find", ".", "-printf", "%p %s %T@\n");
+async function stampsOf(machine: NewMachine, dir: string): Promise<string> {
+  return await machine.run(dir, "find", ".", "-printf", "%p %s %T@\n");
 }
 
 Deno.test({
   name:
     "the packed package runs jobs, the command line, the client and tests where it is installed",
-  ignore: !isInstalled("npm"),
+  ignore: !isInstalled("npm") || !isInstalled("git"),
   async fn(test) {
     // A space and an accent, which a URL that is taken for a path would have encoded.
     const dir = await Deno.makeTempDir({ prefix: "orrery-package- café" });
+    await using machine = await NewMachine.create();
+    const run = machine.run.bind(machine);
     try {
-      await run(ROOT, "npm", "pack", "--pack-destination", dir);
+      await run(await machine.clone(), "npm", "pack", "--pack-destination", dir);
       const [tarball = ""] = Array.from(Deno.readDirSync(dir), ({ name }) => name);
       await writeProject(dir);
       await run(dir, "npm", "install", ...INSTALL, tarball, "./greet");
-      const installed = await stampsOf(`${dir}/node_modules/orrery`);
+      const installed = await stampsOf(machine, `${dir}/node_modules/orrery`);
       const orrery = `${dir}/node_modules/.bin/orrery`;
 
       await test.step("a node runs a handler that imports a package of the project", async () => {
@@ -131,6 +110,12 @@ Deno.test({
         assert.match(await parser.text(), /function createParser/);
         assert.doesNotMatch(page, /assets\.js|api_types\.js/);
         await run(dir, orrery, "--url", url, "backup", "backup.db");
+      });
+      await test.step("it has the manual, with everything that this links to", () => {
+        const root = `${dir}/node_modules/orrery`;
+        const pages = readPages(root);
+        assert.ok(pages.has("README.md") && pages.has("docs/install.md"));
+        assert.deepEqual(brokenLinks(root, pages), []);
       });
       await test.step("its backup is shrunk, with the permissions that the program has", async () => {
         assert.match(await run(dir, orrery, "vacuum", "backup.db"), /2 jobs .* down from/);
@@ -223,25 +208,15 @@ Deno.test({
         const app = `${dir}/application`;
         await Deno.mkdir(app);
         await Deno.writeTextFile(`${app}/package.json`, "{}");
-        await run(`${ROOT}sdk/npm`, "npm", "pack", "--pack-destination", app);
+        await run(`${await machine.clone()}/sdk/npm`, "npm", "pack", "--pack-destination", app);
         await run(app, "npm", "install", ...INSTALL, `orrery-sdk-${VERSION}.tgz`);
         assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
         await checkModuleKinds(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
       });
-      assert.equal(await stampsOf(`${dir}/node_modules/orrery`), installed);
+      assert.equal(await stampsOf(machine, `${dir}/node_modules/orrery`), installed);
     } finally {
       await Deno.remove(dir, { recursive: true });
     }
   },
 });
-
-/** The node's address from this log, once it is ready; the rest is read and dropped. */
-async function readyUrl(log: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {
-  let text = "";
-  void (async () => {
-    for await (const part of log.pipeThrough(new TextDecoderStream())) text += part;
-  })();
-  const find = () => /"event":"node.ready","http":"([^"]+)"/.exec(text)?.[1];
-  return await eventually(find, { what: () => `the ready line in\n${text}` });
-}

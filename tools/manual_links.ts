@@ -1,0 +1,45 @@
+/**
+ * ManualLinks: the pages of the manual, in the repository or in the installed package, and their broken links.
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+const FOLDERS = ["", "docs", "docs/adr"];
+
+/** Texts by their paths. */
+type Pages = ReadonlyMap<string, string>;
+
+export function readPages(root: string): Pages {
+  const paths = FOLDERS.flatMap((folder) =>
+    [...Deno.readDirSync(join(root, folder))].filter(({ name }) => name.endsWith(".md"))
+      .map(({ name }) => join(folder, name))
+  );
+  return new Map(paths.map((path) => [path, Deno.readTextFileSync(join(root, path))]));
+}
+
+/** A line for each link that leads to no file or heading. */
+export function brokenLinks(root: string, pages: Pages): string[] {
+  const problemsOf = (path: string, link: string): string[] => {
+    const [file = "", anchor] = link.split("#");
+    const target = file === "" ? path : join(dirname(path), file);
+    if (!existsSync(join(root, target))) return [`${path}: ${link} leads to no file`];
+    const page = pages.get(target);
+    if (anchor === undefined || page === undefined || anchorsOf(page).has(anchor)) return [];
+    return [`${path}: ${link} leads to no heading`];
+  };
+  return [...pages].flatMap(([path, page]) =>
+    [...page.replaceAll(/`[^`\n]+`/g, "code").matchAll(/\]\(([^)\s]+)\)/g)]
+      .flatMap(([, link = ""]) => /^\w+:/.test(link) ? [] : problemsOf(path, link))
+  );
+}
+
+/** The anchors of a page, as GitHub derives them from its headings. */
+function anchorsOf(page: string): Set<string> {
+  const text = page.replaceAll(/^```[^]*?^```/gm, "");
+  return new Set(
+    [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) =>
+      heading.toLowerCase().replaceAll(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-")
+    ),
+  );
+}
