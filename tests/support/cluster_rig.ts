@@ -108,10 +108,11 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
   static async on<Store extends Served>(
     redis: Store,
     names: readonly string[],
-    options: WorkspaceOptions = {},
+    options: WorkspaceOptions & Pick<RigOptions, "sourceOf" | "key"> = {},
   ): Promise<ClusterRig<Store>> {
     const workspace = await Workspace.create(options);
-    const rig = new ClusterRig(redis, { workspace, storeOf: () => redis.url });
+    const { sourceOf, key } = options;
+    const rig = new ClusterRig(redis, { workspace, storeOf: () => redis.url, sourceOf, key });
     await rig.#begin(names);
     return rig;
   }

@@ -1,6 +1,7 @@
 import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
+import { ROOT } from "../../support/node_process.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
@@ -24,7 +25,7 @@ async function build(language: Language, rig: ClusterRig): Promise<Stage> {
   await Deno.mkdir(folder);
   return {
     nodes: rig.nodes.map(({ process }) => process.url),
-    command: await language.build(folder),
+    command: await language.build(folder, ROOT),
     settings: language.settings,
   };
 }

@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { isInstalled } from "../../../tools/programs.ts";
-import { bundleForNode } from "../../../tools/sdk/bundle.ts";
 import { ROOT } from "../../support/node_process.ts";
 
 /** One client and worker. */
@@ -13,8 +12,8 @@ export interface Language {
   readonly name: string;
   /** It is skipped without this program. */
   readonly needs: string;
-  /** Builds the program in `folder`, and returns the command that starts it. */
-  build(folder: string): Promise<readonly string[]>;
+  /** Builds the program of the source at `root` in `folder`, and returns the command that starts it. */
+  build(folder: string, root: string): Promise<readonly string[]>;
   /** Further settings of the program. */
   readonly settings?: Readonly<Record<string, unknown>>;
 }
@@ -49,29 +48,42 @@ export async function pythonWithTools(): Promise<string> {
 }
 
 /** Installs the package as users do, so that the tests miss whatever its wheel lacks. */
-async function installPython(folder: string): Promise<readonly string[]> {
+async function installPython(folder: string, root: string): Promise<readonly string[]> {
   const python = `${folder}/venv/bin/python`;
   await run(["python3", "-m", "venv", "--without-pip", `${folder}/venv`]);
-  await run(["python3", "-m", "pip", "--python", python, "install", "--quiet", PYTHON]);
-  return [python, `${PYTHON}/tests/conformance.py`];
+  await run([
+    "python3",
+    "-m",
+    "pip",
+    "--python",
+    python,
+    "install",
+    "--quiet",
+    `${root}sdk/python`,
+  ]);
+  return [python, `${root}sdk/python/tests/conformance.py`];
+}
+
+/** Uses the bundler of that source, which knows its heartbeat thread. */
+async function bundleNode(folder: string, root: string): Promise<readonly string[]> {
+  // Version 0.3.0 has it in the second place.
+  const entry = ["tests/sdk/conformance/node/main.ts", "tests/conformance/node/main.ts"]
+    .find((path) => existsSync(root + path))!;
+  const code =
+    `import { bundleForNode } from "./tools/sdk/bundle.ts"; await bundleForNode(...Deno.args);`;
+  await run([Deno.execPath(), "eval", code, entry, `${folder}/main.mjs`], { cwd: root });
+  return ["node", `${folder}/main.mjs`];
 }
 
 const ALL: readonly Language[] = [
-  {
-    name: "node",
-    needs: "node",
-    async build(folder) {
-      await bundleForNode(`${ROOT}tests/sdk/conformance/node/main.ts`, `${folder}/main.mjs`);
-      return ["node", `${folder}/main.mjs`];
-    },
-  },
+  { name: "node", needs: "node", build: bundleNode },
   { name: "python", needs: "python3", build: installPython },
   { name: "python-async", needs: "python3", build: installPython, settings: { async: true } },
   {
     name: "go",
     needs: "go",
-    async build(folder) {
-      await run(["go", "build", "-o", folder, "./internal/conformance"], { cwd: GO });
+    async build(folder, root) {
+      await run(["go", "build", "-o", folder, "./internal/conformance"], { cwd: `${root}sdk/go` });
       return [`${folder}/conformance`];
     },
   },
