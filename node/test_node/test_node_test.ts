@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import { defineJob } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
 
@@ -50,6 +51,24 @@ Deno.test("a handler that hangs is ended by its time-out; one without a time-out
   await assert.rejects(job.result(), /never finishes and has no timeout/);
   await node.pass("1h");
   assert.equal((await job.get()).state, "running");
+});
+
+Deno.test("a pause of the whole process doesn't make a handler count as hanging", async () => {
+  const turn = () => new Promise((resume) => setImmediate(resume));
+  const paused = defineJob({
+    name: "paused",
+    async run(): Promise<number> {
+      const before = node.now.getTime();
+      await turn();
+      await turn();
+      // Longer than the patience.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 110);
+      for (let turns = 0; turns < 5; turns++) await turn();
+      return node.now.getTime() - before;
+    },
+  });
+  const node = createTestNode({ handlers: [paused] });
+  assert.equal(await (await node.client.submit("paused", null)).result(), 0);
 });
 
 Deno.test("flows, submissions of handlers and postponements work as on a node", async () => {

@@ -14,6 +14,8 @@ import type { TestWorld } from "./test_node.ts";
 const QUIET_LOOKS = 3;
 /** Most handlers in tests wait for nothing real, and end after a few turns. */
 const QUICK_LOOKS = 10;
+/** The most of the patience that one look uses, ms: while the machine holds this process, handlers get no time. */
+const LOOK_MS_MAX = 5;
 /** Time is skipped to shortly before the next due time, so that the node handles it as usual. */
 const AHEAD_MS = 50;
 
@@ -150,15 +152,16 @@ export class TimeKeeper {
     const before = working();
     this.#hanging = Math.min(this.#hanging, before);
     if (before === this.#hanging) return;
-    const untilMs = performance.now() + this.#patienceMs;
-    for (let looks = 0; working() === before; looks++) {
-      if (performance.now() > untilMs) {
+    for (let looks = 0, waitedMs = 0; working() === before; looks++) {
+      if (looks > 0 && waitedMs >= this.#patienceMs) {
         this.#hanging = before;
         return;
       }
+      const fromMs = performance.now();
       await (looks < QUICK_LOOKS
         ? eventLoopTurn()
         : new Promise((resume) => setTimeout(resume, 1)));
+      waitedMs += Math.min(performance.now() - fromMs, LOOK_MS_MAX);
     }
   }
 
