@@ -6,7 +6,7 @@
  *     deno task sim --cluster …                                            the same with several nodes on one store
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
- * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the unit tests begin theirs.
+ * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the tests begin theirs.
  * The simulated program is imported where it runs: with many seeds, only the threads need it.
  * Exit code 1 when a promise was broken or a mutation survived, 2 when the command line is wrong.
  * @module

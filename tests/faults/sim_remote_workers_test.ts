@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { LONG } from "../tests/support/test_length.ts";
-import { runRemoteWorkers } from "./remote_workers.ts";
+import { LONG } from "../support/test_length.ts";
+import { runRemoteWorkers } from "../../sim/remote_workers.ts";
 
 const SEEDS = LONG ? 200 : 4;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { CHECKERS } from "../checkers/all.ts";
-import { MUTATIONS } from "./all.ts";
-import { hunt } from "./hunt.ts";
-import seeds from "./seeds.json" with { type: "json" };
+import { CHECKERS } from "../../sim/checkers/all.ts";
+import { MUTATIONS } from "../../sim/mutations/all.ts";
+import { hunt } from "../../sim/mutations/hunt.ts";
+import seeds from "../../sim/mutations/seeds.json" with { type: "json" };
 
 /** Every broken build must be caught within so many seeds. */
 const SEEDS_MAX = 200;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { MUTATIONS } from "./mutations/all.ts";
-import { hunt } from "./mutations/hunt.ts";
-import { runSeeds } from "./pool.ts";
-import { run } from "./run.ts";
-import { textOfFailure, type Verdict, verdictOf } from "./verdict.ts";
+import { MUTATIONS } from "../../sim/mutations/all.ts";
+import { hunt } from "../../sim/mutations/hunt.ts";
+import { runSeeds } from "../../sim/pool.ts";
+import { run } from "../../sim/run.ts";
+import { textOfFailure, type Verdict, verdictOf } from "../../sim/verdict.ts";
 
 Deno.test("runSeeds() runs each seed once, and run() does exactly the same on another thread (sim.U1)", async () => {
   const verdicts: Verdict[] = [];
