@@ -15,6 +15,7 @@ import { unitTestArguments } from "./test_plan.ts";
 import { unitTestFiles } from "./test_files.ts";
 import { SHORT_RUN_FLAGS, writeSuites } from "./test_suites.ts";
 import { readTotals } from "./test_totals.ts";
+import { checkDashboard } from "./compiler/dashboard_check.ts";
 import { checkTypes } from "./compiler/type_check.ts";
 import { checkExports, checkPackages, checkPatterns } from "./rules/unused.ts";
 import { checkWords } from "./rules/words.ts";
@@ -104,6 +105,7 @@ function steps(): Step[] {
   return [
     { name: "unit", remedy: "deno task test <file> --filter <name>", run: unitTests },
     { name: "types", remedy: "repair it; deno check FILE checks one file", run: checkTypes },
+    { name: "dashboard", remedy: "repair the module or its JSDoc", run: checkDashboard },
     { name: "format", remedy: "deno fmt", run: () => quiet(["fmt", "--check", "--quiet"]) },
     {
       name: "lint",

@@ -1,8 +1,11 @@
-import assert from "node:assert/strict";
-import type { BulkJob, Client } from "../client.ts";
-import type { AsJson, PayloadOf, ResultOf, Sendable } from "./handler_types.ts";
-import type { JobHandle } from "./job_handle.ts";
-import type { Job } from "./shapes.ts";
+/**
+ * Claims about the client's types. There is nothing to run: the type check of `deno task ok` fails if one is false.
+ * @module
+ */
+import type { BulkJob, Client } from "../../client.ts";
+import type { AsJson, PayloadOf, ResultOf, Sendable } from "../handler_types.ts";
+import type { JobHandle } from "../job_handle.ts";
+import type { Job } from "../shapes.ts";
 
 /** True when the two types are the same, `any` and `unknown` told apart. */
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends (<T>() => T extends B ? 1 : 2) ? true
@@ -21,34 +24,30 @@ interface Handlers {
   readonly "clean-up": { run(): void };
 }
 
-/** Fails to compile where a type is not what it should be; there is nothing to run. */
-function holds(...claims: readonly true[]): void {
-  assert.ok(claims.every((claim) => claim));
-}
+declare function holds(...claims: readonly true[]): void;
 
 type Submit = Client<Handlers>["submit"];
 
-Deno.test("payloads are typed as the handlers take them", () => {
-  holds(
-    true satisfies Same<PayloadOf<Handlers["send-invoice"]>, Invoice>,
-    true satisfies Same<PayloadOf<Handlers["module"]>, string>,
-    true satisfies Same<PayloadOf<Handlers["clean-up"]>, unknown>,
-  );
-});
+// Payloads are typed as the handlers take them.
+holds(
+  true satisfies Same<PayloadOf<Handlers["send-invoice"]>, Invoice>,
+  true satisfies Same<PayloadOf<Handlers["module"]>, string>,
+  true satisfies Same<PayloadOf<Handlers["clean-up"]>, unknown>,
+);
 
-Deno.test("results are typed as JSON keeps them", () => {
-  holds(
-    true satisfies Same<ResultOf<Handlers["send-invoice"]>["at"], string>,
-    true satisfies Same<ResultOf<Handlers["module"]>, number>,
-    true satisfies Same<ResultOf<Handlers["clean-up"]>, null>,
-    true satisfies Same<AsJson<{ a: Date[]; b: undefined }>, { a: string[]; b: null }>,
-    true satisfies Same<AsJson<Map<string, Set<Date>>>, Record<string, string[]>>,
-    true satisfies Same<AsJson<Map<Date, 1>>, [string, 1][]>,
-    true satisfies Same<AsJson<unknown>, unknown>,
-  );
-});
+// Results are typed as JSON keeps them.
+holds(
+  true satisfies Same<ResultOf<Handlers["send-invoice"]>["at"], string>,
+  true satisfies Same<ResultOf<Handlers["module"]>, number>,
+  true satisfies Same<ResultOf<Handlers["clean-up"]>, null>,
+  true satisfies Same<AsJson<{ a: Date[]; b: undefined }>, { a: string[]; b: null }>,
+  true satisfies Same<AsJson<Map<string, Set<Date>>>, Record<string, string[]>>,
+  true satisfies Same<AsJson<Map<Date, 1>>, [string, 1][]>,
+  true satisfies Same<AsJson<unknown>, unknown>,
+);
 
-Deno.test("AsJson says what arrives", () => {
+// AsJson says what arrives.
+{
   interface Order {
     readonly at: Date;
     readonly note?: string;
@@ -67,9 +66,10 @@ Deno.test("AsJson says what arrives", () => {
     // What is JSON already stays what it is.
     true satisfies Same<AsJson<Invoice>, Invoice>,
   );
-});
+}
 
-Deno.test("Sendable takes whatever arrives as the handler wants it, and nothing else", () => {
+// Sendable takes whatever arrives as the handler wants it, and nothing else.
+{
   interface Order {
     readonly at: string;
     readonly id: number;
@@ -85,9 +85,10 @@ Deno.test("Sendable takes whatever arrives as the handler wants it, and nothing 
     true satisfies Takes<{ at: Date; id: 1; tags: []; kind: "c" }> extends false ? true : false,
     true satisfies Takes<{ at: Date; id: 1 }> extends false ? true : false,
   );
-});
+}
 
-Deno.test("submit takes the handlers' names and payloads, and no others", () => {
+// submit() takes the handlers' names and payloads, and no others.
+{
   const submitted = (client: Client<Handlers>) =>
     client.submit("send-invoice", { customer: "c", cents: 1 });
   type Handle = Awaited<ReturnType<typeof submitted>>;
@@ -96,9 +97,10 @@ Deno.test("submit takes the handlers' names and payloads, and no others", () => 
     true satisfies Same<Parameters<Submit>[0], keyof Handlers>,
     true satisfies "nobody" extends Parameters<Submit>[0] ? false : true,
   );
-});
+}
 
-Deno.test("submitMany ties each payload to its name", () => {
+// submitMany() ties each payload to its name.
+{
   type Right = { readonly name: "module"; readonly payload: string };
   type Wrong = { readonly name: "module"; readonly payload: Invoice };
   type Unknown = { readonly name: "nobody"; readonly payload: string };
@@ -107,13 +109,14 @@ Deno.test("submitMany ties each payload to its name", () => {
     true satisfies Wrong extends BulkJob<Handlers> ? false : true,
     true satisfies Unknown extends BulkJob<Handlers> ? false : true,
   );
-});
+}
 
 type Needed<Value> = {
   [Key in keyof Value]-?: Partial<Value> extends Pick<Value, Key> ? never : Key;
 }[keyof Value];
 
-Deno.test("a job that a program makes, as for a test, needs what it needed in the first version", () => {
+// A job that a program makes, as for a test, needs what it needed in the first version.
+{
   const same: Same<
     Needed<Job>,
     | ("id" | "name" | "queue" | "state" | "priority" | "payload" | "result" | "checkpoint")
@@ -121,4 +124,4 @@ Deno.test("a job that a program makes, as for a test, needs what it needed in th
     | ("maxAttempts" | "tags" | "scheduleId" | "flowId" | "node" | "waiting" | "version")
   > = true;
   holds(same);
-});
+}

@@ -1,8 +1,12 @@
-/** Nothing compiles the dashboard's modules, so this test checks them against their JSDoc and the API's types. */
-import assert from "node:assert/strict";
-import { checkProject } from "../tools/compiler/type_check.ts";
+/**
+ * DashboardCheck: nothing compiles the dashboard's modules, so this checks them against their JSDoc and the API's types.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import type { StepResult } from "../steps.ts";
+import { checkProject } from "./type_check.ts";
 
-const FOLDER = import.meta.dirname;
+const FOLDER = fileURLToPath(new URL("../../dashboard", import.meta.url));
 /** Lines of a page. The misspelled version of each has a letter more at the place of `~`. */
 const LINES = [
   '(await get("/jobs/counts")).queues~',
@@ -27,7 +31,8 @@ function page(letter: string): string {
   ].join("\n");
 }
 
-Deno.test("the dashboard passes the type check, and a misspelled API field in it does not", async () => {
+/** Passes if the dashboard passes the type check, and a page with misspelled API fields does not. */
+export async function checkDashboard(): Promise<StepResult> {
   const { detail } = await checkProject({
     compilerOptions: {
       allowJs: true,
@@ -45,7 +50,10 @@ Deno.test("the dashboard passes the type check, and a misspelled API field in it
   }, { "right.js": page(""), "misspelled.js": page("x") });
   const errors = detail.split("\n").filter((line) => line.includes("error TS"));
   const isExpected = (error: string) => error.includes("misspelled.js(");
-  assert.deepEqual(errors.filter((error) => !isExpected(error)), []);
   const missed = LINES.filter((_, at) => !detail.includes(`misspelled.js(${at + 1},`));
-  assert.deepEqual(missed, [], detail);
-});
+  if (missed.length === 0 && errors.every(isExpected)) return { passed: true, detail: "" };
+  const problems = missed.length === 0
+    ? errors.filter((error) => !isExpected(error))
+    : [...missed.map((line) => `a misspelling at ~ is not found: ${line}`), detail];
+  return { passed: false, detail: problems.join("\n") };
+}
