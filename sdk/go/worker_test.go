@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -112,6 +113,8 @@ func (n *fakeNode) take(ctx context.Context, p *poll) (taken []*assignment) {
 func (n *fakeNode) worker(options WorkerOptions) *Worker {
 	server := httptest.NewServer(n)
 	n.t.Cleanup(server.Close)
+	// A worker drops an answer that took half a lease, and this node hands out each attempt once.
+	options.Lease = cmp.Or(options.Lease, time.Hour)
 	options.Logger = slog.New(slog.DiscardHandler)
 	worker := must(NewWorker(must(NewClient(ClientOptions{URL: server.URL})), options))
 	n.t.Cleanup(func() { _ = worker.Stop(n.t.Context()) })
@@ -150,7 +153,7 @@ func receive[T any](t *testing.T, from <-chan T) T {
 	select {
 	case value := <-from:
 		return value
-	case <-time.After(15 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("nothing arrived")
 		panic("unreachable")
 	}
@@ -185,11 +188,16 @@ func TestWorkerRunsEveryJobWithinItsConcurrency(t *testing.T) {
 		node.attempts <- &assignment{Token: fmt.Sprint(i), Name: "test", Payload: fmt.Sprintf("19706705982919822%03d", i)}
 	}
 	var running atomic.Int32
+	full := make(chan struct{})
+	fill := sync.OnceFunc(func() { close(full) })
 	node.start(WorkerOptions{Concurrency: 7, Handlers: []Handler{testJob.Handle(func(_ context.Context, payload any) (any, error) {
 		defer running.Add(-1)
-		if running.Add(1) > 7 {
+		if count := running.Add(1); count > 7 {
 			t.Error("more than 7 jobs ran at once")
+		} else if count == 7 {
+			fill()
 		}
+		<-full
 		time.Sleep(time.Millisecond)
 		return payload, nil
 	})}})
@@ -359,20 +367,28 @@ func TestSlowReportHoldsUpOnlyItsOwnAttempt(t *testing.T) {
 		}
 		return 0
 	}
-	ending := make(chan struct{})
 	node.attempts <- &assignment{Token: "slow", Name: "test", Payload: "1"}
 	node.attempts <- &assignment{Token: "other", Name: "test", Payload: "null"}
-	node.start(WorkerOptions{Handlers: []Handler{testJob.Handle(func(ctx context.Context, payload any) (any, error) {
+	mayEnd := make(chan struct{})
+	worker := node.start(WorkerOptions{Handlers: []Handler{testJob.Handle(func(ctx context.Context, payload any) (any, error) {
 		if payload != nil {
-			defer close(ending)
 			Logf(ctx, "first")
 			<-arrived
 		} else {
-			<-ending
-			time.Sleep(5 * time.Millisecond) // the slow attempt's end is queued first
+			<-mayEnd
 		}
 		return nil, nil
 	})}})
+	receive(t, arrived)
+	slowHasEnded := func() bool {
+		worker.mu.Lock()
+		defer worker.mu.Unlock()
+		return worker.held["slow"].ended
+	}
+	for !slowHasEnded() {
+		time.Sleep(time.Millisecond)
+	}
+	close(mayEnd)
 	first := receive(t, node.reports)
 	close(release)
 	equal(t, first.Token, "other")

@@ -40,7 +40,7 @@ class Job:
         async def run() -> dict[str, Any]:
             runners = Runners(asyncio.get_running_loop())
             runners.start([attempt])
-            end = await asyncio.wait_for(asyncio.wrap_future(self._end), 15)
+            end = await asyncio.wait_for(asyncio.wrap_future(self._end), 120)
             runners.close()
             for _ in range(10):
                 await asyncio.sleep(0)

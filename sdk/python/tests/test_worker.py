@@ -11,6 +11,11 @@ import pytest
 
 import orrery
 
+# Only a test that fails waits so long.
+PATIENCE_SECONDS = 120
+# A worker drops an answer that took half a lease, and this node hands out each attempt once.
+LEASE = "1h"
+
 
 class Node(ThreadingHTTPServer):
     def __init__(self) -> None:
@@ -72,7 +77,7 @@ def node() -> Iterator[Node]:
 
 
 def eventually(holds: Callable[[], object]) -> bool:
-    deadline = time.monotonic() + 15
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while not holds() and time.monotonic() < deadline:
         time.sleep(0.01)
     return bool(holds())
@@ -84,7 +89,7 @@ def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
         return "x" * (4 << 20)
 
     node.add("export", 1)
-    with orrery.Worker([export], url=node.url, stop_timeout="0s"):
+    with orrery.Worker([export], url=node.url, lease=LEASE, stop_timeout="0s"):
         assert eventually(lambda: node.reports)
     [end] = node.reports
     assert (end["kind"], end["retryable"]) == ("failed", False)
@@ -109,11 +114,11 @@ def test_all_slots_are_used_again_after_more_ends_than_one_poll_replaces(node: N
     node.add("first", slots)
     node.add("second", slots)
     node.takes_reports.clear()
-    with orrery.Worker(map(handler_of, may_end), url=node.url, concurrency=slots):
+    with orrery.Worker(map(handler_of, may_end), url=node.url, lease=LEASE, concurrency=slots):
         try:
             assert eventually(lambda: len(begun) == slots)
             begun[0].log("The node holds this request, so all ends are in the next one.")
-            assert node.got_reports.wait(15)
+            assert node.got_reports.wait(PATIENCE_SECONDS)
             may_end["first"].set()
             assert eventually(lambda: len(ended) == slots)
             node.takes_reports.set()
