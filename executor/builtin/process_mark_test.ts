@@ -24,10 +24,17 @@ Deno.test("carriesMark() only matches whole entries: a similar one belongs to an
 Deno.test("reapMarked() kills the processes that carry one of the marks, and no others", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
-  const start = (mark: string) =>
-    new Deno.Command("sleep", { args: ["600"], env: { [MARK_VARIABLE]: mark } }).spawn();
+  /** Waits for the process's first output: until it runs, /proc may not show its environment. */
+  const start = async (mark: string) => {
+    const env = { [MARK_VARIABLE]: mark };
+    const child = new Deno.Command("cat", { env, stdin: "piped", stdout: "piped" }).spawn();
+    const input = child.stdin.getWriter();
+    await input.write(Uint8Array.of(1));
+    for await (const _ of child.stdout) break;
+    return { pid: child.pid, status: child.status.finally(() => input.close()) };
+  };
   const mark = crypto.randomUUID();
-  const [marked, similar] = [start(mark), start(`${mark}-other`)];
+  const [marked, similar] = [await start(mark), await start(`${mark}-other`)];
   await reapMarked(new Set());
   await reapMarked(new Set([crypto.randomUUID()]));
   await reapMarked(new Set([mark]));

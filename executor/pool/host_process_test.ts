@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import type { Clock } from "../../runtime/clock.ts";
 import type { HostLimits } from "../host/events.ts";
-import { type HostExit, HostProcess, socketPath } from "./host_process.ts";
+import { type HostExit, HostProcess } from "./host_process.ts";
 
 const clock: Clock = { wallMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel() {} }) };
 const LIMITS: HostLimits = {
@@ -15,23 +15,32 @@ const LIMITS: HostLimits = {
   solo: false,
 };
 
+/** From a process of its own: tests on other threads share this one's variables, and would use the folder too. */
+async function socketPathsIn(dirs: readonly string[]): Promise<string[]> {
+  const program = `
+    import { socketPath } from "${import.meta.resolve("./host_process.ts")}";
+    for (const dir of Deno.args) {
+      Deno.env.set("TMPDIR", dir);
+      console.log(await socketPath());
+    }`;
+  const args = ["eval", program, ...dirs];
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
+  return new TextDecoder().decode(stdout).trim().split("\n");
+}
+
 Deno.test("socketPath() is short enough for a socket, however long TMPDIR is", async () => {
-  const before = Deno.env.get("TMPDIR");
   const [short, deep] = [await Deno.makeTempDir(), await Deno.makeTempDir()];
   const long = `${deep}/${"folder-".repeat(20)}`;
   await Deno.mkdir(long);
   try {
-    for (const [dir, expected] of [[short, short], [long, "/tmp"]] as const) {
-      Deno.env.set("TMPDIR", dir);
-      const path = await socketPath();
-      assert.equal(dirname(dirname(path)), expected);
+    const paths = await socketPathsIn([short, long]);
+    assert.deepEqual(paths.map((path) => dirname(dirname(path))), [short, "/tmp"]);
+    for (const path of paths) {
       Deno.listen({ transport: "unix", path }).close();
       await Deno.remove(dirname(path), { recursive: true });
     }
     assert.deepEqual([...Deno.readDirSync(long)], []);
   } finally {
-    if (before === undefined) Deno.env.delete("TMPDIR");
-    else Deno.env.set("TMPDIR", before);
     for (const dir of [short, deep]) await Deno.remove(dir, { recursive: true });
   }
 });

@@ -166,10 +166,7 @@ Deno.test("a child with its parent's own ordered key is refused, and the key mov
     call: (ctx) => ctx.call("child", null, A),
     each: (ctx) => ctx.callEach("child", [1, 2], A),
     besideStep: (ctx) =>
-      Promise.all([
-        ctx.call("child", null, A),
-        ctx.step("slow", () => new Promise((done) => setTimeout(done, 10))),
-      ]),
+      Promise.all([ctx.call("child", null, A), ctx.step("slow", () => node.pass(100))]),
     otherQueue: (ctx) => ctx.call("child", null, { ...A, queue: "r" }),
   };
   const parent = defineJob({ name: "parent", run: (ctx, how: string) => calls[how]!(ctx) });

@@ -4,15 +4,21 @@ import { createTestNode } from "../../testing.ts";
 
 Deno.test("a test node takes whole handler files and lists, and runs the hooks", async () => {
   const calls: string[] = [];
+  const mayStart = Promise.withResolvers<void>();
   const file = {
     send: defineJob({ name: "send", run: () => calls.push("send") }),
     unmarked: { name: "unmarked", run() {} },
-    onStart: () => new Promise((done) => setTimeout(() => done(calls.push("start")), 20)),
+    onStart: () => mayStart.promise.then(() => calls.push("start")),
     onStop: () => calls.push("stop"),
   };
   const list = [{ name: "listed", run: () => calls.push("listed") }];
   const node = createTestNode({ handlers: [file, list], patienceMs: 1 });
-  for (const name of ["send", "listed"]) await (await node.client.submit(name, null)).result();
+  const sent = node.client.submit("send", null).then((job) => job.result());
+  // A node without hooks runs a later job to its end meanwhile.
+  await (await createTestNode().client.submit("noop", null)).result();
+  mayStart.resolve();
+  await sent;
+  await (await node.client.submit("listed", null)).result();
   await node.stop();
   assert.deepEqual(calls, ["start", "send", "listed", "stop"]);
 });

@@ -18,13 +18,18 @@ function randomOf(seed: number): (below: number) => number {
 }
 
 /** Branches that run side by side, each a series of races. It notes all that it receives, in order. */
-async function race(ctx: HandlerContext, seed: number, seen: string[]): Promise<void> {
+async function race(ctx: HandlerContext, { seed, seen, pass }: {
+  readonly seed: number;
+  readonly seen: string[];
+  /** Steps take the node's time, so a seed decides who wins. */
+  readonly pass: (ms: number) => Promise<void>;
+}): Promise<void> {
   const branch = async (name: number) => {
     const random = randomOf(seed * BRANCHES + name);
     const runner = (label: string): Promise<unknown> => {
       const [kind, delay] = [random(6), random(4)];
       const work = async () => {
-        for (let turn = 0; turn < delay; turn++) await new Promise((go) => setTimeout(go));
+        if (delay > 0) await pass(delay * 15);
         return kind === 0 ? Promise.reject(new Error(label)) : label;
       };
       if (kind < 3) return ctx.step(label, work).catch(({ message }) => `${message} failed`);
@@ -47,8 +52,9 @@ async function race(ctx: HandlerContext, seed: number, seen: string[]): Promise<
 Deno.test("every replay of a random handler sees the same results in the same order, and each signal once", async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const runs: string[][] = [];
-    const run = (ctx: HandlerContext) => race(ctx, seed, runs[runs.push([]) - 1]!);
-    const node = createTestNode({ handlers: [{ name: "race", run }], patienceMs: 1 });
+    const run = (ctx: HandlerContext): Promise<void> =>
+      race(ctx, { seed, seen: runs[runs.push([]) - 1]!, pass: (ms) => node.pass(ms) });
+    const node = createTestNode({ handlers: [{ name: "race", run }], patienceMs: 0 });
     const job = await node.client.submit("race", null);
     const random = randomOf(seed);
     for (let body = 0; body < 5; body++) {

@@ -139,8 +139,10 @@ Deno.test("a race has the same winner in every replay, between steps and waits t
       seen.push(await Promise.race([ctx.sleep("1h"), late(ctx.step("quick", () => "quick"))]));
       seen.push(await Promise.race([ctx.sleep("2h"), late(ctx.call("echo", "child"))]));
       const failing = ctx.step("failing", () => Promise.reject(new Error("failed first")));
-      const fine = ctx.step("fine", () => new Promise((resolve) => setTimeout(resolve, 5)));
+      const decided = Promise.withResolvers<void>();
+      const fine = ctx.step("fine", () => decided.promise);
       seen.push(await Promise.race([fine, late(failing)]).catch(({ message }) => message));
+      decided.resolve();
       await fine;
       await ctx.sleep("1d");
       await ctx.sleep("1d");

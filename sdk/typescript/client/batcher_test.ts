@@ -5,6 +5,7 @@ import { Audit } from "../../../gateway/audit/audit.ts";
 import type { GatewayOptions } from "../../../gateway/gateway.ts";
 import { BATCH_WAIT_MS } from "../../../gateway/limits.ts";
 import { flushPromises, setup } from "../../../gateway/testing/setup.ts";
+import type { Timer } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 import { hashOfKey, type KeyEntry, KeyRing } from "../../../services/keys/key_ring.ts";
@@ -60,9 +61,25 @@ function connected(
   };
 }
 
+/** Puts timers of a second or more on a virtual clock: the client's patience doesn't end because the machine is slow. */
+function longTimers(): Disposable & { readonly clock: VirtualClock } {
+  const clock = new VirtualClock();
+  const real = { setTimeout, clearTimeout };
+  Object.assign(globalThis, {
+    setTimeout: (fire: () => void, ms = 0) =>
+      ms < 1_000 ? real.setTimeout.call(globalThis, fire, ms) : clock.after(ms, fire),
+    clearTimeout: (timer?: number | Timer) =>
+      typeof timer === "object" && "cancel" in timer
+        ? timer.cancel()
+        : real.clearTimeout.call(globalThis, timer),
+  });
+  return { clock, [Symbol.dispose]: () => void Object.assign(globalThis, real) };
+}
+
 const upTo = (length: number) => Array.from({ length }, (_, at) => at);
 
 Deno.test("concurrent submissions share requests and keep their order; one alone waits for nothing", async () => {
+  using _ = longTimers();
   const { client, sent, stored, jobs } = connected();
   await client.submit("mail", "first");
   const held = Promise.withResolvers<void>();
@@ -111,6 +128,7 @@ Deno.test("a batch that goes to another node than the one before it is sent agai
 });
 
 Deno.test("each call of a batch gets the outcome and the audit line that it gets alone", async () => {
+  using _ = longTimers();
   const calls: [name: string, payload: unknown, options: SubmitOptions][] = [
     ["mail", { digits: 9007199254740993n }, { id: "a/1", timeout: 30 }],
     ["mail", 1, { id: "a/1" }],
@@ -238,6 +256,7 @@ Deno.test("calls are sent alone when a node or a proxy doesn't know batches", as
 });
 
 Deno.test("batches become smaller when a proxy finds them too large", async () => {
+  using _ = longTimers();
   const { client, sent, stored } = connected({
     proxy: async (request, ask) =>
       (await request.clone().text()).length > 3_000 ? new Response("", { status: 413 }) : ask(),
@@ -257,6 +276,7 @@ Deno.test("a payload that is nested too deeply fails only its own call", async (
 });
 
 Deno.test("an aborted call rejects at once, is not sent if it still waits, and harms no other", async () => {
+  using _ = longTimers();
   const { client, jobs, stored } = connected();
   const held = Promise.withResolvers<void>();
   jobs.submitBarrier = held.promise;
@@ -274,6 +294,7 @@ Deno.test("an aborted call rejects at once, is not sent if it still waits, and h
 });
 
 Deno.test("a request that hangs doesn't hold up later calls for long", async () => {
+  using timers = longTimers();
   const hanging = Promise.withResolvers<void>();
   let requests = 0;
   const { client, stored } = connected({
@@ -281,7 +302,9 @@ Deno.test("a request that hangs doesn't hold up later calls for long", async () 
   });
   const first = client.submit("mail", 0);
   await flushPromises();
-  await client.submit("mail", 1);
+  const later = client.submit("mail", 1);
+  await timers.clock.pass(2_000);
+  await later;
   hanging.resolve();
   await first;
   assert.deepEqual(stored(), [1, 0]);
