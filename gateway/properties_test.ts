@@ -1,6 +1,6 @@
 /** Properties of the gateway's pure parts, over random input. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../runtime/testing/fast_check.ts";
 import { LineSplitter } from "./jobs/submit/line_splitter.ts";
 import { openCursor, sealCursor } from "./routes/cursor.ts";
 import { parseInstant } from "../runtime/instant.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "./testing/fast_check.ts";
 import { InvariantError } from "./fault.ts";
 import { ACTOR_ID_CHARS_MAX, type ActorId, actorId, IdMaker, isActorId, shardOf } from "./ids.ts";
 

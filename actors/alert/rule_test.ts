@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { oneLine } from "./event.ts";
 import { concerns, fits, labelsOf } from "./rule.ts";
 import { eventOf, ruleOf } from "./testing/samples.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { readCalendar } from "./file.ts";
 import { CALENDAR_DATES_MAX, isDate } from "./state.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { anyText } from "../../runtime/testing/any_text.ts";
 import { decodeLine, encodeStep } from "./step_journal.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { cycleOf, Graph } from "./graph.ts";
 import { planOf, type Shape } from "./testing/samples.ts";
 

@@ -1,6 +1,6 @@
 /** Random flows with random faults, compared with a model without messages. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { caseOf, expected, type Pick, walk } from "./testing/model.ts";
 import { type Ending, FlowWorld } from "./testing/world.ts";
 

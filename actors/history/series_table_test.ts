@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { Histogram } from "./histogram.ts";
 import { RANGES, RECORD_CHARS_MAX } from "./ranges.ts";
 import { OTHER, readSeries, SeriesTable } from "./series_table.ts";

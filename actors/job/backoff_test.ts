@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { backoffMs, decideRetry, RETRY_AFTER_MS_MAX } from "./backoff.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "./spec.ts";
 

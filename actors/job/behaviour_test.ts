@@ -1,6 +1,6 @@
 import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import type { AttemptOutcome } from "../executor/port.ts";
 import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob, newJob } from "./codec.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { Fault, InvariantError } from "../../runtime/fault.ts";
 import { type ActorId, actorId, type ShardId } from "../../runtime/ids.ts";
 import { laneWithoutKey, type Snapshot } from "../../runtime/snapshot.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { isActorId } from "../../runtime/ids.ts";
 import { LIMITER_PARTS_MAX } from "../../runtime/limits.ts";
 import { anyText } from "../../runtime/testing/any_text.ts";

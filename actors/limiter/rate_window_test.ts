@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { RATE_AHEAD_MS, RATE_QUANTA_MAX } from "../../runtime/limits.ts";
 import type { Rate } from "./limits.ts";
 import {

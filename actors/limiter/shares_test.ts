@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { PERMIT_SLICE_MS } from "../../runtime/limits.ts";
 import { sharesOf } from "./shares.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { actorId, type ShardId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { everyMinute, MINUTE_MS } from "./testing/samples.ts";
 import { DUE_MAX, Timetable } from "./timetable.ts";
 

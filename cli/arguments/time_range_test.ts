@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { timeRange } from "./time_range.ts";
 
 /** The Monday after clocks were put forward. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { stringWidth } from "./deps.ts";
 import { fittedTable } from "./layout.ts";
 import { coloured, printable } from "./styles.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { parseQuery } from "./job_query.js";
 
 Deno.test("terms are read in any order, and other text stays as it was typed", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { readCredentials, TOKEN_CHARS_MAX } from "./credentials.ts";
 
 const read = (headers: Record<string, string>) => readCredentials(new Headers(headers));

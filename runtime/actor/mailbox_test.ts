@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { MAILBOX_SYSTEM_MAX, MAILBOX_USER_MAX } from "../limits.ts";
 import { Mailbox, type MessagePriority } from "./mailbox.ts";
 

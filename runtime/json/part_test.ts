@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { JsonPart, parseWithParts } from "./part.ts";
 
 const ODD = '{"id":9007199254740993,"n":[1.0,{"payload":"} 1"}]}';

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { DEAD_KEPT_MS, HEARD_EXCUSES_MAX, MEMBERS_MAX, SUSPICION_MIN_MS } from "../limits.ts";
 import { type MemberRecord, type MemberStatus, STATUSES } from "./messages.ts";
 import { isLive } from "./record.ts";

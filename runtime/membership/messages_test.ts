@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import {
   ADDRESS_CHARS_MAX,
   NODE_WORD_MAX,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import type { NodeName } from "../ids.ts";
 import { boundsOf, placement } from "./placement.ts";
 import type { RingNode } from "./ring.ts";
@@ -49,7 +49,6 @@ const someNodes = fc.uniqueArray(
 const shardCounts = fc.constantFrom(1, 7, 256, 256, 1_024);
 
 /** Properties draw the same histories, so that each is worked out once. */
-const seed = Date.now();
 const pasts = new Map<string, { readonly nodes: readonly RingNode[]; readonly places: Places }>();
 
 /** The placement after equal nodes come and go, as each number says which. */
@@ -142,7 +141,7 @@ Deno.test("placement() of its own result changes nothing (ring.PL5)", () => {
       const { nodes, places } = history(shards, toggles);
       assert.deepEqual(place(nodes, places, shards), places);
     }),
-    { seed, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 
@@ -163,7 +162,7 @@ Deno.test("while moves are under way, no further ones are added (ring.PL5)", () 
       const left = movedBetween(under, place(nodes, under, shards));
       assert.ok(left.length <= moves.length - done, `${left.length} of ${moves.length} - ${done}`);
     }),
-    { seed, numRuns: 60 },
+    { numRuns: 60 },
   );
 });
 
@@ -182,7 +181,7 @@ Deno.test("a node that goes moves its own shards alone, and spreads them evenly 
         assert.ok(count <= Math.max(had.get(other) ?? 0, fair), `${other} has ${count}`);
       }
     }),
-    { seed, numRuns: 60 },
+    { numRuns: 60 },
   );
 });
 
@@ -216,7 +215,7 @@ Deno.test("a node that comes gets its fair share at most, and little more moves 
       const moved = movedBetween(before, after).length;
       assert.ok(moved <= Math.ceil(1.1 * share), `${moved} moved for a share of ${share}`);
     }),
-    { seed, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 

@@ -2,7 +2,7 @@
  * Any text: strings of every code point, for properties that hold for any input.
  * @module
  */
-import fc from "fast-check";
+import { fc } from "./fast_check.ts";
 
 const SURROGATES_FIRST = 0xd800;
 const SURROGATES = 0x800;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { Fault } from "../fault.ts";
 import type { MemoryTransport } from "./memory.ts";
 import { MemoryTransportFixture } from "./testing/transport_fixture.ts";

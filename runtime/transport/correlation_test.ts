@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { TRANSPORT_DEADLINE_STEP_MS as STEP } from "../limits.ts";
 import { Correlations } from "./correlation.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { ARM_AHEAD_MS } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import { dueEntry, DueModel } from "../testing/due_model.ts";

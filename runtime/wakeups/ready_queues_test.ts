@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../testing/fast_check.ts";
 import { LANE_READS_MAX } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { dueEntry } from "../testing/due_model.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { hashOfKey, type KeyEntry, KeyRing } from "./key_ring.ts";
 
 const entry = (name: string, key: string): KeyEntry => ({

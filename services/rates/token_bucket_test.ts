@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { fullBucket, refill, refillTimeMs, take, takeUpTo } from "./token_bucket.ts";
 
 const RATE = { requests: 10, perMs: 1_000, burst: 20 };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { anyText } from "../../../runtime/testing/any_text.ts";
 import { NOW_MS } from "../../job/testing/samples.ts";
 import { ALERT_KINDS } from "../event.ts";

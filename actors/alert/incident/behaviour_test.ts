@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { NOW_MS } from "../../job/testing/samples.ts";
 import { incidentNamed, nameOfIncident } from "../ids.ts";
 import { summaryOf } from "../notification.ts";

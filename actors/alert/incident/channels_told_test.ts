@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import type { AlertRule } from "../rule.ts";
 import { concerns } from "../rule.ts";
 import { subjectOf } from "../ids.ts";

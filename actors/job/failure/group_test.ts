@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { newJob } from "../codec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
 import { FAILURE_ID, failureOf, locationOf } from "./group.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { actorId, type InstanceId, type NodeName } from "../../../runtime/ids.ts";
 import { SESSION_MARGIN_MS, SESSION_TTL_MS } from "../../../runtime/limits.ts";
 import { limiterBehaviour } from "../behaviour.ts";

@@ -4,7 +4,7 @@
  * `ORRERY_TESTS=long` tries all zones and more rules, `ORRERY_SEED` other ones.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc, SEED } from "../../../runtime/testing/fast_check.ts";
 import { DST_AUTO, type DstPolicy } from "../spec.ts";
 import type { Occurrence } from "./occurrence.ts";
 import { type ClockChange, clockChanges, ZONES } from "./testing/clock_changes.ts";
@@ -12,7 +12,6 @@ import { listOf, NOW_READ, setup } from "./testing/listing.ts";
 import { JUDGED_RULES, type JudgedRule } from "./testing/random_rules.ts";
 
 const LONG = Deno.env.get("ORRERY_TESTS") === "long";
-const SEED = Number(Deno.env.get("ORRERY_SEED") ?? 1);
 const MINUTE_MS = 60_000;
 /** How far around a change rules are checked, ms. */
 const AROUND_MS = 3 * 3_600_000;
@@ -87,7 +86,7 @@ Deno.test("after() gives what an enumeration finds around every clock change, fo
   const rulesOfEach = LONG ? 5 : 1;
   let fires = 0;
   for (const [dialect, arbitrary] of Object.entries(JUDGED_RULES)) {
-    const rules = fc.sample(arbitrary, { seed: SEED, numRuns: changes.length * rulesOfEach });
+    const rules = fc.sample(arbitrary, { numRuns: changes.length * rulesOfEach });
     for (const [at, judged] of rules.entries()) {
       const { zone, change } = changes[at % changes.length]!;
       // Half of the time the default.

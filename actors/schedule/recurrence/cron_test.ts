@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import type { CronDialect } from "../spec.ts";
 import { cronTimes } from "./cron.ts";
 import { legacyCronTimes } from "./cron/legacy_cron.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { everyTimes } from "./every.ts";
 
 Deno.test("after() is the first instant before it, then one interval on", () => {

@@ -1,6 +1,6 @@
 /** Several rules, parts of days, single times and moved ones. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import type { ScheduleRule, ScheduleSpec } from "../spec.ts";
 import { nextFire } from "./next_fire.ts";
 import { describe, listOf, NOW_READ, setup } from "./testing/listing.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import type { DstPolicy, ScheduleRule } from "../spec.ts";
 import { InvalidRuleError } from "./occurrence.ts";
 import type { RecurrenceSpec } from "./recurrence.ts";

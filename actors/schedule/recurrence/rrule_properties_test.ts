@@ -3,7 +3,7 @@
  * a window, keeps those that satisfy all parts, groups them by period, and selects.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { parseRrule } from "./rrule.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { InvalidRuleError } from "./occurrence.ts";
 import { type ClockChange, clockChanges, ZONES } from "./testing/clock_changes.ts";
 import { namedZone, type TimeZone, timeZone, zoneCaution } from "./zone.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { crontabEntries } from "./crontab.ts";
 
 const OPTIONS = { idPrefix: "", timezone: "UTC", home: "/srv" };

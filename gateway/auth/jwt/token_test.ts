@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 import type { Principal } from "../../../services/access/permissions.ts";
 import { Problem } from "../../http/problem.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { covers, SCOPES } from "../../../services/access/permissions.ts";
 import { type AccessRequirement, authorizationProblem } from "../access_requirements.ts";
 import { grantFor, type GroupRights, knownGroups, type Right } from "./rights.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { GossipQueue, retransmitLimit } from "./gossip_queue.ts";
 
 const ONE = { count: 1, chars: 1_000, members: 3 };

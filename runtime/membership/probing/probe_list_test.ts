@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { Random } from "../../../sim/world/random.ts";
 import { bootOf } from "../testing/member_fixtures.ts";
 import { ProbeList } from "./probe_list.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import { type FoundPart, pageOf, serialBehind } from "./found_parts.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { type ActorId, actorId, type ShardId } from "../../ids.ts";
 import { entriesIn, firstOf, LaneReader, type LaneSource, type Position } from "./lane_reader.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { actorId, type ShardId } from "../../ids.ts";
 import { MemoryStore } from "../memory.ts";
 import type { Claimant, FindQuery, Store, Write } from "../port.ts";

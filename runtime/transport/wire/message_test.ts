@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { TRANSPORT_BODY_BYTES_MAX, TRANSPORT_ENVELOPES_MAX } from "../../limits.ts";
 import { senderOf } from "../testing/transport_fixture.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { anyText } from "../../testing/any_text.ts";
 import { packBody, unpackBody } from "./packing_driver.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../testing/fast_check.ts";
 import { decodeZ85, encodeZ85 } from "./z85.ts";
 
 Deno.test("encodeZ85() gives the example of RFC 32", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../runtime/testing/fast_check.ts";
 import { scheduleActorId } from "../../../actors/schedule/ids.ts";
 import { fireId } from "../../../actors/schedule/ids.ts";
 import { isJobId, whyReserved } from "./job_ids.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../runtime/testing/fast_check.ts";
 import { byDistance, choose, firstFrom } from "./occurrences.ts";
 
 Deno.test("choose() counts from both ends, in order, and ignores positions beyond the end", () => {

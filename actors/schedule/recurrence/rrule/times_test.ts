@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../runtime/testing/fast_check.ts";
 import { ClockTimes } from "./times.ts";
 
 function sorted(max: number): fc.Arbitrary<number[]> {

@@ -5,7 +5,7 @@
  * night, when clocks are changed.
  * @module
  */
-import fc from "fast-check";
+import { fc } from "../../../../runtime/testing/fast_check.ts";
 import type { CronDialect, ScheduleRule } from "../../spec.ts";
 
 /** A rule, and its meaning. */
