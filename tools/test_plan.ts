@@ -85,6 +85,10 @@ const NODE_SUITE = { name: "node" };
 /** Long files, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
   "tests/faults/guarantees_test.ts",
+  "tests/faults/sim_hunt_test.ts",
+  "tests/faults/sim_run_test.ts",
+  "tests/upgrades/libraries_test.ts",
+  "tests/sdk/conformance/conformance_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
   "tests/databases/postgres_guarantees_test.ts",
   "tests/sdk/git_install_test.ts",

@@ -22,6 +22,7 @@ Deno.test("the README's commands install Orrery from git into an empty folder, a
     stdout: "piped",
   }).spawn();
   const url = await readyUrl(node.stdout);
-  const printed = await machine.run(dir, "env", `ORRERY_URL=${url}`, "sh", "-c", submit);
-  assert.match(printed, /published hello-new-world[^]*completed/);
+  const shell = (line: string) => machine.run(dir, "env", `ORRERY_URL=${url}`, "sh", "-c", line);
+  const [id] = (await shell(submit)).split(" ");
+  assert.match(await shell(`npx --no-install orrery get ${id}`), /completed[^]*hello-new-world/);
 });
