@@ -68,7 +68,7 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(target.file) };
   await withExecutor({}, async ({ run, strays }) => {
     for (const [act, expected] of Object.entries(ENDS)) {
-      const timeoutMs = expected === "timeout" ? 400 : 20_000;
+      const timeoutMs = expected === "timeout" ? 400 : HANGS_AFTER_MS;
       const outcome = await run("hostile", { act, ...target }, { timeoutMs });
       assert.equal(nameOf(outcome), expected, `${act}: ${JSON.stringify(outcome).slice(0, 500)}`);
       assert.ok(JSON.stringify(outcome).length < 20_000, `${act}: bounded`);
@@ -79,14 +79,13 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
 });
 
 Deno.test("an endless loop ends with its host, which waits for the attempts of other workers (executor.D4)", async () => {
-  await withExecutor({}, async ({ run, executor }) => {
+  await withExecutor({}, async ({ run, begin, executor }) => {
     const [host = assert.fail("no host")] = await hostPids();
-    const key = { jobId: "other", attempt: 1, token: "other" };
-    const other = run("good", { act: "signal" }, { ...ENDLESS, key, exclusive: true });
+    const other = await begin("good", { act: "signal" }, { ...ENDLESS, exclusive: true });
     assert.equal((await run("hostile", "sync-loop", { timeoutMs: 400 })).kind, "timeout");
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
-    executor.abort(key.token, "cancelled");
-    assert.equal((await other).kind, "cancelled");
+    executor.abort(other.token, "cancelled");
+    assert.equal((await other.outcome).kind, "cancelled");
     await eventually(async () => !(await hostPids()).includes(host) || undefined, {
       what: "the end of the host with the loop",
     });
@@ -136,10 +135,13 @@ Deno.test("runaway memory is detected next to other attempts, and is the attempt
 });
 
 Deno.test("neighbours of an attempt with runaway memory are interrupted, and never blamed", async () => {
-  await withExecutor({ heapMiB: 96, workers: 1 }, async ({ run }) => {
-    const neighbour = run("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
+  await withExecutor({ heapMiB: 96, workers: 1 }, async ({ run, begin }) => {
+    const neighbour = await begin("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
     const culprit = await run("hostile", "heap", ENDLESS);
-    assert.deepEqual([culprit.kind, (await neighbour).kind], ["interrupted", "interrupted"]);
+    assert.deepEqual([culprit.kind, (await neighbour.outcome).kind], [
+      "interrupted",
+      "interrupted",
+    ]);
     const again = run("good", { act: "sleep", ms: 1_500 }, ENDLESS);
     assert.equal(nameOf(await runAlone(run, "heap")), "MemoryLimitExceeded");
     // The host may still die of the memory used before the eviction.
@@ -148,19 +150,22 @@ Deno.test("neighbours of an attempt with runaway memory are interrupted, and nev
   });
 });
 
-Deno.test("an attempt that blocks its worker delays none that has not begun, and is the only one blamed", async () => {
-  await withExecutor({ workers: 1 }, async ({ run }) => {
-    const neighbour = run("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
-    const culprit = run("hostile", "block", { timeoutMs: 3_000 });
-    let over = false;
-    void culprit.then(() => over = true);
-    let meanwhile = 0;
-    for (let at = 0; at < 20; at++) {
-      assert.equal((await run("good", { act: "noop" })).kind, "ok");
-      if (!over) meanwhile++;
-    }
-    assert.ok(meanwhile > 0, "they ran while the worker was blocked");
-    assert.equal((await culprit).kind, "timeout");
-    assert.equal((await neighbour).kind, "interrupted");
+Deno.test("an attempt that blocks its worker delays none that has not begun", async () => {
+  await withExecutor({ workers: 1 }, async ({ run, executor }) => {
+    // The worker is up, so it takes the attempts in their order.
+    assert.equal((await run("good", { act: "noop" })).kind, "ok");
+    const key = { jobId: "culprit", attempt: 1, token: "culprit" };
+    const culprit = run("hostile", "block", { ...ENDLESS, key });
+    for (let at = 0; at < 20; at++) assert.equal((await run("good", { act: "noop" })).kind, "ok");
+    executor.abort(key.token, "cancelled");
+    assert.equal((await culprit).kind, "cancelled", "it blocked until now");
+  });
+});
+
+Deno.test("an attempt that blocks its worker is the only one blamed", async () => {
+  await withExecutor({ workers: 1 }, async ({ run, begin }) => {
+    const neighbour = await begin("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
+    assert.equal((await run("hostile", "block", { timeoutMs: 400 })).kind, "timeout");
+    assert.equal((await neighbour.outcome).kind, "interrupted");
   });
 });

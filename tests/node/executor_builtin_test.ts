@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
 import { writtenNumber } from "../../runtime/json/numbers.ts";
 import { type Harness, withExecutor } from "../support/executor_harness.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 
 /** The result of an attempt that must have succeeded. */
 function resultOf(outcome: AttemptOutcome): unknown {
@@ -267,38 +270,80 @@ Deno.test("command bounds what a program prints", async () => {
   });
 });
 
+/** From SIGTERM to SIGKILL, ms. */
+const TIDY_MS = 2_000;
+const TIMEOUT_MS = 77_000;
+/** A program that only this process starts. */
+const SLEEP = `sleep 985.${Deno.pid}`;
+
+/** A clock whose timers of `TIDY_MS` and more fire only when the test says so. */
+function heldClock() {
+  const held = new Map<number, () => void>();
+  const clock: Clock = Object.create(systemClock);
+  clock.after = (ms, fire) => {
+    if (ms < TIDY_MS) return systemClock.after(ms, fire);
+    held.set(ms, fire);
+    return systemClock.after(HANGS_AFTER_MS, fire);
+  };
+  return { clock, fire: (ms: number) => (held.get(ms) ?? assert.fail(`no timer of ${ms} ms`))() };
+}
+
+/** Resolves like `stop`, during which the timer for SIGKILL, which is not the clock's, does not fire. */
+async function withoutKill<Result>(stop: () => Promise<Result>): Promise<Result> {
+  const { setTimeout } = globalThis;
+  const holding = (fire: () => void, ms?: number) =>
+    setTimeout(fire, ms === TIDY_MS ? HANGS_AFTER_MS : ms);
+  Object.assign(globalThis, { setTimeout: holding });
+  try {
+    return await stop();
+  } finally {
+    Object.assign(globalThis, { setTimeout });
+  }
+}
+
 Deno.test("command kills grandchildren too, also in their own sessions", async () => {
-  await withBuiltins({ commandAllow: ["/bin/sh"] }, async ({ run }) => {
-    const script = "setsid sleep 987 & sleep 986 & sleep 985";
-    const outcome = await run("command", { argv: ["/bin/sh", "-c", script] }, { timeoutMs: 300 });
-    assert.equal(outcome.kind, "timeout");
-    const deadline = Date.now() + 2_000;
-    let left = await sleepers();
-    while (left.length > 0 && Date.now() < deadline) left = await sleepers();
-    assert.deepEqual(left, []);
+  const { clock, fire } = heldClock();
+  await withBuiltins({ commandAllow: ["/bin/sh"], clock }, async ({ run }) => {
+    const argv = ["/bin/sh", "-c", `setsid ${SLEEP} & ${SLEEP} & ${SLEEP}`];
+    const outcome = run("command", { argv }, { timeoutMs: TIMEOUT_MS });
+    await untilSleepers(3);
+    fire(TIMEOUT_MS);
+    assert.equal((await outcome).kind, "timeout");
+    await untilSleepers(0);
   });
 });
 
 Deno.test("command lets a program clean up when it is to stop, and kills one that does not end", async () => {
-  await withBuiltins({ commandAllow: ["/bin/sh"] }, async ({ run }) => {
+  const { clock, fire } = heldClock();
+  await withBuiltins({ commandAllow: ["/bin/sh"], clock }, async ({ run }) => {
     const file = await Deno.makeTempFile({ prefix: "orrery-tidied-" });
+    const timeOut = async (script: string) => {
+      const outcome = run("command", { argv: ["/bin/sh", "-c", script] }, {
+        timeoutMs: TIMEOUT_MS,
+      });
+      await untilSleepers(1);
+      fire(TIMEOUT_MS);
+      return (await outcome).kind;
+    };
     try {
-      const tidy = `trap 'sleep 0.3; echo tidied > ${file}; exit' TERM; sleep 985 & wait`;
-      const deaf = "trap '' TERM; sleep 986";
-      for (const script of [tidy, deaf]) {
-        const argv = ["/bin/sh", "-c", script];
-        assert.equal((await run("command", { argv }, { timeoutMs: 500 })).kind, "timeout");
-      }
+      const tidy = `trap 'sleep 0.3; echo tidied > ${file}; exit' TERM; ${SLEEP} & wait`;
+      assert.equal(await withoutKill(() => timeOut(tidy)), "timeout");
       assert.equal(await Deno.readTextFile(file), "tidied\n");
-      assert.deepEqual(await sleepers(), []);
+      await untilSleepers(0);
+
+      assert.equal(await timeOut(`trap '' TERM; ${SLEEP}`), "timeout");
+      await untilSleepers(0);
     } finally {
       await Deno.remove(file);
     }
   });
 });
 
-/** Command lines of the processes that the tests above start. */
-async function sleepers(): Promise<string[]> {
-  const { stdout } = await new Deno.Command("ps", { args: ["-eo", "args"] }).output();
-  return new TextDecoder().decode(stdout).split("\n").filter((line) => /^sleep 98[567]/.test(line));
+/** Waits until exactly `count` processes run `SLEEP`. */
+async function untilSleepers(count: number): Promise<void> {
+  await eventually(async () => {
+    const { stdout } = await new Deno.Command("ps", { args: ["-eo", "args"] }).output();
+    const lines = new TextDecoder().decode(stdout).split("\n");
+    return lines.filter((line) => line === SLEEP).length === count || undefined;
+  }, { what: `${count} processes of ${SLEEP}` });
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
 import { type Harness, withExecutor } from "../support/executor_harness.ts";
 import { LONG } from "../support/test_length.ts";
+import { eventually } from "../support/eventually.ts";
 
 // In the long form: 1,000 neighbours of 2 s.
 const NEIGHBOURS = LONG ? 1_000 : 60;
@@ -10,17 +11,18 @@ const NEIGHBOUR_MS = LONG ? 2_000 : 1_200;
 const AT_ONCE = 100;
 const TIDY_MS = LONG ? 1_000 : 300;
 
-let sequence = 0;
+/** Rounds of stopped attempts: so many at a time, and at least so many in all. */
+const ROUNDS_AT_ONCE = 2;
+const ROUNDS_MIN = 4;
 
-/** Runs an attempt that is cancelled once it has surely begun. */
+/** Runs an attempt that is cancelled once it has begun. */
 async function cancelled(
-  { run, executor }: Harness,
+  { begin, executor }: Harness,
   name: string,
-  payload: unknown,
+  payload: object,
 ): Promise<AttemptOutcome> {
-  const token = `cancelled-${++sequence}`;
-  const outcome = run(name, payload, { key: { jobId: token, attempt: 1, token }, timeoutMs: null });
-  setTimeout(() => executor.abort(token, "cancelled"), 300);
+  const { token, outcome } = await begin(name, payload, { timeoutMs: null });
+  executor.abort(token, "cancelled");
   return await outcome;
 }
 
@@ -29,20 +31,27 @@ const STOPPED: readonly [kind: string, (harness: Harness) => Promise<AttemptOutc
   ["timeout", ({ run }) => run("good", { act: "signal" }, { timeoutMs: 200 })],
   ["cancelled", (harness) => cancelled(harness, "good", { act: "signal" })],
   ["timeout", ({ run }) => run("hostile", "async-loop", { timeoutMs: 200 })],
-  ["cancelled", (harness) => cancelled(harness, "hostile", "async-loop")],
+  ["cancelled", (harness) => cancelled(harness, "hostile", { act: "async-loop" })],
   ["timeout", ({ run }) => run("good", { act: "tidy", ms: TIDY_MS }, { timeoutMs: 200 })],
   ["cancelled", (harness) => cancelled(harness, "good", { act: "tidy", ms: TIDY_MS })],
 ];
 
-/** Runs `count` attempts of `good` that sleep, `AT_ONCE` at a time; how often each one was interrupted. */
+/**
+ * Runs attempts of `good` that sleep, `AT_ONCE` at a time: `count` of them, and more while they are needed. Returns how
+ * often each one was interrupted.
+ */
 async function neighbours(
   { run }: Harness,
-  { count, ms }: { readonly count: number; readonly ms: number },
+  { count, ms, areNeeded }: {
+    readonly count: number;
+    readonly ms: number;
+    readonly areNeeded: () => boolean;
+  },
 ): Promise<number[]> {
   const interruptions: number[] = [];
   let left = count;
   const lane = async () => {
-    while (left-- > 0) {
+    while (left-- > 0 || areNeeded()) {
       let interrupted = 0;
       for (;;) {
         const outcome = await run("good", { act: "sleep", ms }, { timeoutMs: null });
@@ -59,21 +68,25 @@ async function neighbours(
 
 Deno.test("stopping attempts, whether they obey or not, does not affect their neighbours", async () => {
   await withExecutor({}, async (harness) => {
+    const stopped: string[] = [];
+    const areNeeded = () => stopped.length < ROUNDS_MIN * STOPPED.length;
     let done = false;
-    const all = neighbours(harness, { count: NEIGHBOURS, ms: NEIGHBOUR_MS })
+    const all = neighbours(harness, { count: NEIGHBOURS, ms: NEIGHBOUR_MS, areNeeded })
       .finally(() => done = true);
-    const stopped: Promise<string>[] = [];
-    do {
-      for (const [kind, stop] of STOPPED) {
-        stopped.push(stop(harness).then((outcome) => `${kind}: ${outcome.kind}`));
+    const stopRounds = async () => {
+      while (!done) {
+        const round = STOPPED.map(async ([kind, stop]) => `${kind}: ${(await stop(harness)).kind}`);
+        stopped.push(...await Promise.all(round));
       }
-      await new Promise((next) => setTimeout(next, 300));
-    } while (!done);
-    const interruptions = await all;
-    const ends = new Set(await Promise.all(stopped));
+    };
+    const [interruptions] = await Promise.all([
+      all,
+      ...Array.from({ length: ROUNDS_AT_ONCE }, stopRounds),
+    ]);
+    const ends = new Set(stopped);
     const restarts = interruptions.reduce((sum, times) => sum + times, 0);
     console.log(
-      `${restarts} restarts of ${NEIGHBOURS} attempts beside ${stopped.length} that were stopped`,
+      `${restarts} restarts of ${interruptions.length} attempts beside ${stopped.length} that were stopped`,
     );
     assert.equal(restarts, 0);
     assert.deepEqual([...ends].sort(), ["cancelled: cancelled", "timeout: timeout"]);
@@ -86,8 +99,12 @@ Deno.test("stopping attempts, whether they obey or not, does not affect their ne
 
 Deno.test("a blocked worker costs its neighbours at most one repetition", async () => {
   await withExecutor({}, async (harness) => {
-    const all = neighbours(harness, { count: LONG ? 40 : 5, ms: NEIGHBOUR_MS });
-    const blocking = harness.run("hostile", "late-block", { timeoutMs: 600 });
+    let isOver = false;
+    const areNeeded = () => !isOver;
+    const all = neighbours(harness, { count: LONG ? 40 : 5, ms: NEIGHBOUR_MS, areNeeded });
+    const blocking = harness.run("hostile", "late-block", { timeoutMs: 600 }).finally(() =>
+      isOver = true
+    );
     assert.ok(["timeout", "interrupted"].includes((await blocking).kind));
     const interruptions = await all;
     assert.ok(Math.max(...interruptions) <= 1, String(interruptions));
@@ -96,19 +113,19 @@ Deno.test("a blocked worker costs its neighbours at most one repetition", async 
 });
 
 Deno.test("a timer left open by an attempt does not affect later ones, even if it blocks", async () => {
-  await withExecutor({ workers: 1 }, async ({ run }) => {
+  await withExecutor({ workers: 1 }, async ({ run, printed }) => {
     let served: AttemptOutcome;
     let tries = 0;
     do {
       const jobId = `first-${++tries}`;
       const key = { jobId, attempt: 1, token: jobId };
-      assert.equal((await run("good", { act: "gather", ms: 200 }, { key })).kind, "ok");
+      assert.equal((await run("good", { act: "gather" }, { key })).kind, "ok");
       served = await run("good", { act: "gather", n: 1 });
       // On an overloaded machine the two may run in different workers.
     } while (!JSON.stringify(served).includes("first") && tries < 10);
     assert.match(JSON.stringify(served), /first/);
     assert.equal((await run("hostile", "block-later")).kind, "ok");
-    await new Promise((blocking) => setTimeout(blocking, 100));
+    await eventually(() => printed.includes("blocking") || undefined, { what: "the block" });
     for (let at = 0; at < 20; at++) {
       assert.equal((await run("good", { act: "sleep", ms: 40 })).kind, "ok");
     }

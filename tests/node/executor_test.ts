@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { allLoaded, executorSuite, hostPids, withExecutor } from "../support/executor_harness.ts";
+import { HANGS_AFTER_MS } from "../support/eventually.ts";
 
 const value = (outcome: { kind: string; result?: string }) => {
   assert.equal(outcome.kind, "ok", JSON.stringify(outcome));
@@ -19,6 +20,7 @@ executorSuite("an executor", {
       isolation: "worker",
       timeoutMs: null,
       file: "good.ts",
+      graceMs: 300_000,
       retry: { attempts: 7 },
     });
     const key = { jobId: "job-x", attempt: 3, token: "t" };
@@ -99,19 +101,18 @@ executorSuite("an executor", {
       for (const pid of before) Deno.kill(pid, signal);
     }
     assert.equal((await run("good", { act: "sleep", ms: 50 })).kind, "ok");
-    assert.deepEqual(await hostPids(), before);
+    // A reserve host may be added at any time.
+    assert.deepEqual((await hostPids()).filter((pid) => before.includes(pid)), before);
   },
 
   "a handler that obeys its signal ends at once; one that does not is terminated": async (
-    { run, executor },
+    { run, begin, executor },
   ) => {
     const heeding = await run("good", { act: "signal" }, { timeoutMs: 100 });
     assert.equal(heeding.kind, "timeout");
-    const key = { jobId: "j", attempt: 1, token: "deaf" };
-    const deaf = run("hostile", "async-loop", { key, timeoutMs: null });
-    await run("good", { act: "sleep", ms: 50 });
-    executor.abort("deaf", "cancelled");
-    assert.equal((await deaf).kind, "cancelled");
+    const deaf = await begin("hostile", { act: "async-loop" }, { timeoutMs: null });
+    executor.abort(deaf.token, "cancelled");
+    assert.equal((await deaf.outcome).kind, "cancelled");
   },
 
   "every attempt ends exactly once, whenever it is aborted (executor.E1)": async (
@@ -136,11 +137,14 @@ executorSuite("an executor", {
   },
 
   // These come last, because failures are recorded for their handler.
-  "attempts in a host that is killed are lost, once, and others go on": async ({ run, strays }) => {
-    const inside = Array.from({ length: 6 }, () => run("good", { act: "sleep", ms: 60_000 }));
-    await run("good", { act: "noop" });
+  "attempts in a host that is killed are lost, once, and others go on": async (
+    { run, begin, strays },
+  ) => {
+    const inside = await Promise.all(
+      Array.from({ length: 6 }, () => begin("good", { act: "sleep", ms: HANGS_AFTER_MS })),
+    );
     for (const pid of await hostPids()) Deno.kill(pid, "SIGKILL");
-    for (const outcome of await Promise.all(inside)) assert.equal(outcome.kind, "lost");
+    for (const { outcome } of inside) assert.equal((await outcome).kind, "lost");
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
     assert.deepEqual(strays, []);
   },
@@ -272,11 +276,11 @@ Deno.test("a folder that does not exist is a problem, not a failure", async () =
 Deno.test("close ends running attempts as interrupted, and later ones, too", async () => {
   let late: Promise<{ kind: string }> | undefined;
   let running: Promise<{ kind: string }>[] = [];
-  await withExecutor({}, async ({ run, executor }) => {
+  await withExecutor({}, async ({ run, begin, executor }) => {
     running = [
-      run("good", { act: "sleep", ms: 60_000 }),
-      run("sleep", { ms: 60_000 }),
-      run("good", { act: "noop" }, { notBeforeMs: Date.now() + 60_000 }),
+      (await begin("good", { act: "sleep", ms: HANGS_AFTER_MS })).outcome,
+      run("sleep", { ms: HANGS_AFTER_MS }),
+      run("good", { act: "noop" }, { notBeforeMs: Date.now() + HANGS_AFTER_MS }),
     ];
     await run("good", { act: "noop" });
     await executor.close();

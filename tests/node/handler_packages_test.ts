@@ -57,7 +57,7 @@ Deno.test("widely used packages work in handlers", { ignore: project === null },
     assert.deepEqual(harness.executor.status().problems, []);
     const results = { ...RESULTS, specified: [5, "function"] };
     for (const [name, expected] of Object.entries(results)) {
-      const outcome = await harness.run(name, addresses, { timeoutMs: 60_000 });
+      const outcome = await harness.run(name, addresses);
       assert.equal(outcome.kind, "ok", `${name}: ${JSON.stringify(outcome)}`);
       if (outcome.kind === "ok") assert.deepEqual(JSON.parse(outcome.result), expected, name);
     }

@@ -15,8 +15,9 @@ import type {
   HandlerProblem,
   HandlersStatus,
 } from "../../actors/executor/port.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
-import { eventually } from "./eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 
 /** The handlers that the tests use. */
 export const HANDLERS_DIR = fileURLToPath(new URL("../handlers/executor", import.meta.url));
@@ -37,6 +38,14 @@ export interface Harness {
   readonly strays: string[];
   /** Orders an attempt of `name` and resolves with its outcome. */
   run(name: string, payload: unknown, order?: Partial<AttemptOrder>): Promise<AttemptOutcome>;
+  /** The same for `good` and `hostile`, but resolves as soon as the handler says that it has begun. */
+  begin(name: string, payload: object, order?: Partial<AttemptOrder>): Promise<Begun>;
+}
+
+/** An attempt whose handler has begun. */
+export interface Begun {
+  readonly token: string;
+  readonly outcome: Promise<AttemptOutcome>;
 }
 
 /** Resolves when slow handler files are in use, too. */
@@ -49,10 +58,11 @@ export async function allLoaded(executor: Executor): Promise<HandlersStatus> {
 
 /** Runs `body` with a fresh executor, and closes it whatever happens. */
 export async function withExecutor(
-  options: Partial<ExecutorOptions>,
+  { clock = systemClock, ...options }: Partial<ExecutorOptions> & { readonly clock?: Clock },
   body: (harness: Harness) => Promise<void>,
 ): Promise<void> {
   const waiting = new Map<string, (outcome: AttemptOutcome) => void>();
+  const beginning = new Map<string, () => void>();
   const seen = {
     steps: [] as Harness["steps"],
     checkpoints: [] as string[],
@@ -64,7 +74,10 @@ export async function withExecutor(
   };
   const reports: AttemptReports = {
     progress: (_key, percent) => seen.progress.push(percent),
-    log: (_key, lines) => seen.logs.push(...lines),
+    log(key, lines) {
+      seen.logs.push(...lines);
+      beginning.get(key.token)?.();
+    },
     step(key, name, result) {
       seen.steps.push({ jobId: key.jobId, name, result });
       return Promise.resolve();
@@ -97,7 +110,7 @@ export async function withExecutor(
     },
     reports,
     {
-      clock: systemClock,
+      clock,
       log: (_level, message, { event, file, hook, problem }) => {
         if (event === "handlers.hook-failed") seen.failedHooks.push(`${file} ${hook} ${problem}`);
         if (event === "handlers.output") seen.printed.push(message);
@@ -105,26 +118,31 @@ export async function withExecutor(
     },
   );
   let sequence = 0;
+  const run: Harness["run"] = (name, payload, order = {}) => {
+    const token = order.key?.token ?? `token-${++sequence}`;
+    const key = { jobId: `job-${sequence}`, attempt: 1, token };
+    const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: HANGS_AFTER_MS };
+    return new Promise((resolve) => {
+      // Like a job, it starts again when it was sent back because its worker was not up yet.
+      const start = () => {
+        waiting.set(token, (outcome) => "noWorker" in outcome ? start() : resolve(outcome));
+        executor.run(orderOf({ ...sent, ...order }));
+      };
+      start();
+    });
+  };
+  const begin: Harness["begin"] = async (name, payload, order = {}) => {
+    const token = `begun-${++sequence}`;
+    const announced = new Promise<void>((resolve) => beginning.set(token, resolve));
+    const key = { jobId: token, attempt: 1, token };
+    const outcome = run(name, { ...payload, announce: true }, { ...order, key });
+    const early = await Promise.race([announced, outcome]);
+    if (early) throw new Error(`${name} ended before it began: ${JSON.stringify(early)}`);
+    return { token, outcome };
+  };
   try {
     const { problems } = await allLoaded(executor);
-    await body({
-      executor,
-      problems,
-      ...seen,
-      run(name, payload, order = {}) {
-        const token = order.key?.token ?? `token-${++sequence}`;
-        const key = { jobId: `job-${sequence}`, attempt: 1, token };
-        const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: 60_000 };
-        return new Promise((resolve) => {
-          // Like a job, it starts again when it was sent back because its worker was not up yet.
-          const start = () => {
-            waiting.set(token, (outcome) => "noWorker" in outcome ? start() : resolve(outcome));
-            executor.run(orderOf({ ...sent, ...order }));
-          };
-          start();
-        });
-      },
-    });
+    await body({ executor, problems, ...seen, run, begin });
   } finally {
     await executor.close();
   }

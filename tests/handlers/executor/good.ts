@@ -2,11 +2,16 @@ import { defineJob } from "orrery";
 
 /** As in clients that batch requests: the first request sets the timer for all. */
 let gathering: Promise<string> | undefined;
+/** That timer sends the batch only once a request waits for it. */
+let isAwaited = false;
 
-export default defineJob<{ act: string; ms?: number; n?: number }>({
+export default defineJob<{ act: string; ms?: number; n?: number; announce?: boolean }>({
   name: "good",
   retry: { attempts: 7 },
-  async run(ctx, { act, ms = 0, n = 0 }) {
+  // An attempt that obeys its signal has all the time it needs.
+  grace: "5m",
+  async run(ctx, { act, ms = 0, n = 0, announce }) {
+    if (announce) ctx.log("announced");
     switch (act) {
       case "noop":
         return null;
@@ -29,12 +34,15 @@ export default defineJob<{ act: string; ms?: number; n?: number }>({
         );
         return null;
       case "gather":
-        gathering ??= new Promise((send) =>
-          setTimeout(() => {
+        isAwaited = n > 0;
+        gathering ??= new Promise((send) => {
+          const timer = setInterval(() => {
+            if (!isAwaited) return;
+            clearInterval(timer);
             gathering = undefined;
             send(ctx.jobId);
-          }, ms)
-        );
+          }, 20);
+        });
         return n === 0 ? "left to others" : await gathering;
       case "tidy":
         ctx.log("begun");

@@ -26,7 +26,13 @@ const acts: Record<string, Act> = {
     await new Promise((next) => setTimeout(next, 20));
     block();
   },
-  "block-later": () => void setTimeout(block, 20),
+  "block-later": async () => {
+    const { writeSync } = await import("node:fs");
+    setTimeout(() => {
+      writeSync(1, "blocking\n");
+      block();
+    }, 20);
+  },
   "heap": () => {
     for (;;) held.push(new Array(1_000).fill(held.length));
   },
@@ -147,8 +153,12 @@ function spoil(owner: object): void {
 export default {
   name: "hostile",
   grace: "300ms",
-  run(_ctx: unknown, payload: string | { act: string; port: number; file: string }) {
+  run(
+    ctx: { log(text: string): void },
+    payload: string | { act: string; port: number; file: string; announce?: boolean },
+  ) {
     const order = typeof payload === "string" ? { act: payload, port: 0, file: "" } : payload;
+    if (order.announce) ctx.log("announced");
     const act = acts[order.act];
     if (!act) throw new Error(`no act ${order.act}`);
     return act(order);
