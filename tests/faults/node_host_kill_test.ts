@@ -21,13 +21,17 @@ Deno.test("executor-hosts that are killed from outside cost no job, and the pool
     submitted.push(client.submit(job).then(({ id }) => id));
   }, SUBMIT_EVERY_MS);
   for (let kill = 0; kill < KILLS; kill++) {
-    const before = readLedger(await workspace.ledger()).length;
-    await eventually(async () => {
-      const ledger = readLedger(await workspace.ledger());
-      const isUnderWay = ledger.at(-1)?.what === "start";
-      return ledger.length > before && isUnderWay || undefined;
-    }, { what: "a host at work" });
+    // This job runs until after the kill.
+    const until = `kill-${kill}`;
+    const { id } = await client.submit({ name: "ledger", payload: { until }, priority: 9 });
+    submitted.push(Promise.resolve(id));
+    await eventually(
+      async () => readLedger(await workspace.ledger()).find(({ jobId }) => jobId === id),
+      { what: "a host at work" },
+    );
     for (const host of await node.children()) Deno.kill(host, "SIGKILL");
+    await client.until(id, ({ attempts }) => attempts.length > 0, { what: "has lost its attempt" });
+    await workspace.open(until);
   }
   clearInterval(timer);
   const outcomes: Record<string, number> = {};
@@ -40,7 +44,7 @@ Deno.test("executor-hosts that are killed from outside cost no job, and the pool
     `${submitted.length} jobs, ${KILLS} hosts killed; attempts ${JSON.stringify(outcomes)}`,
   );
   assert.equal(outcomes["ok"], submitted.length);
-  assert.ok((outcomes["lost"] ?? 0) > 0, "no kill hit an attempt");
+  assert.ok((outcomes["lost"] ?? 0) >= KILLS, "a kill hit no attempt");
 
   const after = await client.bulk(Array.from({ length: 200 }, () => ({ name: "tick" })));
   for (const { id } of after.body.jobs) {

@@ -23,7 +23,7 @@ Deno.test("a node that is frozen for longer than its session recovers by itself"
   }
   const begun = ({ startedAt }: JobView) => startedAt !== null;
   await client.until([...accepted.keys()][10] ?? "", begun, { what: "has begun" });
-  const payload = { ms: PAUSE_MS - 1_000 };
+  const payload = { until: "frozen" };
   const once = await client.submit({ name: "ledger", payload, delivery: "at-most-once" });
   accepted.set(once.id, 0);
   await eventually(async () => (await workspace.ledger()).join().includes(once.id) || undefined, {
@@ -31,6 +31,7 @@ Deno.test("a node that is frozen for longer than its session recovers by itself"
   });
 
   node.signal("SIGSTOP");
+  await workspace.open("frozen");
   const unanswered = fetch(`${node.url}/healthz`);
   await pause(PAUSE_MS);
   node.signal("SIGCONT");
