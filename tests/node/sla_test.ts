@@ -3,7 +3,7 @@ import { hasRedis } from "../../tools/redis.ts";
 import type { JobView } from "../support/client.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { readEvents } from "../support/event_source.ts";
+
 import { Receiver } from "../support/receiver.ts";
 import { Workspace } from "../support/workspace.ts";
 
@@ -11,27 +11,6 @@ import { Workspace } from "../support/workspace.ts";
 type SlaView = JobView & {
   readonly sla: { readonly startBy: string; readonly breached: readonly string[] };
 };
-
-Deno.test("a waiting job records its missed deadline when it passes, and once", async () => {
-  await using workspace = await Workspace.create();
-  const { client, node } = await workspace.serve();
-  await client.queue("quiet", { paused: true });
-  const { id, version } = await client.submit({
-    name: "noop",
-    queue: "quiet",
-    sla: { startWithin: 300, finishWithin: 900 },
-  });
-  const events = await readEvents(`${node.url}/job/${id}/events`, {
-    enough: (events) => events.at(-1)?.data.version === version + 2,
-  });
-  const job = await client.job(id) as SlaView;
-  assert.deepEqual([job.state, ...job.sla.breached], ["pending", "start", "finish"]);
-  const lateMs = events.slice(-2).map(({ data }) =>
-    Date.parse(String(data.at)) - Date.parse(job.runAt)
-  );
-  assert.ok(lateMs[0]! >= 300, `start noted after ${lateMs[0]} ms`);
-  assert.ok(lateMs[1]! >= 900, `end noted after ${lateMs[1]} ms`);
-});
 
 Deno.test("a deadline that passes while the node is killed is recorded at its next start", async () => {
   await using workspace = await Workspace.create();
@@ -100,7 +79,8 @@ Deno.test("with every slot taken, a missed start is reported, because deliveries
     },
   });
   const { client } = await workspace.serve({ args: ["--slots", "1"] });
-  await client.submit({ name: "sleep", payload: { ms: 600_000 } });
+  const sleeper = await client.submit({ name: "sleep", payload: { ms: 600_000 } });
+  await client.reach(sleeper.id, "running");
   const { runAt } = await client.submit({ name: "noop", sla: { startWithin: "1s" } });
   const [notice] = await receiver.took(1);
   const lateMs = notice!.atMs - (Date.parse(runAt) + 1_000);

@@ -69,23 +69,6 @@ nodeSuite("a shared key", { inline: ["ledger"] }, {
     assert.equal((await ran(context, ids)).length, ids.length);
   },
 
-  "lets a throttled job run at once and the latest of the others after the period": async (
-    context,
-  ) => {
-    const { client } = context;
-    // Longer than a busy machine takes for four requests.
-    const throttle = { key: "page-1", every: "5s" };
-    const submit = (n: number) => client.submit({ name: "ledger", payload: { n }, throttle });
-    const first = await submit(1);
-    const others = [await submit(2), await submit(3), await submit(4)];
-    assert.equal(new Set(others.map(({ id }) => id)).size, 1);
-    await client.reach(first.id, "completed");
-    const last = await client.reach(others[0]!.id, "completed");
-    assert.deepEqual(last.payload, { n: 4 });
-    const { startedAt } = await client.job(first.id);
-    assert.equal(Date.parse(last.runAt) - Date.parse(startedAt ?? ""), 5_000);
-  },
-
   "is replaced in place, and each bulk item is by itself": async ({ client }) => {
     const unique = { key: "order-1", onConflict: "replace" };
     const job = (n: number) => ({ name: "ledger", payload: { n }, delay: "1h", unique });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { eventually } from "../../support/eventually.ts";
-import { nodeSuite, type SuiteContext } from "../../support/suite.ts";
+import { nodeSuite, type SuiteContext, type SuiteStep } from "../../support/suite.ts";
 
 /** Submits a job and waits until its handler has really begun. */
 async function begin({ client, workspace }: SuiteContext, job: Record<string, unknown>) {
@@ -12,9 +12,14 @@ async function begin({ client, workspace }: SuiteContext, job: Record<string, un
   return id;
 }
 
-const handlers = ["ledger", "obedient", "flaky"];
+/** Opens the gate at which the attempt of `id` was ended, and checks that only a later job goes through. */
+async function assertGoesNoFurther({ client, workspace }: SuiteContext, id: string, until: string) {
+  await workspace.open(until);
+  await client.complete([await client.submit({ name: "ledger", payload: { ms: 100, until } })]);
+  assert.ok(!(await workspace.ledger()).some((line) => line.startsWith(`end ${id}`)));
+}
 
-nodeSuite("a time-out", { handlers }, {
+const TIME_OUTS: Readonly<Record<string, SuiteStep>> = {
   "aborts the signal, and the attempt ends as timeout": async (context) => {
     const { client, workspace } = context;
     const id = await begin(context, { name: "obedient", timeout: "300ms", retry: { attempts: 1 } });
@@ -26,12 +31,12 @@ nodeSuite("a time-out", { handlers }, {
   },
 
   "ends an attempt that ignores the signal, and its later work is not heard": async (context) => {
-    const { client, workspace } = context;
-    const job = { name: "ledger", payload: { ms: 3_000 }, timeout: "300ms" };
+    const { client } = context;
+    const job = { name: "ledger", payload: { until: "timed-out" }, timeout: "300ms" };
     const id = await begin(context, { ...job, retry: { attempts: 1 } });
     const failed = await client.reach(id, "failed");
     assert.deepEqual(failed.attempts.map(({ outcome }) => outcome), ["timeout"]);
-    assert.ok(!(await workspace.ledger()).some((line) => line.startsWith(`end ${id}`)));
+    await assertGoesNoFurther(context, id, "timed-out");
   },
 
   "is retried like any error, and can be excluded by its name": async (context) => {
@@ -42,16 +47,17 @@ nodeSuite("a time-out", { handlers }, {
     assert.equal((await client.finish(repeated.id)).attempts.length, 2);
     assert.equal((await client.finish(excluded.id)).attempts.length, 1);
   },
-});
+};
 
-nodeSuite("a cancel", { handlers }, {
+const CANCELS: Readonly<Record<string, SuiteStep>> = {
+  // tests/virtual/periods_test.ts lets its time come.
   "ends a scheduled job, which never starts": async ({ client, workspace }) => {
-    const { id } = await client.submit({ name: "ledger", delay: "3s" });
+    const { id } = await client.submit({ name: "ledger", delay: "1h" });
     const { status, body } = await client.send<{ state: string }>(`/job/${id}`, {
       method: "DELETE",
     });
     assert.deepEqual([status, body.state], [200, "cancelled"]);
-    const later = await client.submit({ name: "ledger", delay: "3s" });
+    const later = await client.submit({ name: "ledger" });
     await client.reach(later.id, "completed");
     assert.ok(!(await workspace.ledger()).some((line) => line.includes(id)));
     assert.equal((await client.job(id)).state, "cancelled");
@@ -79,12 +85,12 @@ nodeSuite("a cancel", { handlers }, {
   },
 
   "ends a running job that ignores its signal": async (context) => {
-    const { client, workspace } = context;
-    const id = await begin(context, { name: "ledger", payload: { ms: 4_000 } });
+    const { client } = context;
+    const id = await begin(context, { name: "ledger", payload: { until: "cancelled" } });
     assert.equal((await client.send(`/job/${id}`, { method: "DELETE" })).status, 202);
     const cancelled = await client.reach(id, "cancelled");
     assert.deepEqual(cancelled.attempts.map(({ outcome }) => outcome), ["cancelled"]);
-    assert.ok(!(await workspace.ledger()).some((line) => line.startsWith(`end ${id}`)));
+    await assertGoesNoFurther(context, id, "cancelled");
   },
 
   "ends a job between two attempts": async ({ client }) => {
@@ -119,4 +125,15 @@ nodeSuite("a cancel", { handlers }, {
     const states = (await client.list("tag=batch-c")).map(({ state }) => state);
     assert.deepEqual(states, Array.from({ length: 4 }, () => "cancelled"));
   },
+};
+
+function about(subject: string, steps: Readonly<Record<string, SuiteStep>>) {
+  return Object.fromEntries(
+    Object.entries(steps).map(([name, run]) => [`${subject} ${name}`, run]),
+  );
+}
+
+nodeSuite("stops", { handlers: ["ledger", "obedient", "flaky"] }, {
+  ...about("a time-out", TIME_OUTS),
+  ...about("a cancel", CANCELS),
 });
