@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 
-/** Bundles the client as a page would, into the workspace. */
+/** Bundles the client as a page would, into the workspace, once. */
 async function bundle({ workspace }: SuiteContext): Promise<string> {
   const path = workspace.path("client.mjs");
+  if (await Deno.stat(path).catch(() => false)) return path;
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["bundle", "--quiet", "--platform", "browser", "gateway/client.ts", "-o", path],
   }).output();

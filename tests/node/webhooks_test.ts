@@ -5,6 +5,7 @@ import { eventually } from "../support/eventually.ts";
 import { type Received, Receiver } from "../support/receiver.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
+import type { NodeProcess } from "../support/node_process.ts";
 
 /** A webhook, as the API shows it. */
 interface WebhookView {
@@ -80,10 +81,14 @@ async function settled(client: Client): Promise<WebhookView> {
 
 const LIFE = ["running", "completed"];
 
-Deno.test("events are signed, filtered, in each job's order, and the secret is shown once", async () => {
-  await using receiver = Receiver.start();
-  await using workspace = await Workspace.create({ config: OWN });
-  const { client, node } = await workspace.serve();
+/** What a step has: the shared node, and a receiver of its own for the webhook `in`. */
+interface Scene {
+  readonly client: Client;
+  readonly node: NodeProcess;
+  readonly receiver: Receiver;
+}
+
+async function signsAndFilters({ client, node, receiver }: Scene): Promise<void> {
   const secret = await subscribe(client, receiver, { queues: ["told*"] });
   assert.match(secret, /^whsec_/);
   const jobs = Array.from({ length: 40 }, (_, at) => ({
@@ -102,15 +107,12 @@ Deno.test("events are signed, filtered, in each job's order, and the secret is s
   assert.deepEqual([view.sequence, view.lost], [40, 0]);
   const shown = JSON.stringify([view, (await client.request("/webhooks")).body]);
   assert.ok(!shown.includes(secret) && !JSON.stringify(node.lines).includes(secret));
-});
+}
 
-Deno.test("a receiver that was unreachable misses nothing, and gets it in order, in batches", async () => {
-  await using receiver = Receiver.start();
-  await using workspace = await Workspace.create({ config: OWN });
-  const { client } = await workspace.serve();
+async function catchesUp({ client, receiver }: Scene): Promise<void> {
   await subscribe(client, receiver, { batch: 100 });
   await receiver.down();
-  await client.bulk(Array.from({ length: 200 }, (_, at) => ({ id: `job-${at}`, name: "noop" })));
+  await client.bulk(Array.from({ length: 200 }, (_, at) => ({ id: `missed-${at}`, name: "noop" })));
   const failing = await eventually(async () => {
     const view = await webhook(client);
     return view.status === "failing" && view.waiting === 400 ? view : undefined;
@@ -124,7 +126,7 @@ Deno.test("a receiver that was unreachable misses nothing, and gets it in order,
   for (const events of told.values()) assert.deepEqual(events, LIFE);
   const numbers = eventsOf(receiver.requests).map(({ sequence }) => sequence);
   assert.deepEqual(numbers, [...numbers].sort());
-});
+}
 
 Deno.test("committed events are sent although the node is killed before and during the delivery", async () => {
   await using receiver = Receiver.start();
@@ -182,10 +184,7 @@ Deno.test("a receiver that fails for too long is paused and alerted; resumed, it
   await receiver.took(2);
 });
 
-Deno.test("events are sent again from a time or a number, and a test delivery returns its result", async () => {
-  await using receiver = Receiver.start();
-  await using workspace = await Workspace.create({ config: OWN });
-  const { client } = await workspace.serve();
+async function replays({ client, receiver }: Scene): Promise<void> {
   await subscribe(client, receiver, { states: ["completed"] });
   for (const id of ["one", "two", "three"]) {
     await client.submit({ id, name: "noop" });
@@ -207,6 +206,22 @@ Deno.test("events are sent again from a time or a number, and a test delivery re
   receiver.answer(403);
   const bad = await post<{ error: string }>(client, "/webhook/in/test");
   assert.match(bad.body.error, /answered 403/);
+}
+
+const STEPS = {
+  "events are signed, filtered, in each job's order, and the secret is shown once": signsAndFilters,
+  "a receiver that was unreachable misses nothing, and gets it in order, in batches": catchesUp,
+  "events are sent again from a time or a number, and a test delivery returns its result": replays,
+};
+
+Deno.test("a webhook", async (test) => {
+  await using workspace = await Workspace.create({ config: OWN });
+  const { client, node } = await workspace.serve();
+  for (const [step, run] of Object.entries(STEPS)) {
+    await using receiver = Receiver.start();
+    await test.step(step, () => run({ client, node, receiver }));
+    await client.send("/webhook/in", { method: "DELETE" });
+  }
 });
 
 Deno.test("private addresses are refused unless the configuration allows them, and no secret is shown", async () => {

@@ -5,8 +5,8 @@ import type { ProblemView } from "../../support/client.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };
 
-nodeSuite("the API refuses", {}, {
-  "what is too large, of another type, or not there": async ({ client }) => {
+nodeSuite("the API", { handlers: ["greet", "talkative"] }, {
+  "refuses what is too large, of another type, or not there": async ({ client }) => {
     const post = (body: BodyInit, headers: HeadersInit) =>
       client.request<ProblemView>("/job", { method: "POST", headers, body });
     const big = JSON.stringify({ name: "noop", payload: "x".repeat(300 * 1024) });
@@ -29,7 +29,7 @@ nodeSuite("the API refuses", {}, {
     assert.equal((await client.counts()).total, 0);
   },
 
-  "a host name that is not its own": async ({ node }) => {
+  "refuses a host name that is not its own": async ({ node }) => {
     const { port } = new URL(node().url);
     using connection = await Deno.connect({ hostname: "127.0.0.1", port: Number(port) });
     const text = "GET /readyz HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n";
@@ -38,9 +38,7 @@ nodeSuite("the API refuses", {}, {
     await connection.read(answer);
     assert.match(new TextDecoder().decode(answer), /^HTTP\/1\.1 421/);
   },
-});
 
-nodeSuite("the API", { handlers: ["greet", "talkative"] }, {
   "shows every documented field of a job": async ({ client }) => {
     const { id } = await client.submit({ name: "greet", payload: { to: "Ada" }, tags: ["eu"] });
     const done = await client.reach(id, "completed");

@@ -70,14 +70,12 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
       ["sleep", { ms: 1 }, { id: "receipt-7" }],
       ["sleep", { ms: 1 }, { unique, delay: "1h" }],
     ];
-    const [first, second] = [
-      await client.submit({ name: "parent", payload: { jobs } }),
-      await client.submit({ name: "parent", payload: { jobs }, delay: 1_000 }),
-    ];
+    const first = await client.submit({ name: "parent", payload: { jobs } });
     const [own = "", held = ""] = (await end(client, first.id)).submitted;
     for (const id of [own, held]) await appears(client, id);
     assert.equal((await end(client, "receipt-7")).submittedBy, first.id);
     assert.equal((await client.reach(held, "scheduled")).name, "sleep");
+    const second = await client.submit({ name: "parent", payload: { jobs } });
     await end(client, second.id);
     type Log = { readonly lines: readonly { readonly text: string }[] };
     const log = await eventually(async () => {
@@ -100,10 +98,10 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
     await end(client, child);
     assert.equal((await client.list("name=fail")).length, 1);
   },
-});
 
-nodeSuite("a postponed job", { handlers: ["parent", "parent_inline"] }, {
-  "is scheduled again, and runs on with what it kept, no attempt spent": async ({ client }) => {
+  "is kept by a postponed job, which is scheduled again and runs on, no attempt spent": async (
+    { client },
+  ) => {
     for (const name of names) {
       const payload = { jobs: [["noop"]], first: "postpone", inSteps: true };
       const { id } = await client.submit({ name, payload, retry: { attempts: 1 } });
