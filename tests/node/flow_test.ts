@@ -93,7 +93,7 @@ async function killAlong(
       const over = counts["completed"]! + counts["failed"]!;
       return over >= jobs * kill / (KILLS + 1) || undefined;
     }, { what: `part ${kill} of the flow` });
-    await pause(Math.random() * 50);
+    await pause(50 * kill / KILLS);
     await cluster.node.end("SIGKILL");
     cluster.node = await workspace.start();
   }

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { StreamReader } from "../../gateway/testing/setup.ts";
 import { serveGateway } from "../../gateway/serve.ts";
 import { rawExchange, startServer } from "./gateway_server.ts";
+import { HANGS_AFTER_MS } from "../support/eventually.ts";
 
 const submit = (url: string) =>
   fetch(`${url}/job`, {
@@ -41,7 +42,7 @@ Deno.test("a client that disconnects ends its event stream", async () => {
 });
 
 Deno.test("a stop says bye on streams, answers what is under way, and closes the port", async () => {
-  const server = startServer();
+  const server = startServer({}, HANGS_AFTER_MS);
   const gate = Promise.withResolvers<void>();
   const stream = new StreamReader(await fetch(`${server.url}/events`));
   await stream.until("hello");

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { HANGS_AFTER_MS } from "../support/eventually.ts";
 
 const AS_WINDOWS =
   'Object.defineProperty(Deno, "build", { value: { ...Deno.build, os: "windows" } });';
@@ -13,7 +14,7 @@ Deno.test("on Windows the programs that run or check a node end at once, and nam
     const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--config", config, "--preload", "./windows.js", url, "--port", "0"],
       cwd,
-      signal: AbortSignal.timeout(60_000),
+      signal: AbortSignal.timeout(HANGS_AFTER_MS),
     }).output();
     assert.match(await new Blob([stdout, stderr]).text(), /can't run on Windows.*WSL/, program);
     assert.equal(code, expected, program);

@@ -34,13 +34,17 @@ clusterSuite("namespaces have quotas", {
     const { client } = rig.nodes[0]!;
     const jobs = Array.from({ length: JOBS }, (_, at) => ({
       name: "ledger",
-      payload: { ms: 250 },
+      payload: { ms: 250, until: "full" },
       queue: ["billing", "billing.eu", "billing.us"][at % 3],
       ...(at % 2 === 0 && { concurrencyKey: `tenant-${at % 4}` }),
     }));
     const { body } = await client.bulk(jobs);
     assert.equal(body.accepted, JOBS);
     const ids = new Set(body.jobs.map(({ id }) => id));
+    await eventually(async () => (await rig.workspace.ledger()).length >= SLOTS || undefined, {
+      what: "a job in every slot",
+    });
+    await rig.workspace.open("full");
     for (const id of ids) await client.reach(id, "completed");
     assert.deepEqual(await parallelism(rig, ids), { most: SLOTS, nodes: 2 });
   },
@@ -56,7 +60,12 @@ clusterSuite("namespaces have quotas", {
       refused.body.detail,
       /^the namespace archive has a storage quota of 1 MiB and uses/,
     );
-    const full = async () => (await other.client.post(job)).status === 429 || undefined;
+    const full = async () => {
+      // What the other node accepts until then takes room, too.
+      const { status, body } = await other.client.post(job);
+      if (status === 202) ids.push(body.id);
+      return status === 429 || undefined;
+    };
     await eventually(full, { what: "the other node has counted" });
     assert.equal((await client.post({ ...job, queue: "archives" })).status, 202);
     for (const id of ids) {

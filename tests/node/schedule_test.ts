@@ -103,19 +103,24 @@ Deno.test("fires missed while the node was down are made up for by the policy", 
 });
 
 Deno.test("a run that takes longer than the interval prevents the next start, and is followed by one run", async () => {
-  await using workspace = await Workspace.create();
-  const node = await workspace.start();
-  const client = new Client(() => node.url);
-  const make = (overlap: string) =>
-    client.send(`/schedule/${overlap}`, {
-      method: "PUT",
-      json: { every: EVERY_MS, overlap, job: { name: "sleep", payload: { ms: 2_300 } } },
+  await using workspace = await Workspace.create({ inline: ["ledger"] });
+  const { client } = await workspace.serve();
+  const make = (overlap: string, job: object) =>
+    client.send(`/schedule/${overlap}`, { method: "PUT", json: { every: EVERY_MS, overlap, job } });
+  const gated = ["skip", "queue-one"];
+  for (const overlap of gated) await make(overlap, { name: "ledger", payload: { until: overlap } });
+  await make("cancel-previous", { name: "sleep", payload: { ms: "1h" } });
+  await Promise.all(gated.map(async (id) => {
+    await eventually(async () => (await ledgerOf(client, id))[1], {
+      what: `a time of ${id} that comes during its first run`,
     });
-  for (const overlap of ["skip", "queue-one", "cancel-previous"]) await make(overlap);
+    await workspace.open(id);
+  }));
   const runs = async (id: string) => (await jobsOf(client, id)).reverse();
   const ended = (id: string) =>
     eventually(async () => {
-      const all = (await runs(id)).filter(({ finishedAt }) => finishedAt !== null);
+      // A run may be cancelled by the next before it starts.
+      const all = (await runs(id)).filter(({ startedAt, finishedAt }) => startedAt && finishedAt);
       return all.length >= 2 ? all : undefined;
     }, { what: `two runs of ${id}` });
   const [skipped, queued, cancelled] = await Promise.all(

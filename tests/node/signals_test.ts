@@ -58,6 +58,7 @@ function drainedBy(signal: "SIGTERM" | "SIGINT"): SuiteStep {
 /** Ends when the gate is open, and returns the version of its code. */
 const version = (number: number) =>
   `export default { name: "versioned", permissions: { read: ["gates"] }, async run(ctx, { until }) {
+    await ctx.progress(1);
      const isOpen = () => { try { return Deno.statSync("gates/" + until).isFile } catch { return false } };
      while (until && !isOpen()) await new Promise((resume) => setTimeout(resume, 20));
      return ${number};
@@ -98,7 +99,7 @@ nodeSuite("signals", { handlers: ["ledger"] }, {
     await workspace.writeHandler("versioned", version(1));
     await reload(context);
     const old = await client.submit({ name: "versioned", payload: { until: "changed" } });
-    await client.reach(old.id, "running");
+    await client.until(old.id, ({ progress }) => progress === 1, { what: "has begun" });
     await workspace.writeHandler("versioned", version(2));
     await reload(context);
     const fresh = await client.submit({ name: "versioned", payload: {} });

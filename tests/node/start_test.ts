@@ -17,6 +17,7 @@ async function run(args: readonly string[], config?: unknown) {
 
 Deno.test("a node prints one ready line with its address, and its name by flag, variable or file", async () => {
   await using workspace = await Workspace.create({ config: { node: { id: "from-file" } } });
+  const launchedMs = Date.now();
   const node = workspace.launch({
     args: ["--id", "alpha"],
     env: { ORRERY_ID: "from-variable" },
@@ -28,7 +29,8 @@ Deno.test("a node prints one ready line with its address, and its name by flag, 
   assert.equal(ready["process.pid"], node.pid);
   assert.equal(ready.level, "info");
   assert.match(String(ready.http), /^http:\/\/127\.0\.0\.1:[1-9]\d*$/);
-  assert.ok(Math.abs(Date.parse(String(ready["@timestamp"])) - Date.now()) < 60_000);
+  const readyMs = Date.parse(String(ready["@timestamp"]));
+  assert.ok(launchedMs <= readyMs && readyMs <= Date.now());
   const answers = await Promise.all(["/healthz", "/readyz"].map((path) => fetch(node.url + path)));
   assert.deepEqual(answers.map(({ status }) => status), [200, 200]);
   await Promise.all(answers.map((answer) => answer.body?.cancel()));

@@ -4,7 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { COPIES_WITHIN_MS } from "../../node/signals/signals.ts";
 import { Client } from "../support/client.ts";
+import { HANGS_AFTER_MS, pause } from "../support/eventually.ts";
 import { LONG } from "../support/test_length.ts";
 import { Terminal } from "../support/terminal.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -12,8 +14,7 @@ import { Workspace } from "../support/workspace.ts";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const TIMES = LONG ? 20 : 1;
 const AT_ONCE = 6;
-/** Longer than a busy machine takes to see it run, and to send the signal. */
-const JOB_MS = 5_000;
+
 /** npm's package of this Deno. */
 const NPM_DENO = `deno@${Deno.version.deno}`;
 
@@ -42,8 +43,24 @@ function flagsOf(workspace: Workspace): string {
     `--handlers ${workspace.path("handlers")} --store sqlite:${workspace.path("orrery.db")}`;
 }
 
+/** A workspace with the handler `gated`, whose jobs run until the gate `end` is open. */
+async function gatedWorkspace(): Promise<Workspace> {
+  const workspace = await Workspace.create();
+  await workspace.writeHandler(
+    "gated",
+    `export default { name: "gated", isolation: "inline", async run(ctx) {
+      await ctx.progress(1);
+      while (!await Deno.stat("${workspace.path("gates/end")}").catch(() => false)) {
+        await new Promise((resume) => setTimeout(resume, 50));
+      }
+    } };`,
+  );
+  return workspace;
+}
+
 /** Waits for the node, stops it while a job runs, and returns the job's end. */
 async function jobAtStop(
+  workspace: Workspace,
   terminal: Terminal,
   stop: (pid: number) => unknown,
 ): Promise<string | undefined> {
@@ -51,18 +68,21 @@ async function jobAtStop(
     /"node\.ready","http":"([^"]+)".*"process\.pid":(\d+)/,
   );
   const client = new Client(() => url);
-  const { id } = await client.submit({ name: "sleep", payload: { ms: JOB_MS } });
-  await client.reach(id, "running");
-  const events = client.request<string>(`/job/${id}/events`);
+  const { id } = await client.submit({ name: "gated" });
+  await client.until(id, ({ progress }) => progress === 1, { what: "has begun" });
+  const events = await fetch(`${url}/job/${id}/events`);
   await stop(Number(pid));
-  return /"state":"(completed|failed|retrying|pending)"/.exec((await events).body)?.[1];
+  await terminal.shown(/"node\.draining"/);
+  await pause(COPIES_WITHIN_MS); // The job runs for as long as copies of the signal may arrive.
+  await workspace.open("end");
+  return /"state":"(completed|failed|retrying|pending)"/.exec(await events.text())?.[1];
 }
 
 /** The end of a node and its job after a stop by `way`. */
 async function stopped(way: string): Promise<string> {
-  await using workspace = await Workspace.create();
+  await using workspace = await gatedWorkspace();
   await using terminal = Terminal.run(`${Deno.execPath()} ${flagsOf(workspace)}`, ROOT);
-  const end = await jobAtStop(terminal, (pid) => WAYS[way]?.({ terminal, pid }));
+  const end = await jobAtStop(workspace, terminal, (pid) => WAYS[way]?.({ terminal, pid }));
   return `${way}: exit code ${await terminal.exit()}, the job is ${end}`;
 }
 
@@ -90,15 +110,15 @@ async function hasNpx(): Promise<boolean> {
 
 /** Ends the command that started a node in the background by `signal`, and waits until the node has stopped by itself. */
 async function endWrapper(command: string, signal: Deno.Signal): Promise<void> {
-  await using workspace = await Workspace.create();
+  await using workspace = await gatedWorkspace();
   const script = `${command} ${
     flagsOf(workspace)
-  } & echo "started $!"; wait; echo "wrapper ended"; sleep 60`;
+  } & echo "started $!"; wait; echo "wrapper ended"; sleep ${HANGS_AFTER_MS / 1_000}`;
   await using terminal = Terminal.run(`sh -c '${script}'`, ROOT);
   const [, started] = await terminal.shown(/started (\d+)/);
   const [first] = await terminal.shown(/"node\.ready"|wrapper ended/);
   if (first === "wrapper ended" && command.startsWith("npx") && !await hasNpx()) return;
-  const end = await jobAtStop(terminal, () => Deno.kill(Number(started), signal));
+  const end = await jobAtStop(workspace, terminal, () => Deno.kill(Number(started), signal));
   assert.equal(end, "completed");
   await terminal.shown(/"node\.stopped"/);
 }

@@ -31,10 +31,13 @@ function block(ms: number): void {
 nodeSuite("the worker library", {}, {
   "runs a backlog, never more at once than its concurrency": async (context) => {
     const load = { now: 0, most: 0 };
+    const full = Promise.withResolvers<void>();
     const double = defineJob({
       name: "double",
       async run(_ctx, n: number) {
         load.most = Math.max(load.most, ++load.now);
+        if (load.now === 7) full.resolve();
+        await full.promise;
         await new Promise((resolve) => setTimeout(resolve, n % 5));
         load.now--;
         return n * 2;
@@ -49,7 +52,7 @@ nodeSuite("the worker library", {}, {
     await using _ = await connect(context, { handlers: [double], concurrency: 7 });
     const results = (await context.client.complete(jobs)).map(({ result }) => result);
     assert.deepEqual(results, jobs.map((_, n) => n * 2));
-    assert.ok(load.most > 1 && load.most <= 7, `${load.most} at once`);
+    assert.equal(load.most, 7);
   },
 
   "keeps steps, their submissions, checkpoints and logs over a retry": async (context) => {

@@ -80,7 +80,7 @@ nodeSuite("built-in handlers, by default", {}, {
     const { url, requests, server } = target();
     const port = new URL(url).port;
     for (const host of ["127.0.0.1", "localhost", "[::1]"]) {
-      const payload = { url: `http://${host}:${port}/`, timeout: "2s" };
+      const payload = { url: `http://${host}:${port}/` };
       const { id } = await client.submit({ name: "http", payload, retry: { attempts: 1 } });
       const failed = await client.finish(id);
       assert.equal(failed.state, "failed", host);

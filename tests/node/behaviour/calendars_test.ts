@@ -15,14 +15,17 @@ function today(): string[] {
     .map((text) => text.slice(0, 10));
 }
 
-/** Waits until the schedule's latest occurrences are all of this kind. */
+/** Waits until the schedule's latest occurrences are all of this kind, and one of them is later than this call. */
 async function decides({ client }: Pick<SuiteContext, "client">, id: string, decision: string) {
-  type Page = { readonly occurrences: readonly { readonly decision: string }[] };
+  type Page = {
+    readonly occurrences: readonly { readonly decision: string; readonly nominalAt: string }[];
+  };
+  const sinceMs = Date.now();
   const path = `/schedule/${id}/occurrences?limit=2`;
   await eventually(async () => {
     const { occurrences } = (await client.request<Page>(path)).body;
-    const all = occurrences.length > 0 && occurrences.every((one) => one.decision === decision);
-    return all || undefined;
+    const isNew = occurrences.some(({ nominalAt }) => Date.parse(nominalAt) > sinceMs);
+    return isNew && occurrences.every((one) => one.decision === decision) || undefined;
   }, { what: `two fires that are ${decision}` });
 }
 
@@ -74,6 +77,7 @@ nodeSuite("a calendar", {}, {
     const deleted = await context.client.send("/calendar/de", { method: "DELETE" });
     assert.equal(deleted.status, 200);
     await decides(context, "ticks", "fired");
+    await context.node().line(({ event }) => event === "calendar.missing", { what: "the warning" });
     const warned = context.node().lines.filter(({ event }) => event === "calendar.missing");
     assert.deepEqual(warned.map(({ calendar }) => calendar), ["de"]);
     assert.equal((await context.client.request("/calendar/de")).status, 404);

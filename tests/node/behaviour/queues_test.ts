@@ -7,14 +7,30 @@ import { nodeSuite, type SuiteContext } from "../../support/suite.ts";
 
 const JOBS = 30;
 
-/** Submits `count` jobs of `ms` each and waits for their ends. */
+/** Submits `count` jobs of `ms` each and waits for their ends. None ends before `atOnce` of them have begun. */
 async function runAll(
-  { client }: SuiteContext,
-  { queue, ms, count }: { queue: string; ms: number; count: number },
+  { client, workspace }: SuiteContext,
+  { queue, ms, count, atOnce, keys }: {
+    queue: string;
+    ms: number;
+    count: number;
+    atOnce: number;
+    keys?: number;
+  },
 ): Promise<JobView[]> {
-  const job = { name: "ledger", payload: { ms }, queue };
-  const { body } = await client.bulk(Array.from({ length: count }, () => job));
+  const until = `${queue}-${atOnce}`;
+  const { body } = await client.bulk(Array.from({ length: count }, (_, at) => ({
+    name: "ledger",
+    payload: { ms, until },
+    queue,
+    ...(keys !== undefined && { concurrencyKey: `k${at % keys}` }),
+  })));
   assert.equal(body.accepted, count);
+  await eventually(async () => {
+    const begun = new Set(readLedger(await workspace.ledger()).map(({ jobId }) => jobId));
+    return body.jobs.filter(({ id }) => begun.has(id)).length >= atOnce || undefined;
+  }, { what: `${atOnce} jobs that run at the same time` });
+  await workspace.open(until);
   return await client.complete(body.jobs);
 }
 
@@ -41,7 +57,7 @@ const options = { inline: ["ledger"], config: { queues: { narrow: { concurrency:
 
 nodeSuite("a queue", options, {
   "runs at most as many jobs at once as its configuration says": async (context) => {
-    const jobs = await runAll(context, { queue: "narrow", ms: 60, count: JOBS });
+    const jobs = await runAll(context, { queue: "narrow", ms: 60, count: JOBS, atOnce: 3 });
     assert.equal(await parallelism(context, jobs), 3);
   },
 
@@ -59,10 +75,10 @@ nodeSuite("a queue", options, {
   "can be narrowed and widened while it works": async (context) => {
     const { client } = context;
     await client.queue("moving", { concurrency: 1 });
-    const narrow = await runAll(context, { queue: "moving", ms: 30, count: 10 });
+    const narrow = await runAll(context, { queue: "moving", ms: 30, count: 10, atOnce: 1 });
     assert.equal(await parallelism(context, narrow), 1);
     await client.queue("moving", { concurrency: 5 });
-    const wider = await runAll(context, { queue: "moving", ms: 100, count: JOBS });
+    const wider = await runAll(context, { queue: "moving", ms: 100, count: JOBS, atOnce: 5 });
     assert.equal(await parallelism(context, wider), 5);
     await client.queue("moving", { concurrency: null });
     const { body } = await client.request("/queue/moving");
@@ -120,11 +136,11 @@ nodeSuite("a queue", options, {
     const { body } = await client.bulk(
       Array.from(
         { length: 300 },
-        () => ({ name: "sleep", payload: { ms: 5_000 }, queue: "stuck" }),
+        () => ({ name: "sleep", payload: { ms: "1h" }, queue: "stuck" }),
       ),
     );
     assert.equal(body.accepted, 300);
-    const jobs = await runAll(context, { queue: "free", ms: 0, count: JOBS });
+    const jobs = await runAll(context, { queue: "free", ms: 0, count: JOBS, atOnce: 1 });
     assert.equal(jobs.length, JOBS);
     const waiting = await client.until(body.jobs[5]?.id ?? "", ({ waiting }) => waiting !== null, {
       what: "says why it waits",
@@ -137,11 +153,7 @@ nodeSuite("a queue", options, {
   "runs no more of each key at once than it may": async (context) => {
     const { client } = context;
     await client.send("/queue/keyed", { method: "PUT", json: { perKey: { concurrency: 2 } } });
-    const job = { name: "ledger", payload: { ms: 50 }, queue: "keyed" };
-    const { body } = await client.bulk(
-      Array.from({ length: JOBS }, (_, at) => ({ ...job, concurrencyKey: `k${at % 3}` })),
-    );
-    const jobs = await client.complete(body.jobs);
+    const jobs = await runAll(context, { queue: "keyed", ms: 50, count: JOBS, atOnce: 6, keys: 3 });
     for (const key of [0, 1, 2]) {
       const some = jobs.filter((_, at) => at % 3 === key);
       assert.equal(await parallelism(context, some), 2);
@@ -198,7 +210,10 @@ nodeSuite("a queue", options, {
     const waiting = await client.submit({ name: "ledger", queue: "ending" });
     await workspace.open("paused");
     await client.reach(running.id, "completed");
-    assert.equal((await client.job(waiting.id)).state, "pending");
+    const held = await client.until(waiting.id, (job) => job.waiting?.reason === "queue-paused", {
+      what: "waits for its queue",
+    });
+    assert.equal(held.state, "pending");
     await client.queue("ending", { paused: false });
     await client.reach(waiting.id, "completed");
   },

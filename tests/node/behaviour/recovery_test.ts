@@ -106,9 +106,8 @@ const KILLED: Readonly<Record<string, (context: SuiteContext) => Promise<SuiteSt
     };
   },
 
-  // Last, because it must be under way when the node is killed.
   async "a cancel that was under way holds"(context) {
-    const { id } = await context.client.submit({ name: "ledger", payload: { until: "never" } });
+    const { id } = await context.client.submit({ name: "lingering", payload: { until: "never" } });
     await noted(context, id, "start");
     const { status } = await context.client.send(`/job/${id}`, { method: "DELETE" });
     assert.equal(status, 202);
@@ -121,7 +120,7 @@ const KILLED: Readonly<Record<string, (context: SuiteContext) => Promise<SuiteSt
 
 const checks = new Map<string, SuiteStep>();
 
-nodeSuite("over a kill -9", { handlers: ["ledger", "stepwise", "flaky"] }, {
+nodeSuite("over a kill -9", { handlers: ["ledger", "lingering", "stepwise", "flaky"] }, {
   "the node is killed with all of it under way": async (context) => {
     for (const [name, begin] of Object.entries(KILLED)) checks.set(name, await begin(context));
     await context.restart("SIGKILL");

@@ -42,8 +42,10 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     assert.deepEqual(versions, [...versions].sort((a, b) => a - b));
   },
 
-  "of a job go on after its last id, over a restart": async ({ client, node, restart }) => {
-    const { id } = await client.submit({ name: "ledger", payload: { ms: 2_500 } });
+  "of a job go on after its last id, over a restart": async (
+    { client, node, restart, workspace },
+  ) => {
+    const { id } = await client.submit({ name: "ledger", payload: { until: "restarted" } });
     const path = `/job/${id}/events`;
     const before = await readEvents(node().url + path, {
       enough: (events) => states(events).includes("running"),
@@ -51,6 +53,7 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     const last = before.at(-1);
     assert.ok(last?.id);
     await restart("SIGKILL");
+    await workspace.open("restarted");
     const after = await readEvents(node().url + path, { lastEventId: last.id, enough: ended });
     assert.ok(ended(after));
     const versions = after.map(({ data }) => Number(data.version ?? Infinity));
@@ -73,7 +76,14 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     { client, node, restart },
   ) => {
     const url = () => `${node().url}/events`;
-    const following = readEvents(url(), { enough: ended });
+    const connected = Promise.withResolvers<void>();
+    const following = readEvents(url(), {
+      enough: (events) => {
+        if (events.length > 0) connected.resolve();
+        return ended(events);
+      },
+    });
+    await Promise.race([connected.promise, following]);
     const hello = await readEvents(url(), { enough: (events) => events.length > 0 });
     assert.equal(hello[0]?.event, "hello");
     const first = await client.submit({ name: "ledger" });
