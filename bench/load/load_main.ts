@@ -41,13 +41,13 @@ async function load(order: LoadOrder): Promise<LoadResult> {
     using socket = await Deno.connect({ hostname: order.host, port: order.port });
     socket.setNoDelay(true);
     const exchange = exchanger(socket);
-    while (performance.now() < untilMs) {
+    do {
       const askedMs = performance.now();
       const status = await exchange(request);
       tally.timesMs.push(performance.now() - askedMs);
       if (status === ACCEPTED) tally.accepted++;
       else tally.refused++;
-    }
+    } while (performance.now() < untilMs);
   };
   await Promise.all(Array.from({ length: order.connections }, connection));
   const tookMs = performance.now() - startedMs;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { allLoaded, executorSuite, hostPids, withExecutor } from "../support/executor_harness.ts";
-import { HANGS_AFTER_MS } from "../support/eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 
 const value = (outcome: { kind: string; result?: string }) => {
   assert.equal(outcome.kind, "ok", JSON.stringify(outcome));
@@ -97,6 +97,15 @@ executorSuite("an executor", {
 
   "hosts ignore signals that are meant for the node": async ({ run }) => {
     const before = await hostPids();
+    for (const pid of before) {
+      // A reserve host may still be starting. SIGHUP, the lowest bit, is the last signal that it begins to catch.
+      await eventually(
+        async () =>
+          /^SigCgt:.*[13579bdf]$/m.exec(await Deno.readTextFile(`/proc/${pid}/status`)) ??
+            undefined,
+        { what: `host ${pid} to catch signals` },
+      );
+    }
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       for (const pid of before) Deno.kill(pid, signal);
     }
