@@ -33,7 +33,7 @@ export async function startRedis(): Promise<RedisServer | undefined> {
     stdout: "null",
     stderr: "inherit",
   }).spawn();
-  await untilAnswering(port);
+  await untilAnswering(port, child);
   return {
     port,
     pid: child.pid,
@@ -64,23 +64,45 @@ async function installedVersion(): Promise<string | undefined> {
 }
 
 /** Below the range that systems use for outgoing connections, which could soon take a free port. */
-const PORTS = { from: 15_000, to: 32_000 } as const;
+const PORTS = { from: 15_000, count: 8_500 } as const;
 
-/** A free port, which only another caller of this function might take meanwhile. */
+/** Listeners that accept nothing, and so keep no process alive. The one at `port + PORTS.count` reserves `port`. */
+const reservations: Deno.Listener[] = [];
+
+/**
+ * A free port. No other caller gets it while this process lives, in this process or another, so its server may bind it
+ * late, or be down for a while.
+ */
 export function freePort(): number {
   while (true) {
-    const port = PORTS.from + Math.floor(Math.random() * (PORTS.to - PORTS.from));
-    try {
-      Deno.listen({ hostname: "127.0.0.1", port }).close();
-      return port;
-    } catch (error) {
-      if (!(error instanceof Deno.errors.AddrInUse)) throw error;
+    const port = PORTS.from + Math.floor(Math.random() * PORTS.count);
+    const reservation = listenIfFree(port + PORTS.count);
+    if (reservation === undefined) continue;
+    const probe = listenIfFree(port);
+    if (probe === undefined) {
+      reservation.close();
+      continue;
     }
+    probe.close();
+    reservations.push(reservation);
+    return port;
   }
 }
 
-async function untilAnswering(port: number): Promise<void> {
-  for (let tries = 0; tries < 100; tries++) {
+function listenIfFree(port: number): Deno.Listener | undefined {
+  try {
+    return Deno.listen({ hostname: "127.0.0.1", port });
+  } catch (error) {
+    if (error instanceof Deno.errors.AddrInUse) return undefined;
+    throw error;
+  }
+}
+
+/** Waits for as long as the server lives. */
+async function untilAnswering(port: number, child: Deno.ChildProcess): Promise<void> {
+  let hasEnded = false;
+  void child.status.then(() => hasEnded = true);
+  while (!hasEnded) {
     try {
       if (await send(port, "PING") === "+PONG") return;
     } catch (error) {
@@ -88,7 +110,7 @@ async function untilAnswering(port: number): Promise<void> {
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  throw new Error(`redis-server does not answer on port ${port}`);
+  throw new Error(`redis-server has ended without an answer on port ${port}`);
 }
 
 /** One inline command on a connection of its own; the first line of the reply. */
