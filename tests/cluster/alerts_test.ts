@@ -44,7 +44,11 @@ Deno.test("a killed node is reported once, whichever node noticed, and so is its
   for (const node of rig.nodes) await rig.view(node);
   await victim.process.end("SIGKILL");
   assert.deepEqual(await hears(1), ["firing: node c is down"]);
-  await pause(2 * CHECK_EVERY_MS); // The other node's report comes within this time, and is the same.
+  // Both survivors see it dead, and have checked since: the second report is the same.
+  const survivors = rig.nodes.slice(0, 2);
+  await rig.untilAgreed(survivors);
+  await pause(CHECK_EVERY_MS);
+  for (const node of survivors) await rig.view(node);
   await rig.restart(victim);
   assert.deepEqual(await hears(2), ["firing: node c is down", "resolved: node c is up"]);
 });

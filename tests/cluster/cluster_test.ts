@@ -31,7 +31,7 @@ clusterSuite("three nodes form one cluster", {
     const later = await a.client.submit({ name: "noop", delay: "1h" });
     const cancelled = await b.client.request<JobView>(`/job/${later.id}`, { method: "DELETE" });
     assert.equal(cancelled.body.state, "cancelled");
-    assert.equal((await c.client.request<JobView>(`/job/${later.id}`)).body.state, "cancelled");
+    assert.equal((await c.client.job(later.id)).state, "cancelled");
     assert.equal((await a.client.queue("mail", { paused: true })).status, 200);
     // All nodes learn of it a moment later: from then on every job waits, whichever node owns it.
     await eventually(async () => {
@@ -88,7 +88,7 @@ clusterSuite("three nodes form one cluster", {
 });
 
 async function running(node: RigNode): Promise<{ id: string; node: string }[]> {
-  const answer = await node.client.request<{ jobs: { id: string; node: string }[] }>(
+  const answer = await node.client.get<{ jobs: { id: string; node: string }[] }>(
     "/jobs?state=running&queue=long&limit=200",
   );
   return [...answer.body.jobs];

@@ -81,7 +81,8 @@ Deno.test(
     await using proxy = way ?? assert.fail();
     await rig.untilBalanced();
     const [one, two, cut] = rig.nodes as [RigNode, RigNode, RigNode];
-    const client = new Client(() => (Math.random() < 0.5 ? one : two).process.url);
+    let requests = 0;
+    const client = new Client(() => (requests++ % 2 === 0 ? one : two).process.url);
     const load = new PersistentLoad({ client, job: ledgerJob, ...PACE });
     const submitting = load.run();
     const slow = new StartLagProbe({ ms: SLOW_JOB_MS });

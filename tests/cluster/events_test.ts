@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { CALENDAR_LATER, CALENDAR_PUT } from "./steps/calendars.ts";
 import type { JobView } from "../support/client.ts";
 import type { ClusterRig, RigNode } from "../support/cluster_rig.ts";
-import { readEvents, type ServerEvent } from "../support/event_source.ts";
+import { openEvents, readEvents, type ServerEvent } from "../support/event_source.ts";
 import { eventually } from "../support/eventually.ts";
 import { clusterSuite } from "../support/suite.ts";
 
@@ -40,8 +40,13 @@ async function jobOwnedBy(
   rig: ClusterRig,
   { owner, by, job }: { readonly owner: RigNode; readonly by: RigNode; readonly job: object },
 ): Promise<JobView> {
+  await rig.untilBalanced();
   const [id] = await rig.idsOf(owner, { prefix: crypto.randomUUID(), count: 1 });
   return await by.client.submit({ ...job, id });
+}
+
+function urlOf(node: RigNode, id: string): string {
+  return `${node.process.url}/job/${id}/events`;
 }
 
 function follow(
@@ -52,7 +57,7 @@ function follow(
     readonly lastEventId?: string;
   },
 ): Promise<ServerEvent[]> {
-  return readEvents(`${node.process.url}/job/${id}/events`, options);
+  return readEvents(urlOf(node, id), options);
 }
 
 clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
@@ -62,9 +67,8 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
     const done = (events: readonly ServerEvent[]) =>
       states(events).filter((state) => state === "completed").length === jobs;
     const url = `${c.process.url}/events`;
-    const following = readEvents(url, { enough: done });
-    const hello = await readEvents(url, { enough: (events) => events.length > 0 });
-    assert.equal(hello[0]?.event, "hello");
+    const { first: hello, all: following } = await openEvents(url, { enough: done });
+    assert.equal(hello?.event, "hello");
     const ids = new Set<string>();
     for (let at = 0; at < jobs; at++) {
       const by = rig.nodes[at % NAMES.length] as RigNode;
@@ -75,7 +79,7 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
       assert.deepEqual(wayOf(events, id), ["pending", "running", "completed"], id);
     }
     assert.ok(events.every(({ event }) => event !== "reset"));
-    const again = await readEvents(url, { lastEventId: hello[0]?.id ?? "", enough: done });
+    const again = await readEvents(url, { lastEventId: hello?.id ?? "", enough: done });
     assert.deepEqual(again.map(({ id }) => id), events.slice(1).map(({ id }) => id));
   },
 
@@ -85,19 +89,20 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
     rig,
   ) => {
     const [a, b, c] = rig.nodes as [RigNode, RigNode, RigNode];
-    const job = { name: "sleep", payload: { ms: 200 }, delay: "5s" };
+    const job = { name: "sleep", payload: { ms: 200 }, delay: "1h" };
     const { id } = await jobOwnedBy(rig, { owner: a, by: b, job });
-    const following = follow(c, { id, enough: isOver });
-    await follow(c, { id, enough: (events) => events.length > 0 });
+    const { all: following } = await openEvents(urlOf(c, id), { enough: isOver });
     const { code } = await a.process.end("SIGTERM");
     assert.equal(code, 0);
+    await rig.untilAgreed([b, c]);
+    assert.equal((await b.client.send(`/job/${id}/run`)).status, 200);
     const events = await following;
     console.log(`on c, while a was drained: ${told(events).join(" ")}`);
-    assert.deepEqual(told(events), ["scheduled:1", "running:2", "completed:3"]);
+    assert.deepEqual(told(events), ["scheduled:1", "pending:2", "running:3", "completed:4"]);
     const owner = (await c.client.job(id)).attempts[0]?.node;
     const other = owner === "b" ? c : b;
-    const resumed = await follow(other, { id, enough: isOver, lastEventId: "1" });
-    assert.deepEqual(told(resumed), ["running:2", "completed:3"]);
+    const resumed = await follow(other, { id, enough: isOver, lastEventId: "2" });
+    assert.deepEqual(told(resumed), ["running:3", "completed:4"]);
     await rig.restart(a);
     await rig.untilAgreed();
   },
@@ -106,7 +111,7 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
     const [a, b, c] = rig.nodes as [RigNode, RigNode, RigNode];
     const job = { name: "ledger", payload: { until: "killed" } };
     const { id } = await jobOwnedBy(rig, { owner: a, by: b, job });
-    const following = follow(c, { id, enough: isOver });
+    const { all: following } = await openEvents(urlOf(c, id), { enough: isOver });
     await follow(c, { id, enough: (events) => states(events).includes("running") });
     await a.process.end("SIGKILL");
     await rig.workspace.open("killed");
@@ -125,7 +130,7 @@ clusterSuite("events on three nodes", { names: NAMES, inline: ["ledger"] }, {
       const [a, b, c] = rig.nodes as [RigNode, RigNode, RigNode];
       const url = `${a.process.url}/events`;
       const joined = "taken-in-by-d";
-      const coming = readEvents(url, {
+      const { all: coming } = await openEvents(url, {
         enough: (events) => wayOf(events, joined).includes("completed"),
       });
       const d = await rig.add("d");

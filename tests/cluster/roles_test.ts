@@ -7,7 +7,7 @@ import { runCli } from "../support/cli.ts";
 import type { JobView } from "../support/client.ts";
 import { ClusterRig, type ClusterView, type RigNode, SHARDS } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { readEvents, type ServerEvent } from "../support/event_source.ts";
+import { openEvents, type ServerEvent } from "../support/event_source.ts";
 import { clusterSuite } from "../support/suite.ts";
 
 /** Without a Redis there is no cluster to test; the test command explains how to install one. */
@@ -92,9 +92,14 @@ clusterSuite("a gateway, and two workers of which one weighs twice as much", {
 
   "jobs that a gateway takes in run on the workers, within the slots of each": async (rig) => {
     const gate = rig.nodes[0] as RigNode;
-    const jobs = Array.from({ length: 14 }, () => ({ name: "ledger", payload: { ms: 1_000 } }));
+    const jobs = Array(14).fill({ name: "ledger", payload: { ms: 200, until: "full" } });
     const { body } = await gate.client.bulk(jobs);
     assert.equal(body.accepted, jobs.length);
+    const slots = Object.values(SLOTS).reduce((sum, count) => sum + count);
+    await eventually(async () => (await rig.workspace.ledger()).length >= slots || undefined, {
+      what: "a job in every slot",
+    });
+    await rig.workspace.open("full");
     const ended = await Array.fromAsync(body.jobs, ({ id }) => gate.client.finish(id));
     assert.ok(ended.every(({ state }) => state === "completed"));
     const most = mostAtOnce(ended, readLedger(await rig.workspace.ledger()));
@@ -108,10 +113,11 @@ clusterSuite("a gateway, and two workers of which one weighs twice as much", {
     const { status } = await gate.client.send("/cluster/node/light/drain");
     assert.equal(status, 202);
     assert.equal((await light.process.exit()).code, 0);
-    const { id } = await gate.client.submit({ name: "sleep", payload: { ms: 2_000 } });
+    const { id } = await gate.client.submit({ name: "ledger", payload: { until: "back" } });
     await gate.client.reach(id, "running");
     await gate.process.end("SIGKILL");
     await rig.restart(gate);
+    await rig.workspace.open("back");
     const { attempts } = await gate.client.finish(id);
     assert.deepEqual(attempts.map(({ node, outcome }) => [node, outcome]), [["heavy", "ok"]]);
   },
@@ -126,7 +132,7 @@ Deno.test(
     const { id } = await gate.client.submit({ name: "echo", payload: 1 });
     const url = `${gate.process.url}/job/${id}/events`;
     const over = (events: readonly ServerEvent[]) => events.at(-1)?.data.state === "completed";
-    const following = readEvents(url, { enough: over });
+    const { all: following } = await openEvents(url, { enough: over });
     await rig.add("late", { args: ["--roles", "worker"] });
     const events = await following;
     assert.deepEqual(events.map(({ data }) => data.state), ["pending", "running", "completed"]);

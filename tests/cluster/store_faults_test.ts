@@ -30,7 +30,7 @@ clusterSuite("nodes on a Redis with faults", {
   "without replicas it takes no writes: ends are kept until it does": async (rig) => {
     const jobs = await RunningJobs.start(rig, "replicas");
     await operate(rig, (client) => client.config("SET", "min-replicas-to-write", "1"));
-    await pause(FAULT_MS);
+    await jobs.returnDuringFault();
     await operate(rig, (client) => client.config("SET", "min-replicas-to-write", "0"));
     await jobs.end();
     await assertRecovers(rig);
@@ -38,7 +38,7 @@ clusterSuite("nodes on a Redis with faults", {
   "closed to their user: ends are kept until he may write again": async (rig) => {
     const jobs = await RunningJobs.start(rig, "rights");
     await operate(rig, (client) => client.acl("SETUSER", "default", "-@write"));
-    await pause(FAULT_MS);
+    await jobs.returnDuringFault();
     await operate(rig, (client) => client.acl("SETUSER", "default", "+@all"));
     await jobs.end();
     await assertRecovers(rig);
@@ -47,7 +47,7 @@ clusterSuite("nodes on a Redis with faults", {
     const jobs = await RunningJobs.start(rig, "replica");
     await operate(rig, async (client) => {
       await client.replicaof("127.0.0.1", 1);
-      await pause(FAULT_MS / 2);
+      await jobs.returnDuringFault(FAULT_MS / 2);
       await client.acl("SETUSER", "default", "resetpass", ">sesame");
       await client.call("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
       await pause(FAULT_MS / 2);
@@ -64,7 +64,7 @@ clusterSuite("nodes on a Redis with faults", {
     await operate(rig, async (client) => {
       await client.config("SET", "busy-reply-threshold", 100);
       client.eval("redis.call('SET', 'x', 1) while true do end", 0).catch(() => {});
-      await pause(FAULT_MS);
+      await jobs.returnDuringFault();
     });
     await rig.redis.kill();
     await rig.redis.restart();
@@ -74,7 +74,7 @@ clusterSuite("nodes on a Redis with faults", {
   "silent: ends are kept until it answers": async (rig) => {
     const jobs = await RunningJobs.start(rig, "silent");
     rig.redis.signal("SIGSTOP");
-    await pause(FAULT_MS);
+    await jobs.returnDuringFault();
     rig.redis.signal("SIGCONT");
     await jobs.end();
     await assertRecovers(rig);

@@ -3,8 +3,8 @@
  *
  *     deno run --allow-all tests/cluster/transport_echo_child.ts HOST:PORT
  *
- * Prints its address once it listens. Channel `echo` returns the body; `pid` its process id; `block` blocks its thread
- * for that many ms.
+ * Prints its address once it listens. Channel `echo` returns the body; `pid` its process id; `block` prints a line,
+ * and blocks its thread until a byte comes on its standard input.
  * @module
  */
 import type { InstanceId, NodeName } from "../../runtime/ids.ts";
@@ -18,8 +18,9 @@ const transport = openZmqTransport({
   clock: systemClock,
 });
 transport.serve("echo", (body) => body);
-transport.serve("block", (ms) => {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms));
+transport.serve("block", () => {
+  console.log("blocked");
+  Deno.stdin.readSync(new Uint8Array(1));
   return null;
 });
 transport.serve("pid", () => Deno.pid);

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { freePort } from "../../bench/harness/redis.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Transport } from "../../runtime/transport/port.ts";
 import { ZmqTransportFixture } from "../../runtime/transport/testing/zmq_transport_fixture.ts";
-import { pause } from "../support/eventually.ts";
+import { eventually, pause } from "../support/eventually.ts";
 import { dial, frameOf, shakeHands, writeAll } from "../support/zmtp.ts";
 
 const DEADLINE_MS = 60_000;
@@ -13,25 +14,33 @@ const CHILD = fileURLToPath(new URL("./transport_echo_child.ts", import.meta.url
 async function startEcho(bind: string) {
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "--allow-all", CHILD, bind],
+    stdin: "piped",
     stdout: "piped",
   }).spawn();
   const reader = child.stdout.getReader();
   const { value } = await reader.read();
+  const input = child.stdin.getWriter();
   const kill = async () => {
     child.kill("SIGKILL");
+    await input.abort();
     await reader.cancel();
     await child.status;
   };
-  return { address: new TextDecoder().decode(value).trim(), pid: child.pid, child, kill };
+  return {
+    address: new TextDecoder().decode(value).trim(),
+    pid: child.pid,
+    child,
+    reader,
+    input,
+    kill,
+  };
 }
 
 /** Repeats an ask until it is answered: messages sent on a broken connection are lost, as the port says. */
-async function askUntilAnswered(transport: Transport, to: string): Promise<unknown> {
-  for (let tries = 0; tries < 100; tries++) {
-    const reply = await transport.ask(to, "pid", null, { deadlineMs: 200 }).catch(() => undefined);
-    if (reply !== undefined) return reply;
-  }
-  return undefined;
+function askUntilAnswered(transport: Transport, to: string): Promise<unknown> {
+  let deadlineMs = 0;
+  const ask = () => transport.ask(to, "pid", null, { deadlineMs: deadlineMs += 200 });
+  return eventually(() => ask().catch(() => undefined), { what: `an answer of ${to}` });
 }
 
 Deno.test("transports of two processes answer each other", async () => {
@@ -53,7 +62,7 @@ Deno.test("transports of two processes answer each other", async () => {
 Deno.test("a transport reaches a process that was killed and started again", async () => {
   const fixture = new ZmqTransportFixture();
   const a = await fixture.open("a");
-  const first = await startEcho("127.0.0.1:0");
+  const first = await startEcho(`127.0.0.1:${freePort()}`);
   assert.equal(await askUntilAnswered(a, first.address), first.pid);
   await first.kill();
   await assert.rejects(
@@ -76,13 +85,15 @@ Deno.test("a busy process survives a sender that sends very much and disconnects
   try {
     const stranger = await dial(echo.address);
     await shakeHands(stranger);
-    const blocked = a.ask(echo.address, "block", 5_500, { deadlineMs: DEADLINE_MS });
-    await pause(200);
+    const blocked = a.ask(echo.address, "block", null, { deadlineMs: DEADLINE_MS });
+    await echo.reader.read();
     await writeAll(stranger, ...Array.from({ length: 500 }, () => frameOf(new Uint8Array(3))));
     // It disconnects with an unread heartbeat, so that the connection breaks; the next one is due while the thread is
     // blocked.
     await pause(2_500);
     stranger.close();
+    await pause(2_800);
+    await echo.input.write(new Uint8Array(1));
     await blocked;
     assert.equal(await askUntilAnswered(a, echo.address), echo.pid);
   } finally {

@@ -89,18 +89,19 @@ Deno.test("an allowed key may ask, but not under the name of a node", async () =
   await scene.asked();
   const text = `${keyFileText(tool)}server = ${cluster.publicKey}\n`;
   const tools = new ZmqTransportFixture(parseKeys(text, "tool.key", []));
-  const ask = async (name: string, deadlineMs: number) => {
+  const ask = async (name: string) => {
     const transport = await tools.open(name);
-    return await transport.ask(scene.node.address, "note", name, { deadlineMs });
+    return await transport.ask(scene.node.address, "note", name, { deadlineMs: DEADLINE_MS });
   };
-  assert.equal(await ask("tool", DEADLINE_MS), 2);
-  await assert.rejects(
-    ask("friend", 700),
+  assert.equal(await ask("tool"), 2);
+  const unanswered = assert.rejects(
+    ask("friend"),
     (fault) => fault instanceof Fault && fault.code === "timeout",
   );
   await refusedAndServing(scene, "stolen-name");
   assert.deepEqual(scene.handled, ["friend", "tool", "friend"]);
   await tools.close();
+  await unanswered;
   await scene.close();
 });
 

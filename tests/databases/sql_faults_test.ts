@@ -16,8 +16,6 @@ const TRANSACTIONS = LONG ? 100_000 : 2_000;
 const APPLICATIONS = 6;
 /** How often each fault happens. */
 const ROUNDS = LONG ? 8 : 1;
-/** Longer than a session lasts, ms: the other node takes over while this one holds rows that it has read. */
-const PAUSE_MS = 4_500;
 
 const SET_UP = `
   create table purchase (n int primary key, job text not null);
@@ -77,7 +75,8 @@ Deno.test(
     const faults = [
       ...rig.nodes.map((node) => async () => {
         node.process.signal("SIGSTOP");
-        await pause(PAUSE_MS);
+        // The other node takes over while this one holds rows that it has read.
+        await rig.untilAgreed(rig.nodes.filter((other) => other !== node));
         node.process.signal("SIGCONT");
       }),
       ...rig.nodes.map((node) => async () => {

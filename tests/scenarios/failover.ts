@@ -81,7 +81,7 @@ export async function failover(size: FailoverSize): Promise<FailoverTimes> {
 /** Kills a node with `doomed` running jobs, waits until they run elsewhere, and starts it again. */
 async function killed(
   rig: ClusterRig,
-  { kill, doomed, sparse, timely, once }: FailoverSize & {
+  { kill, kills, doomed, sparse, timely, once }: FailoverSize & {
     readonly kill: number;
     readonly timely: StartLagProbe;
     readonly once: StartLagProbe;
@@ -114,8 +114,8 @@ async function killed(
   const already = { ...span, prefix: `once-${kill}`, fromMs: span.fromMs - ONCE_JOB_MS };
   if (sparse) await once.submitTo(rig, victim, { ...already, everyMs: 500 });
   else await once.submit(witness.client, { ...already, everyMs: 100 });
-  // At any time between two renewals of its session.
-  await pause(Math.random() * SESSION_RENEW_MS);
+  // The kills are spread over the time between two renewals of a session.
+  await pause(kill / kills * SESSION_RENEW_MS);
   await victim.process.end("SIGKILL");
   const killedMs = Date.now();
   await eventually(async () => {
@@ -147,7 +147,7 @@ interface Running {
 
 async function running({ client }: RigNode): Promise<readonly Running[]> {
   const query = "state=running&queue=long&limit=500";
-  return (await client.request<{ jobs: readonly Running[] }>(`/jobs?${query}`)).body.jobs;
+  return (await client.get<{ jobs: readonly Running[] }>(`/jobs?${query}`)).body.jobs;
 }
 
 async function runningOn(witness: RigNode, name: string): Promise<readonly Running[]> {

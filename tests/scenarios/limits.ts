@@ -101,7 +101,15 @@ export async function concurrency(
   await setQueue(rig, "shared", { perKey: { concurrency: LIMIT } });
   const job = { name: "ledger", payload: { ms: jobMs }, queue: "shared", concurrencyKey: "tenant" };
   await submit(rig, jobs, job);
-  await pause(1_000);
+  // However slowly short jobs start, these last ones reach the limit together.
+  const last = Array.from(
+    { length: LIMIT },
+    (_, at) => ({ ...job, id: `shared-last-${at}`, payload: { until: "measured" } }),
+  );
+  assert.equal((await rig.nodes[0]!.client.bulk(last)).body.accepted, LIMIT);
+  await eventually(async () => (await startsOf(rig, "shared")).length > 2 * LIMIT || undefined, {
+    what: "jobs that start in the place of others",
+  });
   const killsMs: number[] = [];
   const seen = async () => {
     const ledger = readLedger(await rig.workspace.ledger());
@@ -122,6 +130,7 @@ export async function concurrency(
     await pause(1_000);
   }
   const { most, back } = await seen();
+  await rig.workspace.open("measured");
   assert.equal(most, LIMIT);
   return back;
 }

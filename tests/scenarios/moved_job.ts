@@ -38,7 +38,7 @@ async function failsOnC(
     body: JSON.stringify({ id, name: "traced", retry: { attempts: 2, base: AN_HOUR, jitter: 0 } }),
   });
   await a.client.reach(id as string, "retrying");
-  await a.client.submit({ id: other, name: "sleep", payload: { ms: 60_000 } });
+  await a.client.submit({ id: other, name: "sleep", payload: { ms: 3_600_000 } });
   await a.client.reach(other as string, "running");
   await a.client.send(`/job/${id}/run`);
   const job = await a.client.finish(id as string);

@@ -21,7 +21,8 @@ export async function keyedCluster(more: readonly object[] = []): Promise<Cluste
   const rig = await ClusterRig.start(NAMES, { config });
   for (const { client } of rig.nodes) {
     await eventually(async () => {
-      const { body } = await client.request<ClusterView>("/cluster", { headers: ROOT });
+      const { status, body } = await client.request<ClusterView>("/cluster", { headers: ROOT });
+      if (status === 503) return undefined;
       const alive = body.nodes.filter(({ state }) => state === "alive");
       return alive.length === NAMES.length && body.shards.every(({ owner }) => owner !== null) ||
         undefined;

@@ -27,7 +27,7 @@ export interface DeliveryReport extends ReconciliationReport {
 
 /** A job of the usual load: short, every fifth for later. */
 export function ledgerJob(index: number): LoadJob {
-  const runAt = new Date(Date.now() + Math.random() * 5_000).toISOString();
+  const runAt = new Date(Date.now() + index * 617 % 5_000).toISOString();
   return { name: "ledger", payload: { ms: index % 5 }, ...(index % 5 === 0 ? { runAt } : {}) };
 }
 

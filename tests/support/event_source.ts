@@ -56,6 +56,22 @@ export async function readEvents(
   return events;
 }
 
+/** The same, but resolves with the first event: from then on the stream misses nothing. */
+export async function openEvents(
+  url: string,
+  { enough }: { readonly enough: (events: readonly ServerEvent[]) => boolean },
+): Promise<{ first: ServerEvent | undefined; all: Promise<ServerEvent[]> }> {
+  const { promise, resolve } = Promise.withResolvers<readonly ServerEvent[]>();
+  const all = readEvents(url, {
+    enough: (events) => {
+      if (events.length > 0) resolve(events);
+      return enough(events);
+    },
+  });
+  const [first] = await Promise.race([promise, all]);
+  return { first, all };
+}
+
 function parse(block: string): ServerEvent[] {
   const fields = new Map(
     block.split("\n").map((line) => {

@@ -103,7 +103,7 @@ async function fetchAll(client: Client, ids: readonly string[]): Promise<Map<str
   const queue = ids.values();
   const lane = async () => {
     for (const id of queue) {
-      const { status, body } = await client.request<JobView>(`/job/${id}`);
+      const { status, body } = await client.get<JobView>(`/job/${id}`);
       if (status === 200) found.set(id, body);
     }
   };

@@ -5,11 +5,9 @@
 import assert from "node:assert/strict";
 import { SESSION_TTL_MS } from "../../runtime/limits.ts";
 import type { ClusterRig, RigNode } from "./cluster_rig.ts";
-import { eventually } from "./eventually.ts";
+import { eventually, pause } from "./eventually.ts";
 
 const JOBS = 20;
-/** Jobs end during a fault. */
-const JOB_MS = 2_000;
 /** How long a fault lasts: every session lapses. */
 export const FAULT_MS = SESSION_TTL_MS + 1_000;
 
@@ -17,21 +15,35 @@ type Nodes = Pick<ClusterRig, "nodes">;
 
 /** Jobs of one queue. */
 export class RunningJobs {
-  private constructor(private readonly client: RigNode["client"], private readonly queue: string) {}
+  private constructor(
+    private readonly client: RigNode["client"],
+    private readonly workspace: ClusterRig["workspace"],
+    private readonly queue: string,
+  ) {}
 
-  /** Submits jobs and waits until all have started. */
-  static async start({ nodes }: Nodes, queue: string): Promise<RunningJobs> {
+  /** Submits jobs and waits until all have started. They run until the test lets them end. */
+  static async start(
+    { nodes, workspace }: Pick<ClusterRig, "nodes" | "workspace">,
+    queue: string,
+  ): Promise<RunningJobs> {
     const [{ client }] = nodes as [RigNode];
-    const job = { name: "ledger", queue, payload: { ms: JOB_MS } };
+    const job = { name: "ledger", queue, payload: { until: queue } };
     assert.equal((await client.bulk(Array(JOBS).fill(job))).body.accepted, JOBS);
-    const jobs = new RunningJobs(client, queue);
-    await jobs.#count("started", ({ running = 0, completed = 0 }) => running + completed);
+    const jobs = new RunningJobs(client, workspace, queue);
+    await jobs.#count("started", ({ running = 0 }) => running);
     return jobs;
   }
 
-  /** Resolves when all are completed. */
-  end(): Promise<void> {
-    return this.#count("completed", ({ completed = 0 }) => completed);
+  /** Lets their handlers return during a fault that has begun, and lets that last for `ms`. */
+  async returnDuringFault(ms = FAULT_MS): Promise<void> {
+    await this.workspace.open(this.queue);
+    await pause(ms);
+  }
+
+  /** Lets their handlers return, and resolves when all are completed. */
+  async end(): Promise<void> {
+    await this.workspace.open(this.queue);
+    await this.#count("completed", ({ completed = 0 }) => completed);
   }
 
   async #count(what: string, of: (states: Readonly<Record<string, number>>) => number) {
@@ -46,13 +58,14 @@ export class RunningJobs {
 
 /** Each node accepts a job, which runs; no message became a dead letter. */
 export async function assertRecovers({ nodes }: Nodes): Promise<void> {
-  for (const { client } of nodes) {
+  for (const { client, process } of nodes) {
     const job = await eventually(async () => {
       const { status, body } = await client.post({ name: "ledger" });
       return status === 202 ? body : undefined;
     }, { what: () => "a job accepted" });
     await client.finish(job.id);
     const metrics = (await client.request<string>("/metrics")).body;
-    assert.match(metrics, /^orrery_dead_letters_total(\{.*\})? 0$/m);
+    const letters = process.texts.filter((text) => text.includes("actor.dead-letter"));
+    assert.match(metrics, /^orrery_dead_letters_total(\{.*\})? 0$/m, letters.join("\n"));
   }
 }

@@ -4,13 +4,13 @@ import type { RigNode } from "../../support/cluster_rig.ts";
 import { eventually } from "../../support/eventually.ts";
 import type { ClusterSteps } from "../../support/suite.ts";
 
-const LATEST = ["2030-01-06", "2030-01-07"];
+const LATEST = ["2090-01-06", "2090-01-07"];
 
-/** The dates of January 2030 that a daily schedule excludes on a node; null: it does not have the calendar. */
+/** The dates of January 2090 that a daily schedule excludes on a node; null: it does not have the calendar. */
 async function leftOut({ client }: RigNode): Promise<readonly string[] | null> {
   type Next = { readonly next: readonly { readonly local: string; readonly note?: string }[] };
   const { status, body } = await client.send<Next>("/schedule/preview?count=31", {
-    json: { cron: "@daily", startAt: "2030-01-01T00:00:00Z", exclude: { calendars: ["de"] } },
+    json: { cron: "@daily", startAt: "2090-01-01T00:00:00Z", exclude: { calendars: ["de"] } },
   });
   if (status === 400) return null;
   return body.next.filter(({ note }) => note === "excluded").map(({ local }) => local.slice(0, 10));
@@ -36,8 +36,8 @@ export const CALENDAR_PUT: ClusterSteps = {
   async "a calendar that is put on one node is heeded by all"({ nodes }) {
     const [a, b] = nodes as [RigNode, RigNode];
     assert.deepEqual([await leftOut(a), await leftOut(b)], [null, null]);
-    await send(a, "PUT", { dates: ["2030-01-01"] });
-    await heeded(b, ["2030-01-01"]);
+    await send(a, "PUT", { dates: ["2090-01-01"] });
+    await heeded(b, ["2090-01-01"]);
     await send(b, "PUT", { dates: LATEST });
     await heeded(a, LATEST);
   },

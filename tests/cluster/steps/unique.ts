@@ -29,6 +29,8 @@ export const DEBOUNCE: ClusterSteps = {
     const ended = await one.client.reach(last!.id, "completed");
     assert.deepEqual([ended.payload, ended.queue], [{ n: 39 }, "one"]);
     assert.deepEqual((await other.client.list("tag=n-39")).map(({ id }) => id), [last!.id]);
+    // After a pause of the machine there are several, and the last one need not end last.
+    for (const id of ids) await one.client.reach(id, "completed");
     const completed = await other.client.list("tag=debounced&state=completed");
     assert.equal(completed.length, ids.size);
     const { queues } = await other.client.counts();
