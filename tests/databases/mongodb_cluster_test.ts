@@ -1,8 +1,17 @@
 /** Nodes on a MongoDB replica set of three members, while a node dies inside a transaction and primaries fail. */
 import assert from "node:assert/strict";
+import { Fault } from "../../runtime/fault.ts";
+import { openStore } from "../../runtime/store/open_driver.ts";
+import { insert, outcomes, read, SHARDS } from "../../runtime/store/testing/fixtures.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { FAIL_POINTS, HAS_MONGODB, MongoReplicaSet } from "../support/mongo_process.ts";
+import {
+  FAIL_POINTS,
+  HAS_MONGODB,
+  type MongoProcess,
+  MongoReplicaSet,
+} from "../support/mongo_process.ts";
 import { readLedger } from "../support/reconciliation.ts";
 import { assertRecovers } from "../support/running_jobs.ts";
 import { LONG } from "../support/test_length.ts";
@@ -21,14 +30,18 @@ Deno.test("a cluster on MongoDB", { ignore: !HAS_MONGODB }, async (test) => {
   for (const signal of LONG ? ["SIGKILL", "SIGSTOP"] as const : ["SIGKILL"] as const) {
     await test.step(`loses no job when the primary gets ${signal}`, () => failOver(rig, signal));
   }
+  const primary = await set.keepPrimary();
   await test.step("runs the jobs of a node that was killed inside a transaction", () =>
-    killInside(rig));
+    killInside(rig, primary));
+  for (const { process } of rig.nodes) await process.end("SIGKILL");
+  await test.step("a new primary hides no commit of another node (mongodb.C2)", () =>
+    readAfterElection(set, primary));
 });
 
 async function failOver(rig: Rig, signal: "SIGKILL" | "SIGSTOP"): Promise<void> {
   const load = new FailoverLoad(rig.anyone, signal.toLowerCase());
-  const primary = await rig.redis.primary();
   await load.moreAccepted();
+  const primary = await rig.redis.primary();
   if (signal === "SIGKILL") await primary.kill();
   else primary.signal(signal);
   await load.moreAccepted();
@@ -40,7 +53,7 @@ async function failOver(rig: Rig, signal: "SIGKILL" | "SIGSTOP"): Promise<void> 
   await assertRecovers(rig);
 }
 
-async function killInside(rig: Rig): Promise<void> {
+async function killInside(rig: Rig, primary: MongoProcess): Promise<void> {
   await rig.untilBalanced();
   const [victim, survivor] = rig.nodes as [RigNode, RigNode];
   const ids = await rig.idsOf(victim, { prefix: "held", count: 8 });
@@ -54,22 +67,18 @@ async function killInside(rig: Rig): Promise<void> {
   }, { what: "the jobs run" });
 
   // The commit of the first job's end stalls after it has changed the job and its fence.
-  const primary = await rig.redis.primary();
   const kills = async () =>
     (await primary.command({ serverStatus: 1 })).metrics.commands.killSessions.total;
   const killsBefore = await kills();
-  const reached = await primary.fail("alwaysOn", {
-    failCommands: ["insert"],
-    namespace: "orrery.orrery_count_changes",
-    blockConnection: true,
-    blockTimeMS: 1_500,
+  const reached = await primary.failPoint("hangDuringBatchInsert", "alwaysOn", {
+    nss: "orrery.orrery_count_changes",
   });
   await rig.workspace.open("end");
   await eventually(async () => (await linesOf("end"))[0], { what: "a job ends" });
   await reached();
   const killedMs = Date.now();
   await victim.process.end("SIGKILL");
-  await primary.fail("off");
+  await primary.failPoint("hangDuringBatchInsert", "off");
 
   for (const id of ids) assert.equal((await survivor.client.finish(id)).state, "completed");
   assert.ok(await kills() > killsBefore, "the dead node's transaction was ended");
@@ -79,4 +88,36 @@ async function killInside(rig: Rig): Promise<void> {
   const tookMs = Math.max(...again.map(({ atMs }) => atMs)) - killedMs;
   console.log(`${again.length} jobs ran again within ${tookMs} ms of the kill`);
   assert.ok(tookMs <= RUNS_AGAIN_MS_MAX);
+}
+
+/** A new primary has every commit, but for a moment it doesn't know that a majority has the last ones. */
+async function readAfterElection(set: MongoReplicaSet, primary: MongoProcess): Promise<void> {
+  const url = set.url.replace("/orrery?", "/election?");
+  const open = () => openStore(url, { shards: SHARDS }, { clock: systemClock });
+  await using stores = new AsyncDisposableStack();
+  const writer = stores.adopt(await open(), (store) => store.close());
+  const reader = stores.adopt(await open(), (store) => store.close());
+  assert.equal(await read(reader, "a"), undefined);
+  const successor = set.members.find((member) => member !== primary)!;
+  // Makes that moment last.
+  await successor.failPoint("disableSnapshotting", "alwaysOn");
+  assert.deepEqual(await outcomes(writer, [insert("a")]), ["applied"]);
+  // It is refused until it has caught up.
+  await eventually(() => successor.command({ replSetStepUp: 1 }).catch(() => undefined), {
+    what: "an election",
+  });
+  const leads = async (member: MongoProcess) =>
+    (await member.command({ hello: 1 })).isWritablePrimary;
+  await eventually(async () => await leads(successor) && !await leads(primary) || undefined, {
+    what: "the new primary",
+  });
+
+  const version = () =>
+    read(reader, "a").then((snapshot) => snapshot?.version ?? "missing", (error) => {
+      if (!(error instanceof Fault) || error.code !== "unavailable") throw error;
+      return undefined;
+    });
+  assert.notEqual(await version(), "missing");
+  await successor.failPoint("disableSnapshotting", "off");
+  assert.equal(await eventually(version, { what: "an answer" }), 1);
 }

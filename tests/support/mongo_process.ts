@@ -15,6 +15,8 @@ export const FAIL_POINTS: readonly string[] = ["--setParameter", "enableTestComm
 
 const SET_NAME = "rs0";
 
+type FailMode = "once" | "alwaysOn" | "off";
+
 /** Where a server keeps its data. */
 interface Place {
   /** Absent: the system's temporary folder, which may be in memory. */
@@ -24,6 +26,7 @@ interface Place {
 /** A running or dead server. */
 export class MongoProcess implements AsyncDisposable {
   #child: Deno.ChildProcess;
+  #hasEnded = false;
 
   private constructor(
     readonly port: number,
@@ -80,7 +83,8 @@ export class MongoProcess implements AsyncDisposable {
 
   /** Runs a command in the database `admin` of this very server. */
   async command(command: Document): Promise<Document> {
-    const options = { directConnection: true, serverSelectionTimeoutMS: 1_000 };
+    if (this.#hasEnded) throw new Error(`mongod on port ${this.port} has ended`);
+    const options = { directConnection: true, serverSelectionTimeoutMS: HANGS_AFTER_MS };
     const client = new MongoClient(`mongodb://${this.host}`, options);
     try {
       return await client.db("admin").command(command);
@@ -90,11 +94,16 @@ export class MongoProcess implements AsyncDisposable {
   }
 
   /** Makes matching commands fail or stall: the next one, all, or none. The result waits until one has come. */
-  async fail(
-    when: "once" | "alwaysOn" | "off",
+  fail(when: FailMode, data: Document = {}): Promise<() => Promise<unknown>> {
+    return this.failPoint("failCommand", when, data);
+  }
+
+  /** The same for any of the server's fail points. */
+  async failPoint(
+    name: string,
+    when: FailMode,
     data: Document = {},
   ): Promise<() => Promise<unknown>> {
-    const name = "failCommand";
     const mode = when === "once" ? { times: 1 } : when;
     const { count } = await this.command({ configureFailPoint: name, mode, data });
     return () =>
@@ -136,14 +145,15 @@ export class MongoProcess implements AsyncDisposable {
 
   #launch(): Deno.ChildProcess {
     const args = [...this.args, "--logpath", `${this.dir}/log`, "--logappend"];
-    return new Deno.Command("mongod", { args, stdin: "null", stdout: "null" }).spawn();
+    const child = new Deno.Command("mongod", { args, stdin: "null", stdout: "null" }).spawn();
+    this.#hasEnded = false;
+    void child.status.then(() => this.#hasEnded = true);
+    return child;
   }
 
   async #answering(): Promise<void> {
-    let hasEnded = false;
-    void this.#child.status.then(() => hasEnded = true);
     await eventually(async () => {
-      if (hasEnded) {
+      if (this.#hasEnded) {
         throw new Error(`mongod has ended:\n${await Deno.readTextFile(`${this.dir}/log`)}`);
       }
       const connection = await Deno.connect({ hostname: "127.0.0.1", port: this.port })
@@ -166,6 +176,20 @@ export class MongoReplicaSet implements AsyncDisposable {
   /** Waits until there is one. */
   primary(): Promise<MongoProcess> {
     return primaryOf(this.members);
+  }
+
+  /** Returns the primary, which stays it from now on, however long the machine holds up a member. */
+  keepPrimary(): Promise<MongoProcess> {
+    let last: unknown;
+    return eventually(async () => {
+      const primary = await this.primary();
+      const { config } = await primary.command({ replSetGetConfig: 1 });
+      config.version++;
+      config.settings.electionTimeoutMillis = HANGS_AFTER_MS;
+      // It is refused while an election is under way.
+      return await primary.command({ replSetReconfig: config })
+        .then(() => primary, (error) => void (last = error));
+    }, { what: () => `a replica set without elections: ${last}` });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -4,7 +4,7 @@
  * Invariants:
  *   mongodb.C1. Every call ends within `CALL_MS`. No commit is begun after that, and a call fails as `timeout` only if
  *       one was sent and its outcome is unknown.
- *   mongodb.C2. A read sees everything that this connection has committed, also on a new primary, and nothing that a
+ *   mongodb.C2. A read sees everything that any node has committed, also on a new primary, and nothing that a
  *       failover could undo.
  *   mongodb.C3. A node that dies or pauses inside a transaction doesn't hold up the others. MongoDB would keep its
  *       locks for a minute, so a call that is held up aborts the store's transactions that have gone quiet. That is
@@ -65,6 +65,9 @@ export class Connection {
   readonly #calls = new Set<Promise<unknown>>();
   #link: Link;
   #committedAt: Timestamp | undefined;
+  /** The election of the latest primary that was seen, and the latest whose primary has caught up (mongodb.C2). */
+  #election: string | undefined;
+  #caughtUpIn: string | undefined;
   #abandonedCheckMs = 0;
   #closing: Promise<void> | undefined;
 
@@ -97,10 +100,18 @@ export class Connection {
     work: (reader: Reader) => Promise<Answer>,
     after?: Promise<unknown>,
   ): Promise<Answer> {
-    return this.#call(op, after, ({ session, collections }) => {
+    return this.#call(op, after, async ({ session, collections }) => {
       if (this.#committedAt) session.advanceOperationTime(this.#committedAt); // (mongodb.C2)
       const options = { session, ...SNAPSHOT, maxTimeMS: CALL_MS };
-      return work({ collections, options });
+      for (;;) {
+        const election = this.#election;
+        if (election !== this.#caughtUpIn) {
+          await catchUp(collections);
+          this.#caughtUpIn = election;
+        }
+        const answer = await work({ collections, options });
+        if (election === this.#election) return answer;
+      }
     });
   }
 
@@ -215,6 +226,9 @@ export class Connection {
 
   #linkWith(secrets: Secrets): Link {
     const client = clientFor(this.#url, secrets);
+    client.on("serverDescriptionChanged", ({ newDescription: { type, electionId } }) => {
+      if (type === "RSPrimary") this.#election = electionId?.toHexString();
+    });
     const collections = collectionsOf(client.db(databaseOf(this.#url)));
     return { client, collections, secrets: JSON.stringify(secrets) };
   }
@@ -242,6 +256,14 @@ export class Connection {
       // Some hosted plans refuse these commands. Then the server ends the transaction, after a minute.
     }
   }
+}
+
+/**
+ * A new primary reads from a snapshot without its predecessor's last commits, until a majority has confirmed a write of
+ * its own. A linearizable read makes such a write and waits for that (mongodb.C2).
+ */
+async function catchUp({ settings }: Collections): Promise<void> {
+  await settings.findOne({}, { readConcern: { level: "linearizable" }, maxTimeMS: CALL_MS });
 }
 
 /** The client first ends its sessions on the server, which may not answer. */
