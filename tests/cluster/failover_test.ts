@@ -2,8 +2,7 @@
 import { slotOf } from "../../runtime/store/redis/group_mapping.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { pause } from "../support/eventually.ts";
-import { assertRecovers, FAULT_MS, RunningJobs } from "../support/running_jobs.ts";
+import { assertRecovers, RunningJobs } from "../support/running_jobs.ts";
 import { RedisCluster } from "../support/redis_cluster.ts";
 import { RedisWithSentinel } from "../support/redis_with_sentinel.ts";
 
@@ -19,7 +18,7 @@ Deno.test("jobs go on when the slot of a Redis Cluster that holds them has moved
   const jobs = await RunningJobs.start(rig, "slot");
   const move = await redis.beginMove(slotOf("o0"));
   await move.keys("{o0}a:*");
-  await pause(FAULT_MS);
+  await jobs.returnDuringFault();
   await move.end();
   await jobs.end();
   await assertRecovers(rig);
@@ -36,7 +35,7 @@ Deno.test(
     await using rig = await ClusterRig.on(redis, NAMES, { inline: ["ledger"], config });
     await rig.untilAgreed();
     const jobs = await RunningJobs.start(rig, "sentinel");
-    redis.primary.signal("SIGSTOP");
+    await redis.failPrimary("SIGSTOP");
     await jobs.end();
   },
 );

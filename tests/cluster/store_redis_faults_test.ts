@@ -195,14 +195,12 @@ const REFUSALS: Readonly<
   },
   "it loads its data": {
     begin: async (client) => {
-      const commands = client.pipeline();
-      for (let n = 0; n < 10_000; n++) commands.set(`key-${n}`, n);
-      await commands.exec();
-      // It only sleeps after each thousand of loaded keys.
+      await client.eval("for n = 1, 300000 do redis.call('SET', 'key', n) end", 0);
+      // It sleeps after each command, for a minute in all unless `end` comes, and answers after each thousand.
       await client.config("SET", "key-load-delay", 200);
       client.call("DEBUG", "LOADAOF").catch(() => {});
     },
-    end: (client) => client.config("SET", "key-load-delay", 0),
+    end: (_, redis) => redis.send("CONFIG SET key-load-delay 0"),
     refused: ["unavailable", /LOADING/],
   },
   "a script holds it that can be killed": {

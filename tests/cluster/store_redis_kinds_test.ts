@@ -72,7 +72,7 @@ Deno.test(
     try {
       await own(store);
       await store.apply([insert("a")]);
-      await redis.primary.kill();
+      await redis.failPrimary("SIGKILL");
       await assert.rejects(store.apply([insert("b")]), Fault);
       await eventually(() => read(store, "a").then((found) => found, () => undefined), {
         what: () => "the promoted replica",

@@ -6,7 +6,7 @@
  * @module
  */
 import { freePort } from "../../bench/harness/redis.ts";
-import { eventually } from "./eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 
 /** A running or dead server. */
 export class RedisProcess implements AsyncDisposable {
@@ -31,7 +31,7 @@ export class RedisProcess implements AsyncDisposable {
     return redis;
   }
 
-  /** Starts a Sentinel that watches the primary at `primaryPort` as `jobs`, with a quorum of one. */
+  /** Starts a Sentinel that watches the primary at `primaryPort` as `jobs`, with a quorum of one. It is patient with a silent one. */
   static async sentinel(primaryPort: number, more: readonly string[] = []): Promise<RedisProcess> {
     const port = freePort();
     const dir = await Deno.makeTempDir({ prefix: "orrery-sentinel-" });
@@ -41,7 +41,7 @@ export class RedisProcess implements AsyncDisposable {
 bind 127.0.0.1
 dir ${dir}
 sentinel monitor jobs 127.0.0.1 ${primaryPort} 1
-sentinel down-after-milliseconds jobs 500
+sentinel down-after-milliseconds jobs ${HANGS_AFTER_MS}
 sentinel failover-timeout jobs 3000
 `,
     );

@@ -2,6 +2,7 @@
  * RedisWithSentinel: a primary, its replica, and a Sentinel that promotes the replica when the primary is unreachable.
  * @module
  */
+import assert from "node:assert/strict";
 import { eventually } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
 
@@ -29,6 +30,13 @@ export class RedisWithSentinel implements AsyncDisposable {
   /** The value for `--store`. */
   get url(): string {
     return `redis-sentinel://127.0.0.1:${this.sentinel.port}/jobs`;
+  }
+
+  /** Kills or stops the primary. Only then does the Sentinel become impatient, so a busy machine causes no failover before. */
+  async failPrimary(signal: "SIGKILL" | "SIGSTOP"): Promise<void> {
+    if (signal === "SIGKILL") await this.primary.kill();
+    else this.primary.signal(signal);
+    assert.equal(await this.sentinel.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -221,7 +221,14 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
   },
 
   async "a handler that ignores its timeout is given up after its grace period"(scene) {
-    const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], { timeout: "2s" });
+    const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], {
+      timeout: "2s",
+      retry: { attempts: 2, backoff: "fixed", base: "1h", max: "1h" },
+    });
+    await scene.reach(id, (job) => job.state === "retrying");
+    // The second attempt may take as long as the machine needs.
+    await scene.api("PATCH", `/job/${id}`, { timeout: null });
+    await scene.api("POST", `/job/${id}/run`);
     assert.deepEqual(outcomes(await scene.ends(id)), ["timeout", "ok"]);
   },
 
@@ -249,7 +256,8 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
   },
 
   async "a handler's declared queue applies to jobs that name none"(scene) {
-    const job = await scene.ends(await scene.submit("declared", { do: [] }, { queue: undefined }));
+    const options = { queue: undefined, timeout: "1h" };
+    const job = await scene.ends(await scene.submit("declared", { do: [] }, options));
     assert.equal(job.queue, scene.queue);
   },
 
