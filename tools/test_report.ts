@@ -1,7 +1,7 @@
 /**
  * TestReport: the output about a run of tests.
  *
- * A passed file has one line, and one for each slow test; a failed one shows its output from the list of errors on.
+ * A passed file has one line, and one for each slow or skipped test; a failed one shows its output from the list of errors on.
  * @module
  */
 import type { TestTotals } from "./test_totals.ts";
@@ -25,7 +25,11 @@ export function describeRun(name: string, run: RunReport): string {
     counts.join(", ")
   }`;
   const slow = slowTests(output).map(({ name, took }) => `${" ".repeat(14)}${took}  ${name}`);
-  return [head, ...slow, ...(failed > 0 ? [errorsOf(output)] : [])].join("\n");
+  const skipped = Array.from(
+    output.matchAll(/^(?:\S+_test\.ts => )? *(\S.*) \.\.\. ignored\b/gm),
+    ([, name]) => `${" ".repeat(14)}skipped  ${name}`,
+  );
+  return [head, ...slow, ...skipped, ...(failed > 0 ? [errorsOf(output)] : [])].join("\n");
 }
 
 /** The last line. */

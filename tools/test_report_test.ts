@@ -28,3 +28,13 @@ Deno.test("describeTotals() is one line", () => {
   const some = { passed: 1, failed: 2, ignored: 3 };
   assert.equal(describeTotals(some, 1_000), "1 passed, 2 failed, 3 skipped in 1.0 s");
 });
+
+Deno.test("describeRun() names the tests and steps that were skipped", () => {
+  const output =
+    "runs ... ok (1ms)\nneeds nginx ... ignored (0ms)\n  on mongodb ... ignored (0ms)\n";
+  const run = { passed: 1, failed: 0, ignored: 1, output, tookMs: 0 };
+  assert.deepEqual(describeRun("x_test.ts", run).split("\n").slice(1).map((line) => line.trim()), [
+    "skipped  needs nginx",
+    "skipped  on mongodb",
+  ]);
+});
