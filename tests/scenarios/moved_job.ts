@@ -14,8 +14,6 @@ export const MOVED_JOB_RIG: RigOptions = {
 const TRACE = "0af7651916cd43dd8448eb211c80319c";
 /** The span of the client that submits it. */
 export const CLIENT_SPAN = "b7ad6b7169203331";
-/** Number of jobs to try until one takes the intended path, because shards may still move. */
-const TRIES = 5;
 const AN_HOUR = "1h";
 
 /**
@@ -50,15 +48,10 @@ async function failsOnC(
 /** Runs one; returns it with the id of its trace. */
 export async function movedJob(rig: ClusterRig): Promise<{ job: JobView; trace: string }> {
   const [a, , c] = rig.nodes as [RigNode, RigNode, RigNode];
-  await rig.untilAgreed();
-  let [trace, wanted] = ["", undefined as JobView | undefined];
-  for (let tries = 0; tries < TRIES && wanted === undefined; tries++) {
-    trace = `${tries}${TRACE.slice(1)}`;
-    const job = await failsOnC({ rig, a, c, trace });
-    if (job.attempts.map(({ node }) => node).join() === "c,b") wanted = job;
-  }
-  assert.ok(wanted, "no job failed on c and ran on b");
-  const outcomes = wanted.attempts.map(({ outcome }) => outcome);
-  assert.deepEqual(outcomes, ["error", "ok"], JSON.stringify(wanted.attempts));
-  return { job: wanted, trace };
+  // From then on no shard moves.
+  await rig.untilBalanced();
+  const job = await failsOnC({ rig, a, c, trace: TRACE });
+  const path = job.attempts.map(({ node, outcome }) => `${outcome} on ${node}`);
+  assert.deepEqual(path, ["error on c", "ok on b"], JSON.stringify(job.attempts));
+  return { job, trace: TRACE };
 }

@@ -207,11 +207,12 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
     return performance.now() - startMs;
   }
 
-  /** Waits until `nodes` agree and each has its part of the shards; the owners by shard. */
+  /** Waits until `nodes` agree and each but mere gateways has its part of the shards; the owners by shard. */
   async untilBalanced(
     nodes: readonly RigNode[] = this.nodes,
   ): Promise<ReadonlyMap<number, string>> {
-    const weighed = nodes.map(({ name }) => ({ name: name as NodeName, weight: 1 }));
+    const owning = nodes.filter((node) => rolesOf(node) !== "gateway");
+    const weighed = owning.map(({ name }) => ({ name: name as NodeName, weight: 1 }));
     const { floor, cap } = boundsOf(weighed, SHARDS)[0] as Bounds;
     await this.untilAgreed(nodes);
     let counts: number[] = [];
@@ -219,7 +220,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
       const { shards = [] } = await this.view(nodes[0] as RigNode);
       const owners = new Map(shards.map(({ shard, owner }) => [shard, owner ?? ""]));
       const named = [...owners.values()];
-      counts = nodes.map(({ name }) => named.filter((owner) => owner === name).length);
+      counts = owning.map(({ name }) => named.filter((owner) => owner === name).length);
       return counts.every((count) => count >= floor && count <= cap) ? owners : undefined;
     }, { what: () => `each with ${floor} to ${cap} shards: ${counts}`, everyMs: 250 });
   }
@@ -281,7 +282,11 @@ export function takenForDead(nodes: readonly RigNode[]): ReadonlySet<string> {
   );
 }
 
-function hasGateway({ args }: RigNode): boolean {
-  const roles = args[args.indexOf("--roles") + 1];
-  return !args.includes("--roles") || roles?.includes("gateway") === true;
+/** Undefined: all. */
+function rolesOf({ args }: RigNode): string | undefined {
+  return args.includes("--roles") ? args[args.indexOf("--roles") + 1] : undefined;
+}
+
+function hasGateway(node: RigNode): boolean {
+  return rolesOf(node)?.includes("gateway") ?? true;
 }
