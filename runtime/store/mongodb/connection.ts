@@ -4,8 +4,8 @@
  * Invariants:
  *   mongodb.C1. Every call ends within `CALL_MS`. No commit is begun after that, and a call fails as `timeout` only if
  *       one was sent and its outcome is unknown.
- *   mongodb.C2. A read sees everything that any node has committed, also on a new primary, and nothing that a
- *       failover could undo.
+ *   mongodb.C2. A read sees everything that this connection has committed, and nothing that a failover could undo. On a
+ *       new primary it also sees what other nodes committed before the election.
  *   mongodb.C3. A node that dies or pauses inside a transaction doesn't hold up the others. MongoDB would keep its
  *       locks for a minute, so a call that is held up aborts the store's transactions that have gone quiet. That is
  *       always safe: a node that was only slow repeats its transaction.
@@ -65,9 +65,8 @@ export class Connection {
   readonly #calls = new Set<Promise<unknown>>();
   #link: Link;
   #committedAt: Timestamp | undefined;
-  /** The election of the latest primary that was seen, and the latest whose primary has caught up (mongodb.C2). */
-  #election: string | undefined;
-  #caughtUpIn: string | undefined;
+  /** The election of the latest primary that was seen, and the wait for it that all reads share (mongodb.C2). */
+  #primary: { readonly election: string | undefined; caughtUp?: Promise<void> } | undefined;
   #abandonedCheckMs = 0;
   #closing: Promise<void> | undefined;
 
@@ -100,17 +99,20 @@ export class Connection {
     work: (reader: Reader) => Promise<Answer>,
     after?: Promise<unknown>,
   ): Promise<Answer> {
-    return this.#call(op, after, async ({ session, collections }) => {
+    return this.#call(op, after, async (call) => {
+      const { session, collections } = call;
       if (this.#committedAt) session.advanceOperationTime(this.#committedAt); // (mongodb.C2)
       const options = { session, ...SNAPSHOT, maxTimeMS: CALL_MS };
       for (;;) {
-        const election = this.#election;
-        if (election !== this.#caughtUpIn) {
-          await catchUp(collections);
-          this.#caughtUpIn = election;
+        const primary = this.#primary;
+        if (primary !== undefined) {
+          await (primary.caughtUp ??= catchUp(collections).catch((error) => {
+            delete primary.caughtUp;
+            throw error;
+          }));
         }
         const answer = await work({ collections, options });
-        if (election === this.#election) return answer;
+        if (primary === this.#primary || call.isOver) return answer;
       }
     });
   }
@@ -227,7 +229,10 @@ export class Connection {
   #linkWith(secrets: Secrets): Link {
     const client = clientFor(this.#url, secrets);
     client.on("serverDescriptionChanged", ({ newDescription: { type, electionId } }) => {
-      if (type === "RSPrimary") this.#election = electionId?.toHexString();
+      const election = electionId?.toHexString();
+      if (type === "RSPrimary" && election !== this.#primary?.election) {
+        this.#primary = { election };
+      }
     });
     const collections = collectionsOf(client.db(databaseOf(this.#url)));
     return { client, collections, secrets: JSON.stringify(secrets) };
