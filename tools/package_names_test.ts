@@ -4,25 +4,26 @@ import { fileURLToPath } from "node:url";
 import { readSourceFiles } from "./rules/source_files.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const ENDINGS = [".md", ".ts", ".js", ".cjs", ".json", ".py", ".toml", ".txt", ".yaml", ".service"];
+/** Every file, except pictures. */
+const FILES = readSourceFiles(ROOT, [""]).filter(({ path }) =>
+  !/(_test\.ts|\.png|\.tgz)$/.test(path)
+);
 const NAME = String.raw`["']?orrery(-sdk)?(?![\w./-])`;
 const FETCHES = [
-  String.raw`\b(npx|bunx|pnpx|uvx|dlx|pipx run)( (?!--no-install)-\S+)* ${NAME}`,
-  String.raw`\b(npm|pnpm|yarn|bun|deno|pip3?|pipx|uv|poetry) (i|install|add)( -\S+)* ${NAME}`,
+  String.raw`\b(npx|bunx|pnpx|uvx|dlx|pipx run|npm exec)( (?!--no-install)-\S+)* ${NAME}`,
+  String.raw`\b(npm|pnpm|yarn|bun|deno|pip3?|pipx|uv|poetry) (i|install|add)( [-@\w./]+)* ${NAME}`,
   String.raw`\bnpm:${NAME}`,
-  String.raw`"orrery(-sdk)?": *"[\d^~*]`,
+  String.raw`"orrery(-sdk)?": *"([\d^~*]|latest)`,
   String.raw`^orrery *[=~<>]=`,
 ].map((pattern) => new RegExp(pattern));
 
 const fetches = (line: string) => FETCHES.some((pattern) => pattern.test(line));
 
 Deno.test("no page, example or message fetches a package by the name orrery", () => {
-  const found = readSourceFiles(ROOT, ENDINGS)
-    .filter(({ path }) => !path.endsWith("_test.ts"))
-    .flatMap(({ path, text }) =>
-      text.split("\n").filter((line) => line.includes("orrery") && fetches(line))
-        .map((line) => `${path}: ${line}`)
-    );
+  const found = FILES.flatMap(({ path, text }) =>
+    text.split("\n").filter((line) => line.includes("orrery") && fetches(line))
+      .map((line) => `${path}: ${line}`)
+  );
   assert.deepEqual(found, []);
 });
 
@@ -31,6 +32,9 @@ Deno.test("commands that would fetch it are told from those that use a path or t
     "npx orrery dev",
     "npx -y orrery@latest",
     "npm i -g orrery",
+    "npm install slugify orrery",
+    "npm exec orrery",
+    '"orrery": "latest"',
     "pnpm add orrery-sdk",
     "pip install -U 'orrery'",
     'import "npm:orrery@1";',

@@ -7,7 +7,7 @@ import { ROOT } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
 
 Deno.test("deno task examples runs jobs, a schedule and a workflow, and prints the dashboard's address", async () => {
-  assert.match(await Deno.readTextFile(`${ROOT}README.md`), /^npx -y deno@\S+ task examples /m);
+  assert.match(await Deno.readTextFile(`${ROOT}README.md`), /^npx -y deno@\S+ task examples$/m);
   await using workspace = await Workspace.create();
   const flags = ["--http", "127.0.0.1:0", "--store", `sqlite:${workspace.path("orrery.db")}`];
   await using node = new Deno.Command(Deno.execPath(), {
