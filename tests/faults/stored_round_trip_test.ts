@@ -1,9 +1,8 @@
 /**
  * Whatever the API accepts is stored, and is read unchanged after a restart: random, nasty requests for every kind of
- * record, on SQLite and on Redis. `ORRERY_TESTS=long` sends more, and `ORRERY_TEST_SEED` others.
+ * record, on SQLite and on Redis. `ORRERY_TESTS=long` sends more, and `ORRERY_SEED` others.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
 import { STORED_KINDS } from "../../actors/stored_kinds.ts";
 import { everyActor } from "../../node/doctor/every_actor.ts";
 import { checkRecords } from "../../node/doctor/records.ts";
@@ -13,6 +12,7 @@ import { shardOf } from "../../runtime/ids.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
 import { NodeSystem } from "../../runtime/system/node_system.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import {
   DRAFT_CASES,
@@ -30,7 +30,7 @@ import { RedisProcess } from "../support/redis_process.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
 
-const SAMPLES = { seed: Number(Deno.env.get("ORRERY_TEST_SEED") ?? 1), numRuns: LONG ? 90 : 20 };
+const SAMPLES = { numRuns: LONG ? 90 : 20 };
 const SHARDS = 4;
 const KEY = "k".repeat(40);
 /** Fields of answers that depend on the time or on the process. */

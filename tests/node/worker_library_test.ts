@@ -123,9 +123,9 @@ nodeSuite("the worker library", {}, {
         block(ms);
       },
     });
-    await using app = await connect(context, { handlers: [crunch], lease: "1s" });
+    await using app = await connect(context, { handlers: [crunch], lease: "4s" });
     const next = await app.client.submit("crunch", 0, { delay: 400, delivery: "at-most-once" });
-    const long = await app.client.submit("crunch", 2_200, { delivery: "at-most-once" });
+    const long = await app.client.submit("crunch", 8_200, { delivery: "at-most-once" });
     await Promise.all([long.result(), next.result()]);
     assert.equal(runs, 2);
   },

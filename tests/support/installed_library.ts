@@ -22,7 +22,7 @@ const next = defineJob({
   name: "next",
   bigint: true,
   run(ctx, { id }: { id: bigint }) {
-    for (const end = Date.now() + Number(blockMs); Date.now() < end;);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(blockMs));
     return ctx.step("add", () => ({ id: id + 1n }));
   },
 });
@@ -33,7 +33,7 @@ export const wrong = () => createWorker({ url, handlers: [client] });
 export const misspelt = () => client.submit("next", { di: 1n });
 
 async function main() {
-  const worker = createWorker({ url, handlers: [next], lease: "1s" });
+  const worker = createWorker({ url, handlers: [next], lease: "4s" });
   await worker.start();
   const job = await client.submit("next", { id: 9007199254740992n }, { delivery: "at-most-once" });
   console.log(String((await job.result()).id));
@@ -131,7 +131,7 @@ export async function checkBundles({ dir, name, url, node }: InstalledLibrary): 
   } finally {
     await esbuild.stop();
   }
-  assert.equal(await node("bundle.mjs", url, "2000"), RESULT);
+  assert.equal(await node("bundle.mjs", url, "8000"), RESULT);
   const spans = "query < step load, step load < run traced, run traced < none\n";
   assert.equal(await node("traced.cjs", url), spans);
 }

@@ -33,6 +33,9 @@ interface Built {
   readonly fresh: readonly string[];
 }
 
+/** The client has given up while a shard was moving, which takes as long as the machine needs. */
+const isBusy = ({ status }: Readonly<Record<string, unknown>>) => status === 503 || status === 504;
+
 /** One language's application. */
 class Application implements AsyncDisposable {
   readonly #old: Scene;
@@ -130,9 +133,11 @@ class Application implements AsyncDisposable {
 
   async #submit(label: string, handler: string, payload: unknown): Promise<string> {
     const [id, name, { queue }] = [this.#idOf(label), this.#old.name(handler), this.#old];
-    const answer = await this.#call({ call: "submit", id, name, queue, payload });
-    // 409: an earlier try was stored.
-    if (answer.status !== 409) assert.deepEqual(answer, { ok: id });
+    const call = { call: "submit", id, name, queue, payload };
+    const first = await this.#client.call(call);
+    const answer = isBusy(first) ? await this.#call(call) : first;
+    // 409: the first try was stored after all.
+    if (answer === first || answer.status !== 409) assert.deepEqual(answer, { ok: id });
     return id;
   }
 
@@ -151,13 +156,11 @@ class Application implements AsyncDisposable {
     });
   }
 
-  /** Repeats a call that the client has given up while shards moved, as an application would. */
+  /** Waits until the shard of a call has an owner again. */
   #call(call: object): Promise<Readonly<Record<string, unknown>>> {
     return eventually(async () => {
       const answer = await this.#client.call(call);
-      const isBusy = answer.error === "unreachable" || answer.status === 503 ||
-        answer.status === 504;
-      return isBusy ? undefined : answer;
+      return isBusy(answer) ? undefined : answer;
     }, { what: () => `an answer to ${Deno.inspect(call)}` });
   }
 }
