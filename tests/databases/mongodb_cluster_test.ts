@@ -70,12 +70,16 @@ async function killInside(rig: Rig, primary: MongoProcess): Promise<void> {
   const kills = async () =>
     (await primary.command({ serverStatus: 1 })).metrics.commands.killSessions.total;
   const killsBefore = await kills();
-  const reached = await primary.failPoint("hangDuringBatchInsert", "alwaysOn", {
-    nss: "orrery.orrery_count_changes",
-  });
+  const nss = "orrery.orrery_count_changes";
+  await primary.failPoint("hangDuringBatchInsert", "alwaysOn", { nss });
   await rig.workspace.open("end");
   await eventually(async () => (await linesOf("end"))[0], { what: "a job ends" });
-  await reached();
+  // A commit of the survivor may stall first.
+  await eventually(async () => {
+    const { inprog } = await primary.command({ currentOp: 1, active: true, op: "insert", ns: nss });
+    const ports = localPortsOf(victim.process.pid);
+    return inprog.find(({ client }: { client: string }) => ports.has(Number(client.split(":")[1])));
+  }, { what: "a commit of the victim stalls" });
   const killedMs = Date.now();
   await victim.process.end("SIGKILL");
   await primary.failPoint("hangDuringBatchInsert", "off");
@@ -88,6 +92,24 @@ async function killInside(rig: Rig, primary: MongoProcess): Promise<void> {
   const tookMs = Math.max(...again.map(({ atMs }) => atMs)) - killedMs;
   console.log(`${again.length} jobs ran again within ${tookMs} ms of the kill`);
   assert.ok(tookMs <= RUNS_AGAIN_MS_MAX);
+}
+
+/** The ports of a process's ends of its TCP connections. */
+function localPortsOf(pid: number): Set<number> {
+  const files = Array.from(Deno.readDirSync(`/proc/${pid}/fd`), ({ name }) => {
+    try {
+      return Deno.readLinkSync(`/proc/${pid}/fd/${name}`);
+    } catch {
+      return "closed meanwhile";
+    }
+  });
+  const sockets = Deno.readTextFileSync("/proc/net/tcp").split("\n").map((line) =>
+    line.trim().split(/ +/)
+  );
+  return new Set(
+    sockets.filter((fields) => files.includes(`socket:[${fields[9]}]`))
+      .map(([, local = ""]) => parseInt(local.split(":")[1]!, 16)),
+  );
 }
 
 /** A new primary has every commit, but for a moment it doesn't know that a majority has the last ones. */
