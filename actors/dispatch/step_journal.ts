@@ -5,7 +5,7 @@
  * @module
  */
 import { Fault } from "../../runtime/fault.ts";
-import { parseAsWritten } from "../../runtime/json/numbers.ts";
+import { itemTexts } from "../../runtime/json/part.ts";
 import { withFields } from "../../runtime/unreadable.ts";
 import type { KeptStep, StepEffects } from "../executor/port.ts";
 import type { EndedWait } from "../job/waits/state.ts";
@@ -53,8 +53,9 @@ export function encodeEndedWait(wait: EndedWait): string {
 export function decodeLine(line: string): HistoryLine {
   const stored = parseLine(line);
   if (!Array.isArray(stored)) return { wait: stored };
-  const [name, result, turn = 1, effects, atMs] = stored;
-  const text = JSON.stringify(result);
+  const [name, , turn = 1, effects, atMs] = stored;
+  // Writing the result again would sort keys that are numbers, and a loop over them would take another way.
+  const text = itemTexts(line)[1]!;
   if (effects != null) return { step: [name, text, turn, effects], atMs };
   return { step: turn === 1 ? [name, text] : [name, text, turn], atMs };
 }
@@ -65,7 +66,7 @@ function parseLine(line: string): StoredStep | EndedWait {
       const fields = { kind: "string", name: "string", turn: "number", number: "number" } as const;
       return withFields(JSON.parse(line) as EndedWait, fields);
     }
-    const step = parseAsWritten(line) as StoredStep;
+    const step = JSON.parse(line) as StoredStep;
     if (Array.isArray(step) && typeof step[0] === "string" && step.length > 1) return step;
   } catch {
     // Reported below, without the line: it holds a result.

@@ -36,6 +36,20 @@ Deno.test("decodeStep() throws on a line that encodeStep() did not write", () =>
   for (const line of ["", "{}", "[", "7"]) assert.throws(() => decodeStep(line), line);
 });
 
+Deno.test("decodeLine() returns a result as it was written, with its keys in their order", () => {
+  const results = [
+    '{"907":30,"15":20,"402":10}',
+    '[{"b":{"2":"],\\"","1":[]}}]',
+    '"\\u00fc"',
+    "1e3",
+  ];
+  for (const result of results) {
+    for (const more of [{}, { turn: 2, atMs: 5 }]) {
+      assert.equal(decodeStep(encodeStep({ name: 'a",[', result, ...more }))[1], result);
+    }
+  }
+});
+
 Deno.test("decodeStep() keeps every digit", () => {
   const result = '{"id":1970670598291982290,"price":12.50}';
   assert.deepEqual(decodeStep(`["charge",${result}]`), ["charge", result]);
