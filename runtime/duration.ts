@@ -57,6 +57,12 @@ export function parseDuration(value: unknown): number | undefined {
   );
 }
 
+/** The same for a span that code has computed, such as `dueAt - Date.now()`: a number is rounded, and below 0 it is 0. */
+export function parseDelay(value: unknown): number | undefined {
+  if (typeof value !== "number" || !Number.isFinite(value)) return parseDuration(value);
+  return bounded(Math.max(0, value));
+}
+
 function bounded(ms: number): number | undefined {
   const whole = Math.round(ms);
   return whole >= 0 && whole <= DURATION_MS_MAX ? whole : undefined;

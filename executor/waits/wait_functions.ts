@@ -16,7 +16,7 @@ import {
 } from "../../actors/continuation/waits.ts";
 import type { CallEachOptions, CallOptions, WaitOptions } from "../../actors/executor/define.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
+import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { fnv1a } from "../../runtime/ids.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
@@ -179,17 +179,18 @@ function optionsOf<Options extends object>(
 }
 
 function timeOf(when: unknown, what: string): WaitTime {
-  const delayMs = parseDuration(when);
+  const delayMs = parseDelay(when);
   if (delayMs !== undefined) return { delayMs };
   const untilMs = typeof when === "string"
     ? parseInstant(when)
     : when instanceof Date
     ? when.getTime()
     : undefined;
-  if (untilMs !== undefined && untilMs >= 0 && untilMs < INSTANT_MS_END) return { untilMs };
+  if (untilMs !== undefined && untilMs < INSTANT_MS_END) return { untilMs: Math.max(0, untilMs) };
+  const shown = typeof when === "string" ? JSON.stringify(when.slice(0, 100)) : String(when);
   throw new TypeError(
     `${what} must be a duration of up to ${DURATION_MS_MAX / 86_400_000} days ` +
-      `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
+      `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z", but is ${shown}`,
   );
 }
 
