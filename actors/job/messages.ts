@@ -121,6 +121,8 @@ type JobOrder =
     readonly parents?: string;
     readonly payload?: string;
     readonly fromStart?: boolean;
+    /** If it has never started, it doesn't start before its time. */
+    readonly keepsTime?: boolean;
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }

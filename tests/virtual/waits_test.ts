@@ -299,6 +299,77 @@ Deno.test("a retry of a parent retries all children that failed together", async
   assert.deepEqual(await job.result(), [1, 2, 3]);
 });
 
+Deno.test("a parent that is retried after its failed child was retried gets that child's result", async () => {
+  let isBroken = true;
+  const { job, node } = await start({
+    main: (ctx) => ctx.call("charge"),
+    charge: () => isBroken ? Promise.reject(fatal("no funds")) : "paid",
+  });
+  const child = node.client.job(String((await job.ended()).error?.details?.["childId"]));
+  isBroken = false;
+  await child.retry();
+  assert.equal(await child.result(), "paid");
+  await job.retry();
+  await node.pass("1s");
+  assert.deepEqual([(await job.get()).result, (await child.get()).attempts.length], ["paid", 2]);
+});
+
+Deno.test("children keep their times when their parent is retried", async () => {
+  const started: string[] = [];
+  const { job, node } = await start({
+    main: (ctx) =>
+      Promise.all([
+        ctx.call("mail", "call", { delay: "3d" }),
+        ctx.callEach("mail", ["item"], { runAt: "2030-01-06T00:00:00Z" }),
+      ]).then(() => "sent"),
+    mail: (_, what) => void started.push(`${what} ${node.now.toISOString().slice(0, 13)}`),
+  });
+  await job.cancel();
+  await node.pass("1d");
+  await job.retry();
+  assert.equal(await job.result(), "sent");
+  assert.deepEqual(started, ["call 2030-01-04T00", "item 2030-01-06T00"]);
+});
+
+Deno.test("a detached child that a user has cancelled stays cancelled when its parent is retried", async () => {
+  const { job, node } = await start({
+    main: (ctx) =>
+      ctx.call("mail", null, { delay: "3d", detached: true }).catch(({ name }) => name),
+    mail: () => "sent",
+  });
+  const child = node.client.job((await job.get()).waitingFor![0]!.childId!);
+  await job.cancel();
+  await child.cancel();
+  await node.pass("1s");
+  await job.retry();
+  assert.equal(await job.result(), "JobCancelled");
+  assert.equal((await child.get()).state, "cancelled");
+});
+
+Deno.test("computed times are rounded, and those that have passed are over", async () => {
+  const dueAtMs = Date.parse("2030-01-01T01:00:00Z");
+  let nowMs = () => Date.parse("2030-01-01T00:00:00Z");
+  const { job, node, timeline } = await start({
+    async main(ctx) {
+      await ctx.sleep(dueAtMs - nowMs(), { name: "until due" });
+      await ctx.sleep(1370.37, { name: "jitter" });
+      await ctx.sleep(new Date(-1), { name: "long ago" });
+      return await ctx.waitFor("late", { timeout: dueAtMs - nowMs() }) ?? "timed out";
+    },
+  });
+  nowMs = () => node.now.getTime();
+  assert.equal(await job.result(), "timed out");
+  assert.equal((await timeline()).length, 4);
+  const [due, jitter] = (await job.timeline()).entries
+    .map(({ startedAt, until }) => Date.parse(until!) - Date.parse(startedAt!));
+  assert.deepEqual([due, jitter], [3_600_000, 1_370]);
+});
+
+Deno.test("a time that is no number fails the job with its value", async () => {
+  const { job } = await start({ main: (ctx) => ctx.sleep(NaN) });
+  assert.match((await job.ended()).error!.message, /ctx.sleep: the time must be .*, but is NaN$/);
+});
+
 Deno.test("a parent that is retried while its child is still stopping gets that child's result", async () => {
   const stopped = Promise.withResolvers<void>();
   let runs = 0;

@@ -34,9 +34,10 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null ? withoutExpiry(asked) : asked;
   const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
+  const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
   const step = transitionTo({ ...undismissed(job), spec }, {
-    state: "pending",
-    runAtMs: nowMs,
+    state: isEarly ? "scheduled" : "pending",
+    runAtMs: isEarly ? job.runAtMs : nowMs,
     maxAttempts: job.counted + job.spec.retry.attempts,
     lost: 0,
     finishedAtMs: null,

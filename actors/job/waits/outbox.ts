@@ -3,7 +3,8 @@
  *
  * Invariants: waits.W10. Every end of a child is told to its parent. waits.W11. A parent's end, however it ends, cancels
  * its unfinished children unless they are detached. waits.W12. A retry of the parent retries those, and if a child's
- * error failed it, the children that failed along with that one.
+ * error failed it, the children that failed along with that one. Each keeps its time if it has not started. A child
+ * that has completed meanwhile, or is detached and was cancelled, stays as it is, and the parent gets that outcome.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -104,7 +105,8 @@ function childrenOf(waits: JobWaits | undefined): { id: ActorId; detached?: true
   });
 }
 
-function endOf(jobId: ActorId, job: JobState): ChildEnd {
+/** What its parent is told of a finished child. */
+export function endOf(jobId: ActorId, job: JobState): ChildEnd {
   const { state, result, error, startedAtMs, cancelledBy } = job;
   if (state === "completed") return { jobId, state, result };
   if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId) };

@@ -10,6 +10,7 @@ import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
 import { batchOf, itemsStream } from "../../continuation/child_ids.ts";
 import type { OutboxEffect, OutboxItem } from "../../outbox/outbox.ts";
 import {
@@ -20,6 +21,7 @@ import {
 import type { QuotaCheck } from "../../quota/quota_counter.ts";
 import { decodeJob, JOB_KIND } from "../codec.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
+import type { JobState } from "../state.ts";
 import type { Vacancy } from "./children.ts";
 import {
   attachedChildrenOf,
@@ -28,6 +30,7 @@ import {
   CHILD_OUTBOX,
   type ChildEnd,
   type ChildNews,
+  endOf,
 } from "./outbox.ts";
 
 /** What one job is told. */
@@ -85,16 +88,29 @@ export class ChildNewsDriver {
 
   /** Entries are told in any order: the parent may have ended again, and its cancellation have come before this retry. */
   async #retry(id: ActorId, parentId: ActorId): Promise<void> {
-    if (await this.#send(id, { kind: "retry" }) === undefined) {
+    const child = await this.#read(id);
+    if (child !== undefined && await this.#staysFinished(id, child, parentId)) { // (waits.W12)
+      return await this.#tellParent(parentId, [endOf(id, child)]);
+    }
+    if (await this.#send(id, { kind: "retry", keepsTime: true }) === undefined) {
       const error = cancelledError(id, "deleted");
       return await this.#tellParent(parentId, [{ jobId: id, state: "cancelled", error }]);
     }
-    const stored = await this.#options.system.read(parentId);
-    if (stored === undefined) return;
-    const { finishedAtMs, waits } = decodeJob(stored);
-    if (finishedAtMs !== null && attachedChildrenOf(waits).includes(id)) {
+    const parent = await this.#read(parentId);
+    if (parent?.finishedAtMs != null && attachedChildrenOf(parent.waits).includes(id)) {
       await this.#send(id, CANCEL);
     }
+  }
+
+  async #staysFinished(id: ActorId, { state }: JobState, parentId: ActorId): Promise<boolean> {
+    if (state !== "cancelled") return state === "completed";
+    return !attachedChildrenOf((await this.#read(parentId))?.waits).includes(id);
+  }
+
+  /** Undefined if there is no such job, or it can't be read. */
+  async #read(id: ActorId): Promise<JobState | undefined> {
+    const stored = await this.#options.system.read(id);
+    return stored && ifReadable(() => decodeJob(stored));
   }
 
   async #tellParent(id: ActorId, ends: readonly ChildEnd[]): Promise<void> {

@@ -26,7 +26,7 @@ async function messagesOfRetry(patch: Partial<JobState>, detached?: true): Promi
     system: {
       create: () => assert.fail("nothing is created"),
       journal: () => assert.fail("no journal is read"),
-      read: () => Promise.resolve(parent),
+      read: (id) => Promise.resolve(id === PARENT ? parent : undefined),
       router: {
         send(to, { message }, settle) {
           if (to.kind === JOB_KIND) kinds.push((message as JobMessage).kind);
