@@ -94,7 +94,7 @@ export class Batcher {
   /** Runs while calls wait for a request. */
   #stallTimer: ReturnType<typeof setTimeout> | undefined;
   #charsMax = BATCH_CHARS_MAX;
-  /** Until then calls are sent at once and alone; as `Date.now()`. */
+  /** Until then calls are sent alone, and at once unless one of their concurrency key is under way; as `Date.now()`. */
   #aloneUntilMs: number;
   #noFollowingUntilMs = 0;
 
@@ -111,10 +111,8 @@ export class Batcher {
       request,
       number: this.#calls++,
       signal,
-      // Calls that go alone are not held up: they would take a round trip each.
-      concurrencyKey: concurrencyKey !== undefined && Date.now() >= this.#aloneUntilMs
-        ? concurrencyKey
-        : undefined,
+      // With `batch: false`, calls have no order.
+      concurrencyKey: this.#requester.batches ? concurrencyKey : undefined,
       chars: alone || chars > CALL_CHARS_MAX ? Infinity : chars,
       before: undefined,
       after: undefined,
@@ -174,11 +172,11 @@ export class Batcher {
 
   /** Sends all calls without waiting for any request. */
   #sendAll(): void {
-    const callsMax = Date.now() < this.#aloneUntilMs ? 1 : BATCH_CALLS_MAX;
-    for (let calls; (calls = this.#queue.take(BATCH_CALLS_MAX, this.#charsMax)).length > 0;) {
-      for (let at = 0; at < calls.length; at += callsMax) {
-        this.#send(calls.slice(at, at + callsMax));
-      }
+    const areAlone = Date.now() < this.#aloneUntilMs;
+    const take = () => this.#queue.take(BATCH_CALLS_MAX, this.#charsMax, { areAlone });
+    for (let calls; (calls = take()).length > 0;) {
+      if (areAlone) { for (const call of calls) this.#send([call]); }
+      else this.#send(calls);
     }
     this.#sent = [];
     this.#stopStallTimer();

@@ -255,6 +255,32 @@ Deno.test("calls are sent alone when a node or a proxy doesn't know batches", as
   }
 });
 
+Deno.test("calls of one concurrency key keep their order after a batch was refused (client.Q3)", async () => {
+  const underWay: string[] = [];
+  let mostAtOnce = 0;
+  const { client, stored } = connected({
+    async proxy(request, ask) {
+      if (request.url.endsWith("/batch")) return new Response("no", { status: 404 });
+      const { concurrencyKey } = await request.clone().json();
+      assert.ok(!underWay.includes(concurrencyKey), `two requests of ${concurrencyKey} at once`);
+      mostAtOnce = Math.max(mostAtOnce, underWay.push(concurrencyKey));
+      await flushPromises();
+      const answer = await ask();
+      underWay.splice(underWay.indexOf(concurrencyKey), 1);
+      return answer;
+    },
+    client: { attempts: 1 },
+  });
+  const submit = (n: number) => client.submit("mail", n, { concurrencyKey: `key-${n % 2}` });
+  await Promise.all(upTo(10).map(submit));
+  await Promise.all(upTo(20).slice(10).map(submit));
+  for (const key of [0, 1]) {
+    const isOfKey = (n: number) => n % 2 === key;
+    assert.deepEqual(stored().filter(isOfKey), upTo(20).filter(isOfKey));
+  }
+  assert.equal(mostAtOnce, 2, "one key doesn't wait for another");
+});
+
 Deno.test("batches become smaller when a proxy finds them too large", async () => {
   using _ = longTimers();
   const { client, sent, stored } = connected({

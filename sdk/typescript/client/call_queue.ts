@@ -62,8 +62,8 @@ export class CallQueue<Call extends QueuedCall> {
     }
   }
 
-  /** Removes the calls of the next request: at least one, if any may be sent. */
-  take(callsMax: number, charsMax: number): Call[] {
+  /** Removes the calls of the next request: at least one, if any may be sent. `areAlone`: each gets its own request. */
+  take(callsMax: number, charsMax: number, { areAlone = false } = {}): Call[] {
     if (!this.#isSorted) this.#waiting.sort((a, b) => a.number - b.number); // (client.Q1)
     this.#isSorted = true;
     const calls: Call[] = [];
@@ -80,7 +80,7 @@ export class CallQueue<Call extends QueuedCall> {
       chars += call.chars;
       if (calls.length > 0 && chars > charsMax) break;
       calls.push(call);
-      if (call.after !== undefined) (followed ??= new Set()).add(call);
+      if (call.after !== undefined && !areAlone) (followed ??= new Set()).add(call);
     }
     this.#waiting = held.concat(this.#waiting.slice(seen));
     return calls;
