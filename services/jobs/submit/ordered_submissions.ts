@@ -109,9 +109,7 @@ export class OrderedSubmissions {
       const times = { nowMs, afterMs: JOIN_ANYWAY_AFTER_MS };
       const entry = draftOfNews([{ key, join }], { owner: key, ticket, ...times });
       await deps.system.create(entry);
-      results = await Promise.allSettled(
-        round.map((request, at) => store(request, { key, id: ids[at], ticket })),
-      );
+      results = await Promise.allSettled(storeAll(round, { key, ids, ticket }));
       const stored = untilFailure(results);
       await joinKey(deps, key, stored.flatMap(({ place }) => place === undefined ? [] : [place]));
       stored.forEach(({ outcome }, at) => round[at]!.answer.resolve(outcome));
@@ -147,16 +145,41 @@ function plannedId({ deps, naming }: Request, nowMs: number): ActorId | undefine
   return isActorId(id) ? id : undefined;
 }
 
+/** Stores the jobs side by side. But each waits until the quotas have let in those before it (submit.OS2). */
+function storeAll(
+  round: readonly Request[],
+  { key, ids, ticket }: {
+    readonly key: ActorId;
+    readonly ids: readonly (ActorId | undefined)[];
+    readonly ticket: string;
+  },
+): Promise<StoredJob>[] {
+  let earlier: Promise<unknown> = Promise.resolve();
+  return round.map((request, at) => {
+    const inserting = Promise.withResolvers<void>();
+    const how = { key, id: ids[at], ticket, onInsert: inserting.resolve };
+    const stored = earlier.then(() => store(request, how));
+    if (request.deps.quotas?.holds(request.spec) && at < round.length - 1) {
+      earlier = Promise.race([inserting.promise, stored]);
+    }
+    return stored;
+  });
+}
+
 async function store(
   { deps, spec, naming }: Request,
-  { key, id, ticket }: {
+  { key, id, ticket, onInsert }: {
+    readonly onInsert: () => void;
     readonly key: ActorId;
     readonly id: ActorId | undefined;
     readonly ticket: string;
   },
 ): Promise<StoredJob> {
   const ids = id === undefined ? deps.ids : { next: () => id };
-  const holding = withJobDrafts({ ...deps, ids }, (draft) => heldDraft(draft, ticket));
+  const holding = withJobDrafts({ ...deps, ids }, (draft) => {
+    onInsert();
+    return heldDraft(draft, ticket);
+  });
   const outcome = await submit(holding, spec, naming);
   if (outcome.kind === "accepted" && id !== undefined) return { outcome, place: [id, ticket] };
   // The try that stored this job may have ended before it joined.
