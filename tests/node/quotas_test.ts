@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readLedger } from "../support/reconciliation.ts";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
-import type { Client } from "../support/client.ts";
+import { Client } from "../support/client.ts";
 import type { ClusterRig, RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { clusterSuite, nodeSuite } from "../support/suite.ts";
@@ -87,6 +87,7 @@ const own = { namespaces: ["billing"] };
 const keys = [
   ...[entry("root"), entry("few", { ...own, waitingMax: 2 })],
   entry("narrow", { ...own, handlers: ["parent"] }),
+  entry("single", { namespaces: ["shop"], waitingMax: 1 }),
 ];
 
 nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys } } }, {
@@ -137,6 +138,18 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
     const [twice, full] = await failed("few");
     assert.match(full, /the key is limited to 2 waiting jobs in its queues/);
     assert.equal(twice, 2, "there may be room later");
+  },
+
+  "leave a fan-out one child at a time when its parent fills them": async ({ node, workspace }) => {
+    await workspace.writeHandler(
+      "fan",
+      `export default { name: "fan", isolation: "inline",
+        run: async (ctx) => (await ctx.callEach("echo", [1, 2, 3], { queue: "shop" })).completed };`,
+    );
+    await new Client(() => node().url, "root").send("/handlers/reload");
+    const client = new Client(() => node().url, "single");
+    const { id } = await client.submit({ name: "fan", queue: "shop" });
+    assert.equal((await client.reach(id, "completed")).result, 3);
   },
 });
 

@@ -39,6 +39,8 @@ const OUTCOME_CHARS_MAX = 512 * 1024;
 export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart"> {
   readonly base: ActorId;
   readonly room: number;
+  /** It has no unfinished child. */
+  readonly isIdle: boolean;
   /** For the quotas. */
   readonly job: Pick<JobSpec, "queue" | "namespaces" | "limits">;
 }
@@ -184,7 +186,7 @@ function stepOf(
       if (room === 0 || vacancy !== undefined || change.job.finishedAtMs !== null) continue;
       const { queue, namespaces, limits } = decodeBody(fanOut.template, wait.sinceMs);
       const job = { queue, ...(namespaces && { namespaces }), ...(limits && { limits }) };
-      vacancy = { base, created, page, pageStart, room, job };
+      vacancy = { base, created, page, pageStart, room, isIdle: active.length === 0, job };
     } else if (change.mayWrite(change.history) && change.job.state !== "completed") {
       change.settle(change.waits.suspended === true); // (waits.W3)
       const result: FanOutResult = { batch: batchOf(base), total, failed };

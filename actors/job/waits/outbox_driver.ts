@@ -134,12 +134,21 @@ export class ChildNewsDriver {
     return { kind: "fill", base, created, payloads, endsPage: payloads.length === rest.length };
   }
 
-  /** The first of the payloads, as far as the quotas allow them. Rejects if they allow none. */
-  async #withinQuotas(payloads: readonly string[], { job }: Vacancy): Promise<readonly string[]> {
+  /**
+   * The first of the payloads, as far as the quotas allow them. Rejects if they allow none. A limit on waiting jobs always
+   * allows a fan-out one child, because the waiting parents themselves may have filled it.
+   */
+  async #withinQuotas(
+    payloads: readonly string[],
+    { job, isIdle }: Vacancy,
+  ): Promise<readonly string[]> {
     const { quotas } = this.#options;
     if (!quotas?.holds(job)) return payloads;
     await quotas.count();
-    const full = payloads.findIndex((payload) => quotas.take([{ ...job, payload }]) !== null);
+    const { limits: _, ...unlimited } = job;
+    const full = payloads.findIndex((payload, at) =>
+      quotas.take([{ ...isIdle && at === 0 ? unlimited : job, payload }]) !== null
+    );
     if (full === 0) throw new Error("a quota is full");
     return full < 0 ? payloads : payloads.slice(0, full);
   }
