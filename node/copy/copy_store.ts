@@ -12,6 +12,7 @@
  */
 import { journalsOf } from "../../actors/stored_journals.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
 import { instanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_WRITES_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -103,7 +104,7 @@ async function copyBatch(
   options: CopyOptions & { readonly epochs: readonly number[] },
 ): Promise<number> {
   const { target, epochs } = options;
-  await target.apply(batch.map((draft) => ({ kind: "insert", draft, version: draft.version })));
+  await insertAll(target, batch);
   const journals: Iterator<JournalOf> = batch.values().flatMap((record) => {
     const { id, shard } = record;
     return journalsOf(record).map((stream) => ({ id, shard, stream, epoch: epochs[shard]! }));
@@ -121,6 +122,19 @@ async function copyBatch(
     if (end.status === "rejected") throw end.reason;
     return sum + end.value;
   }, 0);
+}
+
+/** A busy target may not finish a large commit in time, however often it is asked. So it then gets smaller ones. */
+async function insertAll(target: Store, records: readonly Snapshot[]): Promise<void> {
+  try {
+    await target.apply(records.map((draft) => ({ kind: "insert", draft, version: draft.version })));
+  } catch (error) {
+    const isLate = error instanceof Fault && ["timeout", "unavailable"].includes(error.code);
+    if (!isLate || records.length === 1) throw error;
+    const half = Math.ceil(records.length / 2);
+    await insertAll(target, records.slice(0, half));
+    await insertAll(target, records.slice(half));
+  }
 }
 
 async function refuseRunning(

@@ -62,10 +62,10 @@ Deno.test("a copy that was interrupted after any write is completed by the next"
     const target = empty();
     let writes = 0;
     const failing = wrapStore(target, async (op, work) => {
+      const fault = new Fault("store.apply", "timeout", { message: "no answer" });
+      if (op === "apply" && writes === writesMax) throw fault;
       const answer = await work();
-      if (op === "apply" && ++writes === writesMax) {
-        throw new Fault("store.apply", "timeout", { message: "no answer" });
-      }
+      if (op === "apply" && ++writes === writesMax) throw fault;
       return answer;
     });
     ended = await copy(source, failing).then(() => true, () => false);
@@ -73,6 +73,19 @@ Deno.test("a copy that was interrupted after any write is completed by the next"
     await copy(source, target);
     await assertEqualStores(source, target);
   }
+});
+
+Deno.test("a copy succeeds on a target that is too slow for large commits", async () => {
+  const [source, target] = [await filled(), empty()];
+  const slow: Store = {
+    ...wrapStore(target, (_, work) => work()),
+    apply: (writes) =>
+      writes.length > 100
+        ? Promise.reject(new Fault("store.apply", "unavailable", { message: "no answer" }))
+        : target.apply(writes),
+  };
+  assert.deepEqual((await copy(source, slow)).records, { job: JOBS });
+  await assertEqualStores(source, target);
 });
 
 Deno.test("a copy has the items and outcomes of a job's fan-outs", async () => {
