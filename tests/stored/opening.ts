@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { Client } from "../support/client.ts";
+import { Client, untilAvailable } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";
 import type { Workspace } from "../support/workspace.ts";
@@ -44,23 +44,22 @@ async function become(client: Client, path: string, wanted: Fields): Promise<Fie
 
 async function ask(client: Client, request: string, json?: unknown, status = 200): Promise<Fields> {
   const [method = "", path = ""] = request.split(" ");
-  const answer = await client.send<Fields>(path, { method, json });
+  const answer = await untilAvailable(() => client.send<Fields>(path, { method, json }));
   assert.equal(answer.status, status, `${request}: ${JSON.stringify(answer.body)}`);
   return answer.body;
 }
 
 /** The work that the earlier version had accepted is done. */
 async function assertGoesOn(client: Client): Promise<void> {
-  const again = await client.post(
-    { name: "echo", payload: "once" },
-    { "idempotency-key": "order-7" },
+  const again = await untilAvailable(() =>
+    client.post({ name: "echo", payload: "once" }, { "idempotency-key": "order-7" })
   );
   assert.deepEqual([again.status, again.body.state], [200, "completed"]);
   await ask(client, "POST /job", { name: "echo", unique: { key: "invoice-7" } }, 409);
 
   const { attempts } = await become(client, "/job/under-way", { state: "running" });
   assert.equal((attempts as Fields[])[0]?.["outcome"], "lost", "its node was killed");
-  await client.send("/job/under-way", { method: "DELETE" });
+  await client.cancel("under-way");
   await become(client, "/job/under-way", { state: "cancelled" });
 
   await ask(client, "POST /job/later/run");

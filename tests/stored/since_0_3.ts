@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { Application } from "../databases/application.ts";
 import { ask } from "../scenarios/mixed_traffic.ts";
-import type { Client } from "../support/client.ts";
+import { type Client, untilAvailable } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import type { Addition, Opened } from "./world.ts";
 
@@ -89,8 +89,14 @@ const SQL_CALLS = `
   select orrery.submit('echo', id => 'from-sql-later', queue => 'shop', run_at => '2036-01-01T00:00:00Z');
   ${KEYED_CALL}`;
 
-function signal(client: Client, path: string, json: unknown, key?: string) {
-  return client.send(`/job/${path}`, { json, headers: key ? { "idempotency-key": key } : {} });
+/** Returns the status: 202, or 200 for a repetition. */
+async function signal(client: Client, path: string, json: unknown, key?: string): Promise<number> {
+  const headers = key ? { "idempotency-key": key } : {};
+  const { status, body } = await untilAvailable(() =>
+    client.send(`/job/${path}`, { json, headers })
+  );
+  assert.ok(status < 300, `${path}: ${status} ${JSON.stringify(body)}`);
+  return status;
 }
 
 /** The children of the fan-out that wait for their signal. */
@@ -150,7 +156,7 @@ async function finish(client: Client): Promise<undefined> {
 
 async function assertWorkflowsGoOn(client: Client): Promise<void> {
   const result = async (id: string) => (await client.reach(id, "completed")).result;
-  assert.equal((await signal(client, "checkout/signal/note", { at: 2 }, "note-2")).status, 200);
+  assert.equal(await signal(client, "checkout/signal/note", { at: 2 }, "note-2"), 200);
   await ask(client, "POST /job/checkout/run");
   assert.deepEqual(await result("checkout"), {
     reserved: { seats: [4, 5] },

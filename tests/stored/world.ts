@@ -4,6 +4,7 @@
  * Everything is kept for ten years, so that the stored texts don't expire.
  * @module
  */
+import { ask } from "../scenarios/mixed_traffic.ts";
 import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import type { PostgresProcess } from "../support/postgres_process.ts";
@@ -181,7 +182,7 @@ export type Answers = Readonly<Record<string, unknown>>;
 export async function readAll(client: Client, more: readonly string[]): Promise<Answers> {
   const answers: Record<string, unknown> = {};
   for (const path of [...READ, ...READ_ALSO, ...more]) {
-    answers[path] = (await client.request(path)).body;
+    answers[path] = (await client.get(path)).body;
   }
   return answers;
 }
@@ -239,10 +240,10 @@ export async function tellHook(
   receiver: Receiver,
 ): Promise<Readonly<Record<string, Message>>> {
   const send = async (url: string) => {
-    await client.send("/webhook/hook", { method: "PUT", json: { url, ...WANTED } });
+    await ask(client, "PUT /webhook/hook", { url, ...WANTED });
   };
   await send(`${receiver.url}/hook`);
-  await client.send("/webhook/hook/resume");
+  await ask(client, "POST /webhook/hook/resume");
   await client.submit({ name: "echo", queue: "mail.eu" });
   const told = await Promise.all(["/hook", "/ops"].map(async (path) => {
     const { headers, text } = await eventually(

@@ -68,7 +68,7 @@ export const FINAL_STATES: ReadonlySet<string> = new Set(["completed", "failed",
 const REQUEST_MS_MAX = 30_000;
 
 /** Repeats a request while it is answered with 503, as it may be whenever the machine holds up a node or its store. */
-function untilAvailable<Body>(ask: () => Promise<Answer<Body>>): Promise<Answer<Body>> {
+export function untilAvailable<Body>(ask: () => Promise<Answer<Body>>): Promise<Answer<Body>> {
   let last: Answer<Body> | undefined;
   return eventually(async () => (last = await ask()).status === 503 ? undefined : last, {
     what: () => `another answer than ${JSON.stringify(last?.body)}`,

@@ -311,7 +311,7 @@ Deno.test("a parent that is retried after its failed child was retried gets that
   assert.equal(await child.result(), "paid");
   await job.retry();
   await node.pass("1s");
-  assert.deepEqual([(await job.get()).result, (await child.get()).attempts.length], ["paid", 2]);
+  assert.deepEqual([(await job.get()).result, (await child.get()).attempts?.length], ["paid", 2]);
 });
 
 Deno.test("children keep their times when their parent is retried", async () => {
