@@ -44,6 +44,8 @@ export interface OpenStoreOptions {
   readonly warn?: (message: string) => void;
   /** Largest size of a SQLite file in pages of 4 KiB; at the bound writes fail as `full`. */
   readonly pagesMax?: number;
+  /** How long a call to MongoDB may take, ms. Nodes keep the default, on which the handover of shards relies. */
+  readonly callMs?: number | undefined;
 }
 
 /** What a driver's `open` gets. It has no settings that the driver's kind refuses. */

@@ -8,6 +8,7 @@ import { type Document, MongoClient } from "../../runtime/store/mongodb/deps.ts"
 import { collectionsOf } from "../../runtime/store/mongodb/documents.ts";
 import {
   ACTOR_BYTES_MAX,
+  CALL_MS,
   FOLD_EVERY_COMMITS,
   SEARCH_VISITS_MAX,
 } from "../../runtime/store/mongodb/limits.ts";
@@ -31,7 +32,7 @@ import {
   SHARDS,
 } from "../../runtime/store/testing/fixtures.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
-import { eventually } from "../support/eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { FAIL_POINTS, HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { LONG } from "../support/test_length.ts";
 
@@ -41,8 +42,12 @@ const client = HAS_MONGODB ? await new MongoClient(server.url).connect() : undef
 /** Options that the store must not take from its URL. */
 const OVERRULED = "appName=shop&w=0&readPreference=secondary";
 
-function open(): Promise<Store> {
-  return openStore(`${server.url}?${OVERRULED}`, { shards: SHARDS }, { clock: systemClock });
+/** Unless a test is about the time limit of calls, they may take as long as the machine needs. */
+function open(callMs = HANGS_AFTER_MS): Promise<Store> {
+  return openStore(`${server.url}?${OVERRULED}`, { shards: SHARDS }, {
+    clock: systemClock,
+    callMs,
+  });
 }
 
 /** Faster than creating collections and indexes for each test. */
@@ -253,8 +258,10 @@ test("a commit whose answer is lost is applied once, and an unconfirmed one is a
   assert.deepEqual(await outcomes(store, [insert("a")]), ["applied"]);
   await folded();
   const writeConcernError = { code: 64, errmsg: "waiting for replication timed out" };
+  const limited = await open(CALL_MS);
   await server.fail("alwaysOn", { failCommands, writeConcernError });
-  await assert.rejects(store.apply([insert("b")]), isFault("timeout", /majority/));
+  await assert.rejects(limited.apply([insert("b")]), isFault("timeout", /majority/));
+  await limited.close();
   await server.fail("alwaysOn", { failCommands: ["insert"], errorCode: 14031 });
   await assert.rejects(store.apply([insert("c")]), isFault("full"));
   assert.deepEqual([...await store.tallies("job")], [["default/new", 2]]);
@@ -277,6 +284,6 @@ test("another number of shards, a later format and dropped collections are named
     blockConnection: true,
     blockTimeMS: 4_500,
   });
-  for (const again of await Promise.all([open(), open(), open()])) await again.close();
+  for (const again of await Promise.all([1, 2, 3].map(() => open(CALL_MS)))) await again.close();
   await due();
 });

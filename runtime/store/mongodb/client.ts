@@ -48,7 +48,7 @@ export function applicationName(database: string): string {
 }
 
 /** Connects with its first command. Throws a `mismatch` Fault if the URL is not valid. */
-export function clientFor(url: string, { password, tls }: Secrets): MongoClient {
+export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL_MS): MongoClient {
   try {
     // The driver would take the rest of the password for the host, look it up, and name it in its errors.
     if (SECOND_AT_SIGN.test(url)) throw new Error("write @ in the user name or password as %40");
@@ -58,8 +58,8 @@ export function clientFor(url: string, { password, tls }: Secrets): MongoClient 
       readPreference: "primary",
       serverSelectionTimeoutMS: CONNECT_MS,
       connectTimeoutMS: CONNECT_MS,
-      socketTimeoutMS: CALL_MS,
-      waitQueueTimeoutMS: CALL_MS,
+      socketTimeoutMS: callMs,
+      waitQueueTimeoutMS: callMs,
       // What the store reads, it has written itself.
       enableUtf8Validation: false,
       ...(tls && tlsOptions(tls)),

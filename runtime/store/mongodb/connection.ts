@@ -60,6 +60,7 @@ const TRANSACTION = { ...SNAPSHOT, writeConcern: { w: "majority" } } as const;
 
 export class Connection {
   readonly #url: string;
+  readonly #callMs: number;
   readonly #database: string;
   readonly #secrets: () => Secrets;
   readonly #calls = new Set<Promise<unknown>>();
@@ -72,13 +73,15 @@ export class Connection {
 
   /** Throws a `mismatch` Fault if the URL or a file can't be used. Later problems with files go to `warn`. */
   constructor(
-    { url, credentials, warn }: {
+    { url, credentials, warn, callMs = CALL_MS }: {
       readonly url: string;
       readonly credentials: CredentialFiles;
       readonly warn: (message: string) => void;
+      readonly callMs?: number | undefined;
     },
   ) {
     this.#url = url;
+    this.#callMs = callMs;
     try {
       this.#secrets = rereading(() => readSecrets(credentials), warn);
     } catch (error) {
@@ -102,11 +105,11 @@ export class Connection {
     return this.#call(op, after, async (call) => {
       const { session, collections } = call;
       if (this.#committedAt) session.advanceOperationTime(this.#committedAt); // (mongodb.C2)
-      const options = { session, ...SNAPSHOT, maxTimeMS: CALL_MS };
+      const options = { session, ...SNAPSHOT, maxTimeMS: this.#callMs };
       for (;;) {
         const primary = this.#primary;
         if (primary !== undefined) {
-          await (primary.caughtUp ??= catchUp(collections).catch((error) => {
+          await (primary.caughtUp ??= catchUp(collections, this.#callMs).catch((error) => {
             delete primary.caughtUp;
             throw error;
           }));
@@ -183,8 +186,8 @@ export class Connection {
     const session = client.startSession();
     const call: Call = { session, collections, isOver: false, isInDoubt: false };
     const answer = new Promise<Answer>((resolve, reject) => {
-      const late = () => reject(new Error(`no answer within ${CALL_MS} ms`));
-      const timer = clock.after(CALL_MS, late);
+      const late = () => reject(new Error(`no answer within ${this.#callMs} ms`));
+      const timer = clock.after(this.#callMs, late);
       const begun = after?.catch(() => {}) ?? Promise.resolve();
       begun.then(() => call.isOver ? late() : work(call).then(resolve)).catch(reject).finally(
         () => {
@@ -227,7 +230,7 @@ export class Connection {
   }
 
   #linkWith(secrets: Secrets): Link {
-    const client = clientFor(this.#url, secrets);
+    const client = clientFor(this.#url, secrets, this.#callMs);
     client.on("serverDescriptionChanged", ({ newDescription: { type, electionId } }) => {
       const election = electionId?.toHexString();
       if (type === "RSPrimary" && election !== this.#primary?.election) {
@@ -267,8 +270,8 @@ export class Connection {
  * A new primary reads from a snapshot without its predecessor's last commits, until a majority has confirmed a write of
  * its own. A linearizable read makes such a write and waits for that (mongodb.C2).
  */
-async function catchUp({ settings }: Collections): Promise<void> {
-  await settings.findOne({}, { readConcern: { level: "linearizable" }, maxTimeMS: CALL_MS });
+async function catchUp({ settings }: Collections, maxTimeMS: number): Promise<void> {
+  await settings.findOne({}, { readConcern: { level: "linearizable" }, maxTimeMS });
 }
 
 /** The client first ends its sessions on the server, which may not answer. */

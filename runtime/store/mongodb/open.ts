@@ -13,8 +13,10 @@ import { checkServer, createStore, hasStore } from "./setup.ts";
 const CREATE_ATTEMPTS_MAX = 10;
 
 /** Connects, and creates the store if there is none; rejects with a `Fault` (`store.open`). */
-export async function open({ url, credentials, warn, shards }: OpenRequest): Promise<Store> {
-  const connection = new Connection({ url, credentials, warn });
+export async function open(
+  { url, credentials, warn, shards, callMs }: OpenRequest,
+): Promise<Store> {
+  const connection = new Connection({ url, credentials, warn, callMs });
   try {
     await checkServer(connection);
     if (!await hasStore(connection, { shards })) await create(connection, shards);
