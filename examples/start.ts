@@ -33,7 +33,9 @@ const client = createClient({ url: node.url });
 
 await client.submit("hello", { to: "world" });
 await client.submit("import-rows", { rows: 5_000 });
-await client.submit("fail", { message: "not yet", times: 1 }, { retry: { base: "500ms" } });
+await client.submit("fail", { message: "on purpose, to show a retry", times: 1 }, {
+  retry: { base: "500ms" },
+});
 await client.submit("hello", { to: "tomorrow" }, { delay: "1d" });
 await client.schedules.put("greeting", {
   every: "15s",
