@@ -76,10 +76,12 @@ export async function copyStore(options: CopyOptions): Promise<CopyReport> {
   await using owner = await ownShards(options);
   let journalLines = 0;
   const copied = counter("copying");
+  const insert = inserterOf(target);
   const countMax = Math.min(target.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
   const records = mergedRecords(source, counts.keys());
   for await (const batch of inBatches(records, { countMax, bytesMax: BATCH_BYTES_MAX })) {
-    journalLines += await copyBatch(batch, { ...options, epochs: owner.epochs });
+    await insert(batch);
+    journalLines += await copyJournals(batch, { ...options, epochs: owner.epochs });
     copied(batch.length);
   }
   const sqlSubmissions = await carryWaitingRows(options);
@@ -99,12 +101,11 @@ export async function copyStore(options: CopyOptions): Promise<CopyReport> {
 }
 
 /** Returns the number of journal lines. */
-async function copyBatch(
+async function copyJournals(
   batch: readonly Snapshot[],
   options: CopyOptions & { readonly epochs: readonly number[] },
 ): Promise<number> {
-  const { target, epochs } = options;
-  await insertAll(target, batch);
+  const { epochs } = options;
   const journals: Iterator<JournalOf> = batch.values().flatMap((record) => {
     const { id, shard } = record;
     return journalsOf(record).map((stream) => ({ id, shard, stream, epoch: epochs[shard]! }));
@@ -124,17 +125,24 @@ async function copyBatch(
   }, 0);
 }
 
-/** A busy target may not finish a large commit in time, however often it is asked. So it then gets smaller ones. */
-async function insertAll(target: Store, records: readonly Snapshot[]): Promise<void> {
-  try {
-    await target.apply(records.map((draft) => ({ kind: "insert", draft, version: draft.version })));
-  } catch (error) {
-    const isLate = error instanceof Fault && ["timeout", "unavailable"].includes(error.code);
-    if (!isLate || records.length === 1) throw error;
-    const half = Math.ceil(records.length / 2);
-    await insertAll(target, records.slice(0, half));
-    await insertAll(target, records.slice(half));
-  }
+/** A busy target may not finish a large commit in time, however often it is asked. So from then on it gets smaller ones. */
+function inserterOf(target: Store): (records: readonly Snapshot[]) => Promise<void> {
+  let countMax = Infinity;
+  return async (records) => {
+    for (let at = 0; at < records.length;) {
+      const part = records.slice(at, at + countMax);
+      try {
+        await target.apply(
+          part.map((draft) => ({ kind: "insert", draft, version: draft.version })),
+        );
+        at += part.length;
+      } catch (error) {
+        const isLate = error instanceof Fault && ["timeout", "unavailable"].includes(error.code);
+        if (!isLate || part.length === 1) throw error;
+        countMax = Math.ceil(part.length / 2);
+      }
+    }
+  };
 }
 
 async function refuseRunning(
