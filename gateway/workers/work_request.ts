@@ -380,8 +380,8 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
         ...given({ position, error: error && boundedError(error) }),
       };
       const step = submitted.length + inner.length > 0 || (position ?? error) !== undefined
-        ? [name, result, turn, effects] as const
-        : [name, result, turn] as const;
+        ? [name, inOneLine(result), turn, effects] as const
+        : [name, inOneLine(result), turn] as const;
       return { kind: "step", token, seq, step };
     }
     case "wait":
