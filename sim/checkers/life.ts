@@ -3,6 +3,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
+import { isChildId } from "../../actors/continuation/child_ids.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { isRerun } from "./changes.ts";
@@ -43,7 +44,10 @@ export const transitions: Checker = {
           before.job.turn?.isHeld === true && after.job.turn?.isHeld === false ||
           !isDeepStrictEqual(before.job.waits, after.job.waits) ||
           after.job.purged === true && FINAL.includes(state));
-      if (!stays && ![...LEGAL[state], ...others].includes(after.job.state)) {
+      // A child that is retried with its parent before it has started (waits.W12).
+      const keepsTime = state === "cancelled" && after.job.state === "scheduled" && isChildId(id) &&
+        before.job.startedAtMs === null && after.job.runAtMs === before.job.runAtMs;
+      if (!stays && !keepsTime && ![...LEGAL[state], ...others].includes(after.job.state)) {
         fail(id, `${before.job.state} → ${after.job.state}`);
       }
       const flaw = flawOf(after.job);

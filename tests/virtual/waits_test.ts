@@ -346,6 +346,37 @@ Deno.test("a detached child that a user has cancelled stays cancelled when its p
   assert.equal((await child.get()).state, "cancelled");
 });
 
+Deno.test("a child that waits for its time still expires after its parent's retry, and runs after the next", async () => {
+  const { job, node } = await start({
+    main: (ctx) => ctx.call("mail", null, { delay: "3m", expires: "4m", queue: "mail" }),
+    mail: () => "sent",
+  });
+  await node.client.queues.put("mail", { paused: true });
+  await job.cancel();
+  await node.pass("1m");
+  await job.retry();
+  await node.pass("10m");
+  assert.equal((await job.get()).state, "failed");
+  await node.client.queues.put("mail", { paused: false });
+  await job.retry();
+  assert.equal(await job.result(), "sent");
+});
+
+Deno.test("a detached child that has expired is retried with its parent", async () => {
+  const { job, node } = await start({
+    async main(ctx) {
+      await ctx.sleep("1m");
+      return await ctx.call("mail", null, { expires: "2m", queue: "mail", detached: true });
+    },
+    mail: () => "sent",
+  });
+  await node.client.queues.put("mail", { paused: true });
+  assert.equal((await job.ended()).state, "failed");
+  await node.client.queues.put("mail", { paused: false });
+  await job.retry();
+  assert.equal(await job.result(), "sent");
+});
+
 Deno.test("computed times are rounded, and those that have passed are over", async () => {
   const dueAtMs = Date.parse("2030-01-01T01:00:00Z");
   let nowMs = () => Date.parse("2030-01-01T00:00:00Z");

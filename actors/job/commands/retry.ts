@@ -31,10 +31,10 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
   }
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
-  // The user wants it now, even if it has expired.
-  const lasting = job.startedAtMs === null ? withoutExpiry(asked) : asked;
-  const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
   const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
+  // The user wants it now, even if it has expired.
+  const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
+  const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
   const step = transitionTo({ ...undismissed(job), spec }, {
     state: isEarly ? "scheduled" : "pending",
     runAtMs: isEarly ? job.runAtMs : nowMs,

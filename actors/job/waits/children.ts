@@ -183,10 +183,13 @@ function stepOf(
     const { total, created, page, pageStart, active, failed } = fanOut;
     if (created < total || active.length > 0) {
       const room = roomOf(fanOut);
-      if (room === 0 || vacancy !== undefined || change.job.finishedAtMs !== null) continue;
+      const isIdle = active.length === 0;
+      // An idle one goes first, because no child's end will come for it.
+      const isTaken = vacancy !== undefined && (vacancy.isIdle || !isIdle);
+      if (room === 0 || isTaken || change.job.finishedAtMs !== null) continue;
       const { queue, namespaces, limits } = decodeBody(fanOut.template, wait.sinceMs);
       const job = { queue, ...(namespaces && { namespaces }), ...(limits && { limits }) };
-      vacancy = { base, created, page, pageStart, room, isIdle: active.length === 0, job };
+      vacancy = { base, created, page, pageStart, room, isIdle, job };
     } else if (change.mayWrite(change.history) && change.job.state !== "completed") {
       change.settle(change.waits.suspended === true); // (waits.W3)
       const result: FanOutResult = { batch: batchOf(base), total, failed };

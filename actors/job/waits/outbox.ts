@@ -107,11 +107,10 @@ function childrenOf(waits: JobWaits | undefined): { id: ActorId; detached?: true
 
 /** What its parent is told of a finished child. */
 export function endOf(jobId: ActorId, job: JobState): ChildEnd {
-  const { state, result, error, startedAtMs, cancelledBy } = job;
+  const { state, result, error, cancelledBy } = job;
   if (state === "completed") return { jobId, state, result };
   if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId) };
-  // One that never started may have expired. Otherwise its error is that of an earlier attempt.
-  const expiry = startedAtMs === null ? error : null;
+  const expiry = expiryOf(job);
   const byParent = expiry === null && cancelledBy === BY_PARENT;
   return {
     jobId,
@@ -119,6 +118,11 @@ export function endOf(jobId: ActorId, job: JobState): ChildEnd {
     error: expiry ?? cancelledError(jobId),
     ...(byParent && { byParent }),
   };
+}
+
+/** A cancelled job that never started may have expired. Otherwise its error is that of an earlier attempt. */
+export function expiryOf({ startedAtMs, error }: JobState): ErrorReport | null {
+  return startedAtMs === null ? error : null;
 }
 
 export function cancelledError(jobId: string, how = "cancelled"): ErrorReport {

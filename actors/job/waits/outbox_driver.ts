@@ -1,8 +1,8 @@
 /**
  * ChildNewsDriver: tells parents and children the entries of their outbox, and brings fan-outs their next items.
  *
- * An entry counts as told only when its parent has room for no more children. So whatever fails in between, and
- * whenever a quota is full, the entry stays due and the fan-out goes on later.
+ * An entry counts as told only when its parent has room for no more children, or when a quota is full and the end of
+ * another child will bring the next items. So whatever fails in between, the fan-out goes on later.
  * @module
  */
 import type { MessageOutcome } from "../../../runtime/actor/envelope.ts";
@@ -31,6 +31,7 @@ import {
   type ChildEnd,
   type ChildNews,
   endOf,
+  expiryOf,
 } from "./outbox.ts";
 
 /** What one job is told. */
@@ -82,8 +83,9 @@ export class ChildNewsDriver {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
       else if (item.kind === "retry") await this.#retry(id, item.parent);
     }
-    if (!items.some(({ kind }) => kind === "ended" || kind === "fill")) return;
-    await this.#tellParent(id, items.flatMap((item) => item.kind === "ended" ? item.end : []));
+    const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
+    const mustFill = items.some(({ kind }) => kind === "fill");
+    if (ends.length > 0 || mustFill) await this.#tellParent(id, ends, { mustFill });
   }
 
   /** Entries are told in any order: the parent may have ended again, and its cancellation have come before this retry. */
@@ -102,8 +104,8 @@ export class ChildNewsDriver {
     }
   }
 
-  async #staysFinished(id: ActorId, { state }: JobState, parentId: ActorId): Promise<boolean> {
-    if (state !== "cancelled") return state === "completed";
+  async #staysFinished(id: ActorId, child: JobState, parentId: ActorId): Promise<boolean> {
+    if (child.state !== "cancelled" || expiryOf(child) !== null) return child.state === "completed";
     return !attachedChildrenOf((await this.#read(parentId))?.waits).includes(id);
   }
 
@@ -113,7 +115,11 @@ export class ChildNewsDriver {
     return stored && ifReadable(() => decodeJob(stored));
   }
 
-  async #tellParent(id: ActorId, ends: readonly ChildEnd[]): Promise<void> {
+  async #tellParent(
+    id: ActorId,
+    ends: readonly ChildEnd[],
+    { mustFill = false } = {},
+  ): Promise<void> {
     const ask = async (message: JobMessage) => {
       const reply = await this.#send(id, message);
       return reply?.kind === "done" ? reply.children : undefined;
@@ -121,21 +127,29 @@ export class ChildNewsDriver {
     let next = await ask({ kind: "children-ended", ends });
     await Promise.all((next?.toRetry ?? []).map((child) => this.#retry(actorId(child), id)));
     while (next?.again) next = await ask({ kind: "children-ended", ends });
-    while (next?.vacancy) next = await ask(await this.#nextItems(id, next.vacancy));
+    while (next?.vacancy) {
+      const items = await this.#nextItems(id, next.vacancy);
+      if (items === undefined && (mustFill || next.vacancy.isIdle)) {
+        throw new Error("a quota is full");
+      }
+      next = items && await ask(items);
+    }
   }
 
-  async #nextItems(id: ActorId, vacancy: Vacancy): Promise<JobMessage> {
+  /** Undefined if the quotas allow none. */
+  async #nextItems(id: ActorId, vacancy: Vacancy): Promise<JobMessage | undefined> {
     const { base, created, page, pageStart, room } = vacancy;
     const stream = itemsStream(batchOf(base), page);
     const query = { id, stream, after: 0, limit: JOURNAL_LINES_MAX };
     const line = (await this.#options.system.journal(query)).at(-1);
     const rest: string[] = JSON.parse(line?.text ?? "[]").slice(created - pageStart);
     const payloads = await this.#withinQuotas(rest.slice(0, room), vacancy);
+    if (payloads.length === 0 && rest.length > 0) return undefined;
     return { kind: "fill", base, created, payloads, endsPage: payloads.length === rest.length };
   }
 
   /**
-   * The first of the payloads, as far as the quotas allow them. Rejects if they allow none. A limit on waiting jobs always
+   * The first of the payloads, as far as the quotas allow them. A limit on waiting jobs always
    * allows a fan-out one child, because the waiting parents themselves may have filled it.
    */
   async #withinQuotas(
@@ -149,7 +163,6 @@ export class ChildNewsDriver {
     const full = payloads.findIndex((payload, at) =>
       quotas.take([{ ...isIdle && at === 0 ? unlimited : job, payload }]) !== null
     );
-    if (full === 0) throw new Error("a quota is full");
     return full < 0 ? payloads : payloads.slice(0, full);
   }
 
