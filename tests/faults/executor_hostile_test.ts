@@ -66,7 +66,8 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
   await using server = Deno.serve(local, () => new Response("", { headers }));
   const target = { port: server.addr.port, file: await Deno.makeTempFile({ suffix: ".js" }) };
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(target.file) };
-  await withExecutor({}, async ({ run, strays }) => {
+  // With less, the worker may be replaced during any later act, for huge results that are not collected yet.
+  await withExecutor({ heapMiB: 4_096 }, async ({ run, strays }) => {
     for (const [act, expected] of Object.entries(ENDS)) {
       const timeoutMs = expected === "timeout" ? 400 : HANGS_AFTER_MS;
       const outcome = await run("hostile", { act, ...target }, { timeoutMs });
@@ -76,6 +77,14 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
     assert.deepEqual(strays, []);
   });
+});
+
+Deno.test("a huge result is refused without the memory that its text would take (executor.J1)", async () => {
+  for (const act of Object.keys(ENDS).filter((act) => /^(huge-|endless-json)/.test(act))) {
+    await withExecutor({ workers: 1 }, async ({ run }) => {
+      assert.equal(nameOf(await run("hostile", act, ENDLESS)), "UnserializableError", act);
+    });
+  }
 });
 
 Deno.test("an endless loop ends with its host, which waits for the attempts of other workers (executor.D4)", async () => {
