@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { Client } from "../support/client.ts";
+import { type Client, untilAvailable } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import type { Receiver } from "../support/receiver.ts";
 
@@ -35,14 +35,11 @@ export const DECLINED_HANDLER = `export default {
 };`;
 
 /** Sends a request that must succeed; repeats it while shards move. */
-export function ask(client: Client, request: string, json?: unknown): Promise<Fields> {
+export async function ask(client: Client, request: string, json?: unknown): Promise<Fields> {
   const [method = "", path = ""] = request.split(" ");
-  return eventually(async () => {
-    const { status, body } = await client.send<Fields>(path, { method, json });
-    if (status === 503) return undefined;
-    assert.ok(status < 300, `${request}: ${status} ${JSON.stringify(body)}`);
-    return body;
-  }, { what: request });
+  const { status, body } = await untilAvailable(() => client.send<Fields>(path, { method, json }));
+  assert.ok(status < 300, `${request}: ${status} ${JSON.stringify(body)}`);
+  return body;
 }
 
 /** Waits until a job or flow is in `state`. */

@@ -2,7 +2,7 @@
  * Cases of the round-trip test: for every kind of stored record, random requests that write one.
  * @module
  */
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { draftOfAlertEvents } from "../../actors/alert/outbox.ts";
 import { draftOfDeclaration } from "../../actors/declaration/behaviour.ts";
 import { firstDeclaration } from "../../actors/declaration/declaration.ts";

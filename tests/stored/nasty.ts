@@ -2,7 +2,7 @@
  * Nasty values: texts, numbers, dates and durations on which writers and readers tend to disagree.
  * @module
  */
-import fc from "fast-check";
+import { fc } from "../../runtime/testing/fast_check.ts";
 import { anyText } from "../../runtime/testing/any_text.ts";
 
 /** Mostly one of `usual`, so that most requests are accepted; now and then one of `odd`. */
