@@ -9,7 +9,13 @@ const ignoredWithout = (language: string) => ({
 
 Deno.test("the Python library", ignoredWithout("python"), async (test) => {
   const python = await pythonWithTools();
-  const sources = ["--config", "pyproject.toml", ".", "../../examples/python"];
+  const sources = [
+    "--config",
+    "pyproject.toml",
+    ".",
+    "../../examples/python",
+    "../../tests/surface",
+  ];
   const tools = [["ruff", "format", "--check", ...sources], ["ruff", "check", ...sources]];
   for (const tool of [...tools, ["mypy", "--strict"], ["pytest", "--quiet"]]) {
     await test.step(tool.slice(0, 2).join(" "), async () => {
@@ -20,14 +26,19 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
 
 Deno.test("the Go library", ignoredWithout("go"), async (test) => {
   await test.step("gofmt", async () => {
-    assert.equal(await run(["gofmt", "-l", ".", "../../examples"], { cwd: GO }), "");
+    assert.equal(
+      await run(["gofmt", "-l", ".", "../../examples", "../../tests/surface"], { cwd: GO }),
+      "",
+    );
   });
   for (const tool of [["vet"], ["run", STATICCHECK], ["test"]]) {
     await test.step(`go ${tool.join(" ")}`, async () => {
       await run(["go", ...tool, "./..."], { cwd: GO });
     });
   }
-  await test.step("go vet of the example", async () => {
-    await run(["go", "vet", "./..."], { cwd: `${GO}/../../examples/go` });
-  });
+  for (const folder of ["examples/go", "tests/surface/go"]) {
+    await test.step(`go vet of ${folder}`, async () => {
+      await run(["go", "vet", "./..."], { cwd: `${GO}/../../${folder}` });
+    });
+  }
 });
