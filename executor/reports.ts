@@ -13,7 +13,7 @@ export function withEnds(
     progress: (key, percent) => reports.progress(key, percent),
     log: (key, lines) => reports.log(key, lines),
     step: (...step) => reports.step(...step),
-    checkpoint: (key, value) => reports.checkpoint(key, value),
+    checkpoint: (...checkpoint) => reports.checkpoint(...checkpoint),
     wait: (key, request) => reports.wait(key, request),
     ended,
   };

@@ -132,6 +132,7 @@ export function hostActors(options: ActorsOptions): {
     link: cluster?.link,
     mayEndWithLog: mayEndWithLog(cluster),
     whyNoWaits: whyNoWaitsIn(cluster),
+    hasRevision: hasRevision(cluster),
     system: () => system,
     permits: () => permits,
   });
@@ -215,7 +216,7 @@ export function hostActors(options: ActorsOptions): {
 export function remoteWorkersOf(
   { slots, system, permits, ...options }:
     & Pick<RemoteWorkersOptions, "clock" | "log" | "self" | "slots" | "link">
-    & Pick<RemoteWorkersOptions, "mayEndWithLog" | "whyNoWaits">
+    & Pick<RemoteWorkersOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision">
     & { readonly system: () => NodeSystem; readonly permits: () => PermitsDriver },
 ): RemoteWorkers {
   return new RemoteWorkers({
@@ -302,7 +303,12 @@ function dispatcherOf(
     remote: cluster?.away,
     whyNoWaits: whyNoWaitsIn(cluster),
     mayEndWithLog: mayEndWithLog(cluster),
+    hasRevision: hasRevision(cluster),
   });
+}
+
+function hasRevision(cluster: NodeCluster | undefined): () => boolean {
+  return () => cluster?.versions.allows("workflows-2") ?? true;
 }
 
 function mayEndWithLog(cluster: NodeCluster | undefined): () => boolean {

@@ -6,9 +6,11 @@
  * form of these messages is in docs/worker-protocol.md.
  * @module
  */
-import type { AttemptOutcome, ErrorReport } from "../executor/port.ts";
+import type { AttemptOutcome, ErrorReport, StepTry } from "../executor/port.ts";
 import type { Submission } from "./submission.ts";
 
+/** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
+export const REVISION = 2;
 /** New waits in one report: their children, with a deadline each, must fit into one commit. */
 export const NEW_WAITS_MAX = 40;
 /** Characters of payloads after which a report, or a page of items, takes no further one. */
@@ -28,6 +30,8 @@ export const FAN_OUT_PAGES_MAX = Math.ceil(
 export const FAN_OUT_CONCURRENCY = { standard: 100, max: 1_000 } as const;
 /** Longest name of a wait, and longest `check`. */
 export const WAIT_NAME_CHARS_MAX = 200;
+/** The same in reports: a step's backoff is a sleep that is named after the step. */
+export const REPORTED_NAME_CHARS_MAX = 220;
 /** Names of signals are part of a URL's path. */
 export const SIGNAL_NAME = /^[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}$/;
 export const SIGNAL_NAME_RULE =
@@ -61,7 +65,7 @@ interface ChildCall {
   readonly child?: Submission;
 }
 
-/** What a new wait waits for. The `payload` of a fan-out is that of its first item. */
+/** What a new wait waits for. The `payload` of a fan-out is that of its first item, if it has one. */
 export type WaitTerms =
   | { readonly kind: "sleep" } & WaitTime
   | { readonly kind: "signal"; readonly signal: string } & WaitTime
@@ -78,6 +82,8 @@ export interface WaitReport {
   readonly begin: readonly NewWait[];
   /** Ids of the open waits that the handler may still await, new ones included. Only these take signals or wake the job. */
   readonly awaited: readonly string[];
+  /** Absent: its library doesn't report empty fan-outs. */
+  readonly revision?: typeof REVISION | undefined;
 }
 
 /** What a running attempt asks its node. */
@@ -100,7 +106,14 @@ export type WaitRequest =
     readonly batch: string;
     readonly page: number;
     readonly after: number;
-  };
+  }
+  /** Stores the job that undoes a step, before that step's result. */
+  | {
+    readonly kind: "undo";
+    readonly name: string;
+    readonly turn: number;
+    readonly try?: number | undefined;
+  } & ChildCall;
 
 /** How a wait ended: with a result (JSON text), with an error, or with neither, when its time came. */
 export interface WaitOutcome {
@@ -117,6 +130,8 @@ export interface FanOutResult {
   /** Children that failed or were cancelled. */
   readonly failed: number;
 }
+
+export const NO_ITEMS: FanOutResult = { batch: "", total: 0, failed: 0 };
 
 /** How the child for one item ended. */
 export interface ItemOutcome {
@@ -152,7 +167,10 @@ export interface WaitSummary {
   readonly ended: number;
   /** The outcomes that its handler had received when it was last suspended; absent: it never was. */
   readonly seen?: number | undefined;
+  /** Likewise, when it was last suspended by a library that doesn't report empty fan-outs. */
+  readonly seenWithoutEmpty?: number | undefined;
   readonly signals: number;
+  readonly rerun?: readonly StepTry[] | undefined;
 }
 
 /** The waits of earlier attempts. Positions count steps and outcomes together, from 0, in the order of their delivery. */
@@ -161,6 +179,8 @@ export interface StoredWaits {
   readonly open: readonly OpenWaitRef[];
   /** The code before the delivery of this position has run before; absent: the job was never suspended. */
   readonly resumeAt?: number | undefined;
+  /** A fan-out before the delivery of this position that is not stored had no items. */
+  readonly emptyBelow?: number | undefined;
   readonly signals: number;
 }
 

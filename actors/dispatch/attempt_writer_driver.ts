@@ -199,11 +199,17 @@ export class AttemptWriter {
   }
 
   /** Resolves when this checkpoint, or a later one, is durable (dispatch.AW1). */
-  async checkpoint(value: string): Promise<void> {
+  async checkpoint(value: string, final?: true): Promise<void> {
     this.#checkpoint = value;
     const { token } = this.key;
     await this.#persist(async () =>
-      await this.#send({ kind: "checkpoint", token, value: this.#checkpoint }) === "current"
+      await this.#send({
+        kind: "checkpoint",
+        token,
+        value: this.#checkpoint,
+        ...(final && { final }),
+      }) ===
+        "current"
     );
   }
 

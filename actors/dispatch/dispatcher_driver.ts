@@ -30,7 +30,12 @@ import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { AdmissionResult, WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
 import { isPostponed } from "../continuation/postponement.ts";
-import { refusedWaits, type WaitAnswer, type WaitRequest } from "../continuation/waits.ts";
+import {
+  refusedWaits,
+  REVISION,
+  type WaitAnswer,
+  type WaitRequest,
+} from "../continuation/waits.ts";
 import type {
   AttemptKey,
   AttemptOrder,
@@ -69,6 +74,8 @@ export interface DispatcherOptions {
   readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
   /** Why jobs can't wait at present: another node is too old. Absent, or null: they can. */
   readonly whyNoWaits?: (() => string | null) | undefined;
+  /** False while a node doesn't know the worker protocol's present revision; absent: never. */
+  readonly hasRevision?: (() => boolean) | undefined;
   /** Capacity is free again in this lane. */
   readonly capacityFreed: (lane: string) => void;
   /** Who hears of jobs' changes. */
@@ -243,8 +250,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     return await this.#writerOf(key).wait(request);
   }
 
-  async checkpoint(key: AttemptKey, value: string): Promise<void> {
-    await this.#writerOf(key).checkpoint(value);
+  async checkpoint(key: AttemptKey, value: string, final?: true): Promise<void> {
+    await this.#writerOf(key).checkpoint(value, final);
   }
 
   #writerOf({ token }: AttemptKey): AttemptWriter {
@@ -299,7 +306,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     this.#writers.set(token, new AttemptWriter(order.key, parts));
     if (this.#options.remote !== undefined) this.#checkLater();
     if (!repeated && order.waitSummary === undefined) {
-      return this.#executor?.run({ ...order, steps: [] });
+      return this.#executor?.run({ ...order, steps: [], revision: this.#revision() });
     }
     this.#preparing.set(token, order.key);
     void this.#runWithSteps(order);
@@ -352,7 +359,11 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     }
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writers.get(order.key.token)?.resumeAfter(steps, order.waitSummary?.begun);
-    this.#executor?.run({ ...order, ...history });
+    this.#executor?.run({ ...order, ...history, revision: this.#revision() });
+  }
+
+  #revision(): AttemptOrder["revision"] {
+    return this.#options.hasRevision?.() === false ? undefined : REVISION;
   }
 
   #abort(token: string, reason: "cancelled" | "drain"): void {

@@ -14,7 +14,7 @@ import {
   type WaitOutcome,
   type WaitSummary,
 } from "../continuation/waits.ts";
-import type { KeptStep } from "../executor/port.ts";
+import type { KeptStep, StepTry } from "../executor/port.ts";
 import type { EndedWait } from "../job/waits/state.ts";
 import { decodeLine, type HistoryLine } from "./step_journal.ts";
 
@@ -38,19 +38,39 @@ export function inOrder(lines: readonly HistoryLine[]): readonly HistoryLine[] {
 }
 
 /**
- * One line for each use of a step. A lost attempt's line may be stored while the next attempt runs the step again, even
+ * One line for each try of a step. A lost attempt's line may be stored while the next attempt runs the step again, even
  * after that one's line. The job has gone on with the result and the position that were reported last.
  */
 function latestSteps(lines: readonly HistoryLine[]): ReadonlySet<StepLine> {
   const byUse = new Map<string, StepLine>();
   for (const line of lines) {
     if (!("step" in line)) continue;
-    const [name, , turn = 1] = line.step;
-    const use = `${turn} ${name}`;
+    const use = tryKeyOf(line.step);
     const isLate = (line.atMs ?? Infinity) < (byUse.get(use)?.atMs ?? -Infinity);
     if (!isLate) byUse.set(use, line);
   }
   return new Set(byUse.values());
+}
+
+/** Tells one try of a step from all others of its job's run. */
+export function tryKeyOf([name, , turn = 1, effects]: KeptStep): string {
+  return keyOf([name, turn, effects?.try ?? 1]);
+}
+
+function keyOf([name, turn, tries]: StepTry): string {
+  return `${turn} ${tries} ${name}`;
+}
+
+function withRerun(
+  steps: readonly KeptStep[],
+  rerun: readonly StepTry[] = [],
+): readonly KeptStep[] {
+  if (rerun.length === 0) return steps;
+  const keys = new Set(rerun.map(keyOf));
+  return steps.map((step) => {
+    const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
+    return keys.has(tryKeyOf(step)) ? [name, result, turn, { ...effects, again: true }] : step;
+  });
 }
 
 /** What an attempt gets of the journal `lines`, which was read after `summary`. Throws a `corrupt` fault. */
@@ -69,17 +89,28 @@ export function readHistory(
   }
   const open = new Map(summary.open.map((wait) => [wait.id, wait]));
   const ended: StoredWaits["ended"][number][] = [];
-  let resumeAt = summary.seen === undefined ? undefined : ordered.length;
+  const positionAfter = (outcomes: number | undefined) => {
+    if (outcomes === undefined) return undefined;
+    const next = ordered.findIndex((line) => "wait" in line && line.wait.number - 1 === outcomes);
+    return next < 0 ? ordered.length : next;
+  };
   ordered.forEach((line, position) => {
     if (!("wait" in line)) return;
     const outcome = outcomeOf(line.wait);
     const { number } = line.wait;
-    if (number - 1 === summary.seen) resumeAt = position;
     if (number > summary.ended) open.delete(outcome.id);
     // A retry has opened this wait again: the outcome only keeps its place.
     ended.push(open.has(outcome.id) ? { id: "", position } : { ...outcome, position });
   });
-  return { steps, waits: { ended, open: [...open.values()], resumeAt, signals: summary.signals } };
+  const emptyBelow = positionAfter(summary.seenWithoutEmpty);
+  const waits = {
+    ended,
+    open: [...open.values()],
+    resumeAt: positionAfter(summary.seen),
+    signals: summary.signals,
+    ...(emptyBelow !== undefined && { emptyBelow }),
+  };
+  return { steps: withRerun(steps, summary.rerun), waits };
 }
 
 export function outcomeOf(wait: EndedWait): WaitOutcome {

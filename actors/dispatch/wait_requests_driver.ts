@@ -47,6 +47,8 @@ export class WaitRequests {
         const line = JSON.stringify(payloads);
         return refusalIn(await ask({ kind: "items", token, batch, page, line })) ?? {};
       }
+      case "undo":
+        return { refusal: { message: "this node can't undo steps", retryable: false } };
       case "outcomes": {
         const lines = await read(outcomesStream(request.batch, request.page), request.after);
         return { outcomes: lines.map(({ text }) => JSON.parse(text)) };
@@ -54,9 +56,9 @@ export class WaitRequests {
     }
   }
 
-  async #report({ known, begin, awaited }: WaitReport): Promise<WaitAnswer> {
+  async #report({ known, begin, awaited, revision }: WaitReport): Promise<WaitAnswer> {
     const { token, ask, steps, begun, nowMs } = this.job;
-    const report = { known, begin, awaited };
+    const report = { known, begin, awaited, revision };
     const reply = await ask({ kind: "wait", token, report, steps: steps() });
     const waits = reply.kind === "done" ? reply.waits : undefined;
     if (waits === undefined) return refusalIn(reply)!;

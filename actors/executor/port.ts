@@ -15,6 +15,7 @@
 import type { Submission, SubmissionScope } from "../continuation/submission.ts";
 import type { JobRequestCall } from "../continuation/submit_call.ts";
 import type {
+  REVISION,
   StoredWaits,
   WaitAnswer,
   WaitReport,
@@ -50,8 +51,25 @@ export interface StepEffects {
   readonly inner: readonly (readonly [name: string, turn: number])[];
   /** Its place among the job's steps and outcomes of waits, from 0; absent: the next one. */
   readonly position?: number;
-  /** It threw this, and its handler went on to wait: a replay throws it again. */
+  /** 2 for its second try, and so on; only the last one counts. Absent: the first. */
+  readonly try?: number;
+  /** It threw this, and its handler went on: a replay throws it again. */
   readonly error?: ErrorReport;
+  /** That error allows a retry. */
+  readonly retryable?: true;
+  /** Its next try follows after this delay, ms. */
+  readonly backoffMs?: number;
+  /** From the node: it has to run again, because its error failed an attempt, or it was undone. */
+  readonly again?: true;
+}
+
+/** One try of one use of a step. */
+export type StepTry = readonly [name: string, turn: number, tries: number];
+
+/** A signal that a wait has taken from the mailbox; `body` is JSON text. */
+export interface TakenSignal {
+  readonly name: string;
+  readonly body: string;
 }
 
 /** Everything that an attempt needs to run. */
@@ -71,6 +89,10 @@ export interface AttemptOrder {
   readonly fence: number;
   /** The value of the last checkpoint, JSON text. */
   readonly checkpoint: string;
+  /** The job keeps that checkpoint for good: its attempts replay the later ones. */
+  readonly checkpointFinal?: true | undefined;
+  /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
+  readonly revision?: typeof REVISION | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
   /** From the job; absent: it has had no waits and no signals. */
@@ -118,16 +140,18 @@ export interface ErrorReport {
 export type AttemptOutcome =
   /**
    * The handler returned; `result` is JSON text (`null` when it returned nothing). `submissions`: jobs to create with
-   * it.
+   * it. `continues`: the job goes on with a fresh history, and `result` is its new payload.
    */
   | {
     readonly kind: "ok";
     readonly result: string;
+    readonly continues?: { readonly unread: readonly TakenSignal[] };
     readonly submissions?: readonly Submission[];
   }
   /**
    * The handler threw, or broke a rule of its sandbox. `retryAfterMs` replaces the backoff; with `retryNoSooner` it is
-   * only a minimum, requested by a receiver; `retry` are the handler's rules, for a job without its own.
+   * only a minimum, requested by a receiver; `retry` are the handler's rules, for a job without its own. `rerun`: the
+   * stored steps that the next attempt runs again.
    */
   | {
     readonly kind: "error";
@@ -135,6 +159,7 @@ export type AttemptOutcome =
     readonly retryable: boolean;
     readonly retryAfterMs?: number;
     readonly retryNoSooner?: true;
+    readonly rerun?: readonly StepTry[];
     readonly retry?: HandlerRetry;
   }
   /** It exceeded its time-out; `retry` as above. */
@@ -173,8 +198,8 @@ export interface AttemptReports {
   log(key: AttemptKey, lines: readonly string[]): void;
   /** A step was completed. */
   step(key: AttemptKey, ...step: KeptStep): Promise<void>;
-  /** Stores `value` (JSON text) for later attempts. */
-  checkpoint(key: AttemptKey, value: string): Promise<void>;
+  /** Stores `value` (JSON text) for later attempts; `final`: and no other one after it. */
+  checkpoint(key: AttemptKey, value: string, final?: true): Promise<void>;
   /** Answers a request about the attempt's waits; rejects when the attempt is over. */
   wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer>;
   /** The attempt ended (executor.E1). */

@@ -25,6 +25,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { AttemptKey, AttemptOutcome, ErrorReport } from "../executor/port.ts";
 import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
 import { refusedWaits, WAITING, type WaitReport } from "../continuation/waits.ts";
+import { NO_WAITS } from "./waits/state.ts";
 import { suspend, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
@@ -240,10 +241,13 @@ function timedOut(ending: Ending, outcome: End<"timeout">): JobStep {
 function attemptFailed(
   ending: Ending,
   how: "error" | "timeout",
-  { error, retry, ...judged }: Omit<End<"error">, "kind">,
+  { error, retry, rerun, ...judged }: Omit<End<"error">, "kind">,
 ): JobStep {
   const { nowMs } = ending;
-  const past = counted(ending, how, error);
+  const past: JobPatch = {
+    ...counted(ending, how, error),
+    ...(rerun && { waits: { ...ending.job.waits ?? NO_WAITS, rerun } }),
+  };
   if (ending.job.spec.delivery === "at-most-once") return failed(ending, past, error);
   const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;

@@ -96,8 +96,13 @@ type JobOrder =
   | { readonly kind: "commit-start"; readonly token: string }
   /** The progress of the attempt `token`, 0 to 100. */
   | { readonly kind: "progress"; readonly token: string; readonly percent: number }
-  /** The attempt `token` stores `value` (JSON text) for later attempts. */
-  | { readonly kind: "checkpoint"; readonly token: string; readonly value: string }
+  /** The attempt `token` stores `value` (JSON text) for later attempts; `final`: and no other one after it. */
+  | {
+    readonly kind: "checkpoint";
+    readonly token: string;
+    readonly value: string;
+    readonly final?: true;
+  }
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
   | {
     readonly kind: "adopted";

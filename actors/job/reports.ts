@@ -10,6 +10,7 @@ import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { JobState } from "./state.ts";
+import { NO_WAITS } from "./waits/state.ts";
 
 type Report<Kind extends JobMessage["kind"]> = Extract<JobMessage, { kind: Kind }>;
 
@@ -43,8 +44,12 @@ export function checkpoint(
   if (report.value.length > CHECKPOINT_CHARS_MAX) {
     return refused(job, `a checkpoint has at most ${CHECKPOINT_CHARS_MAX} characters`);
   }
-  if (report.value === job.checkpoint) return unchanged(job);
-  return transitionTo(job, { checkpoint: report.value }, { nowMs: context.nowMs });
+  const { waits = NO_WAITS } = job;
+  if (waits.checkpointFinal || report.value === job.checkpoint && !report.final) {
+    return unchanged(job);
+  }
+  const final = report.final && { waits: { ...waits, checkpointFinal: report.final } };
+  return transitionTo(job, { checkpoint: report.value, ...final }, { nowMs: context.nowMs });
 }
 
 /** `deadline`: records missed service levels at once, whatever the job's state; an expired job ends. */

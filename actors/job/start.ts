@@ -135,6 +135,7 @@ export function orderOf(
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
     fence,
     checkpoint: job.checkpoint,
+    ...(job.waits?.checkpointFinal && { checkpointFinal: true }),
     exclusive: isExclusive(job),
     ...(beginByMs !== undefined && { beginByMs }),
     submitter: submitterOf(job),

@@ -15,6 +15,7 @@ import { isDate } from "../calendar/state.ts";
 import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
+import type { JobWaits } from "../job/waits/state.ts";
 import { isQueuePattern } from "../queue/pauses.ts";
 import type { QueueState } from "../queue/state.ts";
 import { SCHEDULE_KIND } from "../schedule/codec.ts";
@@ -198,6 +199,11 @@ const TABLE = {
       },
     },
   },
+  "workflows-2": {
+    since: "0.4.0",
+    title: "a job that runs a step again, undoes steps or continues as new",
+    stored: { [JOB_KIND]: usesSecondRevision },
+  },
 } as const satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof TABLE;
@@ -219,6 +225,11 @@ export function scheduleUses(feature: Feature, spec: ScheduleSpec, nowMs: number
 /** See `actors/job/stored/head.ts` for the letters. */
 function headOf({ head }: Snapshot): { h?: number; e?: unknown[]; a?: unknown[][][] } {
   return JSON.parse(head);
+}
+
+function usesSecondRevision({ head }: Snapshot): boolean {
+  const waits: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  return (waits.rerun ?? waits.checkpointFinal) !== undefined;
 }
 
 function hasDetailFields(snapshot: Snapshot): boolean {

@@ -31,6 +31,7 @@ import {
 } from "../continuation/waits.ts";
 import type { SignalJob } from "../dispatch/attempt_writer_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
+import { tryKeyOf } from "../dispatch/history.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../executor/port.ts";
 import { queueOfLane } from "../job/codec.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
@@ -397,6 +398,8 @@ export class Leases {
       scheduledForMs: order.scheduledForMs,
       timeoutMs: this.#timeoutOf(lease),
       checkpoint: checkpoint === "null" ? undefined : checkpoint,
+      checkpointFinal: order.checkpointFinal,
+      revision: order.revision,
       parents: order.parents,
       run,
       traceparent: order.trace?.parent,
@@ -462,11 +465,17 @@ export class Leases {
         return OK;
       case "checkpoint":
         if (isNew(lease, report)) lease.writes?.delete("checkpoint");
-        return this.#write(lease, "checkpoint", () => this.#reports.checkpoint(key, report.value));
-      case "step": {
-        const [name, , turn = 1] = report.step;
-        return this.#write(lease, `${turn} ${name}`, () => this.#reports.step(key, ...report.step));
-      }
+        return this.#write(
+          lease,
+          "checkpoint",
+          () => this.#reports.checkpoint(key, report.value, report.final),
+        );
+      case "step":
+        return this.#write(
+          lease,
+          tryKeyOf(report.step),
+          () => this.#reports.step(key, ...report.step),
+        );
       case "wait": {
         const { seq, request } = report;
         if (seq === undefined || lease.asked?.seq !== seq) {
@@ -536,7 +545,8 @@ export class Leases {
     } else if (outcome.kind !== "ok" || calls.length === 0) this.#end(lease, outcome);
     else {
       const { result } = outcome;
-      this.#end(lease, this.#hooks?.complete(lease.order, { result, calls, key }) ?? outcome);
+      const checked = this.#hooks?.complete(lease.order, { result, calls, key }) ?? outcome;
+      this.#end(lease, checked.kind === "ok" ? { ...outcome, ...checked } : checked);
     }
     return lease.end?.promise ?? null;
   }

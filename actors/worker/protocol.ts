@@ -77,6 +77,8 @@ export interface HandedAttempt {
   readonly scheduledForMs: number;
   readonly timeoutMs: number | undefined;
   readonly checkpoint: string | undefined;
+  readonly checkpointFinal: true | undefined;
+  readonly revision: number | undefined;
   readonly parents: string | undefined;
   readonly run: number | undefined;
   readonly traceparent: string | undefined;
@@ -91,7 +93,7 @@ export type Report =
   & (
     | { readonly kind: "progress"; readonly percent: number }
     | { readonly kind: "log"; readonly lines: readonly string[] }
-    | { readonly kind: "checkpoint"; readonly value: string }
+    | { readonly kind: "checkpoint"; readonly value: string; readonly final?: true | undefined }
     | { readonly kind: "step"; readonly step: KeptStep }
     | { readonly kind: "wait"; readonly request: WaitRequest }
     /** `number`: of the call among those outside of steps. */

@@ -5,7 +5,12 @@
 import { batchOf, childId } from "../../actors/continuation/child_ids.ts";
 import type { Submission } from "../../actors/continuation/submission.ts";
 import { type JobRequestCall, SubmissionRefused } from "../../actors/continuation/submit_call.ts";
-import type { NewWait, WaitKey, WaitReport, WaitRequest } from "../../actors/continuation/waits.ts";
+import type {
+  NewWait,
+  WaitKind,
+  WaitReport,
+  WaitRequest,
+} from "../../actors/continuation/waits.ts";
 import { ID_CHARS_MAX } from "../../runtime/ids.ts";
 
 /** Reads a call with the attempt's permissions; `unmetered`: without taking anything of a quota. Throws its refusal. */
@@ -17,15 +22,18 @@ const INDEX_CHARS = 7;
 /** `report` with the jobs of its new calls. Throws a `SubmissionRefused`. */
 export function withChildren(report: WaitReport, read: ReadCall): WaitReport {
   const begin = report.begin.map((wait): NewWait =>
-    wait.kind === "call" || wait.kind === "each" ? { ...wait, child: childOf(wait, read) } : wait
+    wait.kind === "call" || wait.kind === "each" && wait.total > 0
+      ? { ...wait, child: childOf(wait, read) }
+      : wait
   );
-  return { known: report.known, awaited: report.awaited, begin };
+  return { known: report.known, awaited: report.awaited, revision: report.revision, begin };
 }
 
 /** The same for any request. The items of a fan-out are checked now, and count for quotas when they get their child. */
 export function checkedRequest(request: WaitRequest, read: ReadCall): WaitRequest {
   if (request.kind === "outcomes") return request;
   if (request.kind === "wait") return { kind: "wait", ...withChildren(request, read) };
+  if (request.kind === "undo") return { ...request, child: childOf(request, read) };
   const children = request.payloads.map((payload) =>
     childOf({ ...request, kind: "each", payload }, read)
   );
@@ -34,7 +42,9 @@ export function checkedRequest(request: WaitRequest, read: ReadCall): WaitReques
 }
 
 function childOf(
-  { kind, name, turn, request, payload }: WaitKey & Pick<JobRequestCall, "request" | "payload">,
+  { kind, name, turn, request, payload }:
+    & { readonly kind: WaitKind | "undo"; readonly name: string; readonly turn: number }
+    & Pick<JobRequestCall, "request" | "payload">,
   read: ReadCall,
 ): Submission {
   const options = JSON.parse(request);
@@ -44,7 +54,7 @@ function childOf(
   }
   // The handler is part of the id, so that items which were checked for one can't be given to another.
   const step = [JSON.stringify([kind, name, options?.name]), turn, 0] as const;
-  const child = read({ kind: "submit", request, payload, step }, { unmetered: kind === "each" });
+  const child = read({ kind: "submit", request, payload, step }, { unmetered: kind !== "call" });
   const id = childId(child.id);
   if (child.relay !== undefined || id.length + INDEX_CHARS > ID_CHARS_MAX) {
     throw new SubmissionRefused(

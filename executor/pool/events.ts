@@ -108,6 +108,8 @@ export function wireOrderOf(
     scheduledForMs: order.scheduledForMs,
     fence: order.fence,
     checkpoint: order.checkpoint,
+    checkpointFinal: order.checkpointFinal,
+    revision: order.revision,
     steps: [...order.steps],
     ...(order.waits !== undefined && { waits: order.waits }),
     exclusive: profile.exclusive === true,

@@ -198,7 +198,7 @@ export class Pool {
           },
         );
       case "checkpoint":
-        return this.#answer(reports.checkpoint(key, report.value), {
+        return this.#answer(reports.checkpoint(key, report.value, report.final), {
           ticket,
           request: report.request,
         });

@@ -8,9 +8,11 @@
  * Not here: framing (frames.ts), delivery (channel.ts, host/worker_link.ts).
  * @module
  */
+import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import {
+  SIGNAL_NAME,
   type StoredWaits,
   type WaitAnswer,
   WAITING,
@@ -30,6 +32,7 @@ import {
   type SubmitCall,
 } from "../../actors/continuation/submit_call.ts";
 import {
+  type AttemptOrder,
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
   type ErrorReport,
@@ -61,6 +64,8 @@ export interface WireOrder {
   readonly scheduledForMs: number;
   readonly fence: number;
   readonly checkpoint: string;
+  readonly checkpointFinal?: AttemptOrder["checkpointFinal"];
+  readonly revision?: AttemptOrder["revision"];
   readonly steps: readonly KeptStep[];
   readonly waits?: StoredWaits;
   /** It needs a worker of its own. */
@@ -193,7 +198,12 @@ export type AttemptReport =
     readonly turn?: number;
     readonly effects?: StepEffects;
   }
-  | { readonly kind: "checkpoint"; readonly request: number; readonly value: string }
+  | {
+    readonly kind: "checkpoint";
+    readonly request: number;
+    readonly value: string;
+    readonly final?: true;
+  }
   | { readonly kind: "wait"; readonly request: number; readonly asked: WaitRequest }
   | { readonly kind: "submit"; readonly request: number; readonly call: SubmitCall };
 
@@ -255,7 +265,8 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
         (value.turn === undefined || Number.isInteger(value.turn)) &&
         (value.effects === undefined || isStepEffects(value.effects));
     case "checkpoint":
-      return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX);
+      return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX) &&
+        isFlag(value.final);
     case "wait":
       return Number.isInteger(value.request) && isWaitRequest(value.asked);
     case "submit":
@@ -275,8 +286,11 @@ function isSubmitCall(value: unknown): value is SubmitCall {
 
 function isStepEffects(value: unknown): value is StepEffects {
   if (!isRecord(value)) return false;
-  const { submitted, inner, position, error } = value;
-  return (position === undefined || Number.isInteger(position) && Number(position) >= 0) &&
+  const { submitted, inner, position, error, backoffMs } = value;
+  return [position, value.try, backoffMs].every((number) =>
+    number === undefined || isCount(number)
+  ) &&
+    isFlag(value.retryable) && value.again === undefined &&
     (error === undefined || isErrorReport(error)) && Array.isArray(submitted) &&
     submitted.length <= SUBMITTED_ACTORS_MAX &&
     submitted.every((call) => isSubmitCall(call) && call.kind === "submit") &&
@@ -294,7 +308,9 @@ function isStepUse(value: unknown, length: number): boolean {
 function isOutcome(value: unknown): value is AttemptOutcome {
   if (!isRecord(value)) return false;
   if (value.kind === "ok") {
-    return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined;
+    return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined &&
+      (value.continues === undefined ||
+        isRecord(value.continues) && isHistoryList(value.continues.unread, isTakenSignal));
   }
   if (value.kind === "interrupted") {
     return value.begun === undefined && value.noWorker === undefined &&
@@ -307,7 +323,26 @@ function isOutcome(value: unknown): value is AttemptOutcome {
   return value.kind === "error" && isErrorReport(value.error) &&
     typeof value.retryable === "boolean" &&
     (value.retryAfterMs === undefined || typeof value.retryAfterMs === "number") &&
-    (value.retryNoSooner === undefined || value.retryNoSooner === true);
+    isFlag(value.retryNoSooner) &&
+    (value.rerun === undefined || isHistoryList(value.rerun, (use) => isStepUse(use, 3)));
+}
+
+function isTakenSignal(value: unknown): boolean {
+  return isRecord(value) && typeof value.name === "string" && SIGNAL_NAME.test(value.name) &&
+    isText(value.body, RESULT_CHARS_MAX);
+}
+
+/** Tells whether `value` is a list with at most one item for each step or wait of a job. */
+function isHistoryList(value: unknown, fits: (item: unknown) => boolean): boolean {
+  return Array.isArray(value) && value.length <= JOURNAL_LINES_MAX && Array.from(value).every(fits);
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isInteger(value) && Number(value) >= 0 && Number(value) <= DURATION_MS_MAX;
+}
+
+function isFlag(value: unknown): boolean {
+  return value === undefined || value === true;
 }
 
 function isMoment(value: unknown): boolean {

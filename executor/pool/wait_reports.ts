@@ -10,6 +10,8 @@ import {
   FAN_OUT_PAGES_MAX,
   ITEMS_PER_PAGE_MAX,
   NEW_WAITS_MAX,
+  REPORTED_NAME_CHARS_MAX,
+  REVISION,
   SIGNAL_NAME,
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
@@ -29,6 +31,10 @@ const PAYLOADS_CHARS_MAX = WAIT_PAYLOAD_CHARS_MAX + PAYLOAD_BYTES_MAX;
 export function isWaitRequest(value: unknown): value is WaitRequest {
   const request = fieldsOf(value);
   if (request.kind === "wait") return isWaitReport(value);
+  if (request.kind === "undo") {
+    return isKey(request) && isWhole(request.try ?? 1, 1, JOURNAL_LINES_MAX) &&
+      isChildCall(request);
+  }
   if (!isWhole(request.page, 0, FAN_OUT_PAGES_MAX)) return false;
   if (request.kind === "outcomes") {
     return typeof request.batch === "string" && BATCH_NAME.test(request.batch) &&
@@ -42,8 +48,9 @@ export function isWaitRequest(value: unknown): value is WaitRequest {
 }
 
 export function isWaitReport(value: unknown): value is WaitReport {
-  const { known, begin, awaited } = fieldsOf(value);
-  return isWhole(known, 0, 2 * JOURNAL_LINES_MAX) && isList(begin, NEW_WAITS_MAX, isNewWait) &&
+  const { known, begin, awaited, revision = REVISION } = fieldsOf(value);
+  return revision === REVISION && isWhole(known, 0, 2 * JOURNAL_LINES_MAX) &&
+    isList(begin, NEW_WAITS_MAX, isNewWait) &&
     charsOf(begin.map((wait) => fieldsOf(wait).payload)) <= PAYLOADS_CHARS_MAX &&
     isList(awaited, 2 * JOURNAL_LINES_MAX, (id) => isText(id, 2 * WAIT_NAME_CHARS_MAX));
 }
@@ -53,10 +60,9 @@ function isNewWait(value: unknown): boolean {
   const { kind, check, delayMs, untilMs, signal } = wait;
   if (!isKey(wait) || check !== undefined && !isText(check, WAIT_NAME_CHARS_MAX)) return false;
   if (kind === "call" || kind === "each") {
-    return isText(wait.request, SUBMIT_REQUEST_CHARS_MAX) &&
-      isText(wait.payload, PAYLOAD_BYTES_MAX) &&
+    return isChildCall(wait) &&
       (kind === "call" ? typeof wait.detached === "boolean" : (
-        isWhole(wait.total, 1, FAN_OUT_ITEMS_MAX) &&
+        isWhole(wait.total, 0, FAN_OUT_ITEMS_MAX) &&
         isWhole(wait.concurrency, 1, FAN_OUT_CONCURRENCY.max)
       ));
   }
@@ -66,8 +72,12 @@ function isNewWait(value: unknown): boolean {
   return kind === "signal" && typeof signal === "string" && SIGNAL_NAME.test(signal);
 }
 
+function isChildCall({ request, payload }: Fields): boolean {
+  return isText(request, SUBMIT_REQUEST_CHARS_MAX) && isText(payload, PAYLOAD_BYTES_MAX);
+}
+
 function isKey({ name, turn }: Fields): boolean {
-  return isText(name, WAIT_NAME_CHARS_MAX) && isWhole(turn, 1, Number.MAX_SAFE_INTEGER);
+  return isText(name, REPORTED_NAME_CHARS_MAX) && isWhole(turn, 1, Number.MAX_SAFE_INTEGER);
 }
 
 function fieldsOf(value: unknown): Fields {

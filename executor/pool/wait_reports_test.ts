@@ -30,7 +30,7 @@ Deno.test("isAttemptReport() takes only bounded waits, in reports and in ends", 
     [{ ...sleep, kind: "nap" }],
     [{ kind: "signal", ...KEY, signal: "a/b" }],
     [{ kind: "call", ...CHILD, detached: {} }],
-    [{ ...each, total: 0 }],
+    [{ ...each, total: -1 }],
     [{ ...each, concurrency: 1_001 }],
   ];
   assert.deepEqual(wrong.filter(takes), []);

@@ -22,6 +22,8 @@ import {
   FAN_OUT_PAGES_MAX,
   ITEMS_PER_PAGE_MAX,
   NEW_WAITS_MAX,
+  REPORTED_NAME_CHARS_MAX,
+  REVISION,
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
   suspension,
@@ -140,7 +142,7 @@ function isNumberedInOrder(calls: readonly Call[]): boolean {
   );
 }
 
-const waitKey = { name: z.string().min(1).max(WAIT_NAME_CHARS_MAX), turn: counter(1) };
+const waitKey = { name: z.string().min(1).max(REPORTED_NAME_CHARS_MAX), turn: counter(1) };
 const newWait = { ...waitKey, check: z.string().max(WAIT_NAME_CHARS_MAX).optional() };
 const timeShape = {
   delayMs: whole(0, DURATION_MS_MAX).optional(),
@@ -181,7 +183,7 @@ const newWaitSchema = z.discriminatedUnion("kind", [
     kind: z.literal("each"),
     ...newWait,
     ...childShape,
-    total: whole(1, FAN_OUT_ITEMS_MAX),
+    total: whole(0, FAN_OUT_ITEMS_MAX),
     concurrency: whole(1, FAN_OUT_CONCURRENCY.max),
   }),
 ], "must be a wait whose kind is sleep, signal, call or each").meta({ id: "WorkerWait" });
@@ -193,7 +195,12 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(z.string().max(2 * WAIT_NAME_CHARS_MAX)).max(2 * JOURNAL_LINES_MAX),
+  revision: z.literal(REVISION).optional(),
 };
+
+const submittedSchema = z.array(callSchema)
+  .refine(isNumberedInOrder, "must have the calls outside of steps in order, from number 1 on")
+  .optional();
 
 function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) {
   return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
@@ -204,7 +211,10 @@ const reportSchema = z.discriminatedUnion(
   [
     report("progress", { percent: z.number().min(0).max(100) }),
     report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
-    report("checkpoint", { value: jsonText(CHECKPOINT_CHARS_MAX) }),
+    report("checkpoint", {
+      value: jsonText(CHECKPOINT_CHARS_MAX),
+      final: z.literal(true).optional(),
+    }),
     report("step", {
       name: stepName,
       turn: counter(1),
@@ -214,8 +224,12 @@ const reportSchema = z.discriminatedUnion(
       ).optional(),
       inner: z.array(z.tuple([stepName, counter(1)])).optional(),
       position: counter(0).optional(),
+      try: counter(1).optional(),
       error: errorSchema.optional(),
+      retryable: z.boolean().optional(),
+      backoffMs: whole(0, DURATION_MS_MAX).optional(),
     }),
+    report("undo", { name: stepName, turn: counter(1), try: counter(1).optional(), ...childShape }),
     report("wait", waitsShape),
     report("items", {
       ...waitKey,
@@ -231,19 +245,20 @@ const reportSchema = z.discriminatedUnion(
     }),
     report("waiting", waitsShape),
     report("submit", { call: callSchema }),
-    report("completed", {
-      result: result.optional(),
-      submitted: z.array(callSchema)
-        .refine(
-          isNumberedInOrder,
-          "must have the calls outside of steps in order, from number 1 on",
-        )
-        .optional(),
+    report("completed", { result: result.optional(), submitted: submittedSchema }),
+    report("continued", {
+      payload: childShape.payload,
+      submitted: submittedSchema,
+      unread: z.array(z.strictObject({
+        name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE),
+        body: result,
+      })).max(JOURNAL_LINES_MAX).optional(),
     }),
     report("failed", {
       error: errorSchema,
       retryable: z.boolean().optional(),
       retryAfterMs: whole(0, DURATION_MS_MAX).optional(),
+      rerun: z.array(z.tuple([stepName, counter(1), counter(1)])).max(JOURNAL_LINES_MAX).optional(),
     }),
     report("postponed", timeShape).refine(
       ({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined),
@@ -255,7 +270,7 @@ const reportSchema = z.discriminatedUnion(
     report("cancelled", {}),
     report("interrupted", { begun: z.boolean().optional() }),
   ],
-  "must be a report whose kind is progress, log, checkpoint, step, submit, wait, items, outcomes, completed, failed, waiting, postponed, timeout, cancelled or interrupted",
+  "must be a report whose kind is progress, log, checkpoint, step, undo, submit, wait, items, outcomes, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
 )
   .meta({ id: "WorkerReport" });
 
@@ -372,30 +387,48 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
     case "log":
       return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
     case "step": {
-      const { name, result, turn, submitted = [], inner = [], position, error } = report;
+      const { name, result, turn, submitted = [], inner = [], position, error, backoffMs } = report;
+      const marks = given({
+        position,
+        try: report.try,
+        error: error && boundedError(error),
+        retryable: report.retryable || undefined,
+        backoffMs,
+      });
       // A job has no more steps; only uses that failed can be beyond this.
       const effects = {
         submitted: submitted.map(callOf),
         inner: inner.slice(0, JOURNAL_LINES_MAX),
-        ...given({ position, error: error && boundedError(error) }),
+        ...marks,
       };
-      const step = submitted.length + inner.length > 0 || (position ?? error) !== undefined
+      const step = submitted.length + inner.length + Object.keys(marks).length > 0
         ? [name, inOneLine(result), turn, effects] as const
         : [name, inOneLine(result), turn] as const;
       return { kind: "step", token, seq, step };
     }
     case "wait":
     case "items":
+    case "undo":
     case "outcomes":
       return { kind: "wait", token, seq, request: report };
     case "waiting": {
-      const { known, begin, awaited } = report;
-      return { kind: "end", token, outcome: suspension({ known, begin, awaited }) };
+      const { known, begin, awaited, revision } = report;
+      return { kind: "end", token, outcome: suspension({ known, begin, awaited, revision }) };
     }
     case "submit":
       return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
     case "completed": {
       const outcome = { kind: "ok", result: inOneLine(report.result ?? "null") } as const;
+      return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
+    }
+    case "continued": {
+      const unread = report.unread?.map(({ name, body }) => ({ name, body: inOneLine(body) })) ??
+        [];
+      const outcome = {
+        kind: "ok",
+        result: inOneLine(report.payload),
+        continues: { unread },
+      } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
     }
     default:
@@ -420,8 +453,13 @@ type Unsuccessful = Extract<
 function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
   switch (end.kind) {
     case "failed": {
-      const { error, retryable = true, retryAfterMs } = end;
-      return { kind: "error", error: boundedError(error), retryable, ...given({ retryAfterMs }) };
+      const { error, retryable = true, retryAfterMs, rerun } = end;
+      return {
+        kind: "error",
+        error: boundedError(error),
+        retryable,
+        ...given({ retryAfterMs, rerun }),
+      };
     }
     case "postponed": {
       const postponedToMs = end.untilMs ?? nowMs + (end.delayMs ?? 0);

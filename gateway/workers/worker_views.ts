@@ -21,7 +21,11 @@ const stepSchema = z.object({
     restored: z.literal(true),
   })).optional(),
   inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
+  try: z.int().optional(),
   error: errorReport.optional(),
+  retryable: z.literal(true).optional(),
+  backoffMs: z.int().optional(),
+  again: z.literal(true).optional(),
 });
 
 const waitShape = { id: z.string(), check: z.string().optional() };
@@ -40,11 +44,14 @@ export const workAnswerSchema = z.object({
     scheduledForMs: z.number(),
     timeoutMs: z.int().optional(),
     checkpoint: jsonText.optional(),
+    checkpointFinal: z.literal(true).optional(),
+    revision: z.int().optional(),
     steps: z.array(stepSchema).optional(),
     waits: z.object({
       ended: z.array(z.object({ ...waitShape, ...endShape, position: z.int() })),
       open: z.array(z.object(waitShape)),
       resumeAt: z.int().optional(),
+      emptyBelow: z.int().optional(),
       signals: z.int(),
     }).optional(),
     parents: jsonText.optional(),
@@ -82,7 +89,8 @@ export function attemptView(attempt: WorkAnswer["attempts"][number]) {
 function stepView([name, result, turn = 1, effects]: KeptStep) {
   const submitted = effects?.submitted
     .map(({ request, payload, step }) => ({ request, payload, step, restored: true as const }));
-  return { name, turn, result, submitted, inner: effects?.inner, error: effects?.error };
+  const { inner, try: tries, error, retryable, backoffMs, again } = effects ?? {};
+  return { name, turn, result, submitted, inner, try: tries, error, retryable, backoffMs, again };
 }
 
 const workerSchema = z.object({

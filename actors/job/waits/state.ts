@@ -15,7 +15,7 @@ import {
   type WaitKey,
   type WaitSummary,
 } from "../../continuation/waits.ts";
-import type { ErrorReport } from "../../executor/port.ts";
+import type { ErrorReport, StepTry } from "../../executor/port.ts";
 
 /** The due time of a job that waits without a time limit. It has no wake-up. */
 export const NEVER_MS = INSTANT_MS_END * 2;
@@ -77,6 +77,12 @@ export interface JobWaits {
   readonly ended: number;
   /** As in {@link WaitSummary}. */
   readonly seen?: number | undefined;
+  /** What `seen` was when a library that reports empty fan-outs took over, or -1; absent: none has. */
+  readonly seenBeforeRevision?: number | undefined;
+  /** The stored steps that its next attempt runs again. */
+  readonly rerun?: readonly StepTry[] | undefined;
+  /** It keeps its checkpoint for good. */
+  readonly checkpointFinal?: true | undefined;
   /** Its handler can only wait, and has received every outcome. The next one makes the job due. */
   readonly suspended?: true | undefined;
   /** Signals that no wait has taken, oldest first. */
@@ -109,9 +115,11 @@ export function readWaits(stored: unknown): JobWaits {
   return waits;
 }
 
-export function summaryOf({ open, begun, ended, seen, mailbox }: JobWaits): WaitSummary {
+export function summaryOf(waits: JobWaits): WaitSummary {
+  const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun } = waits;
   const refs = open.map((wait) => ({ id: waitId(wait), check: wait.check }));
-  return { open: refs, begun, ended, seen, signals: mailbox.length };
+  const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
+  return { open: refs, begun, ended, seen, seenWithoutEmpty, signals: mailbox.length, rerun };
 }
 
 /** The journals that the job's fan-outs may have. */

@@ -13,7 +13,13 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemsStream } from "../../continuation/child_ids.ts";
-import { type NewWait, waitId, type WaitKey, type WaitReport } from "../../continuation/waits.ts";
+import {
+  type NewWait,
+  NO_ITEMS,
+  waitId,
+  type WaitKey,
+  type WaitReport,
+} from "../../continuation/waits.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
@@ -46,7 +52,7 @@ function isBehindParent(wait: NewWait, { turn, spec }: JobState): boolean {
 }
 
 const TOO_MANY = `a job can have ${JOURNAL_LINES_MAX} steps and waits at most: use ctx.callEach ` +
-  "for many children, and let a long loop go on in a new job with ctx.submit";
+  "for many children, and let a long loop go on with ctx.continueAsNew";
 
 /** Why the job can't be suspended with this report; null: it can. */
 export function whyNoSuspension(job: JobState, report: WaitReport, steps: number): string | null {
@@ -107,7 +113,12 @@ export function suspend(
 ): { readonly patch: JobPatch } & Pick<JobStep, "carries"> {
   const change = new WaitsChange(job, moment.nowMs);
   const isDue = !apply(change, report, moment) || change.hasNews;
-  const waits = { ...change.waits, seen: report.known };
+  const { seen = -1, seenBeforeRevision = seen } = change.waits;
+  const waits = {
+    ...change.waits,
+    seen: report.known,
+    seenBeforeRevision: report.revision === undefined ? undefined : seenBeforeRevision,
+  };
   const patch: JobPatch = isDue
     ? { state: "pending", runAtMs: moment.nowMs, waits }
     : { state: "scheduled", runAtMs: nextTimeMs(waits), waits: { ...waits, suspended: true } };
@@ -152,6 +163,11 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   if (marked.some((wait, at) => wait !== open[at])) change.set({ open: marked });
   if (added.length > 0) change.set({ begun: begun + added.length, failedCalls: undefined });
   change.settle(true);
+  for (const wait of change.waits.open) {
+    if (wait.kind === "each" && wait.fanOut === undefined) {
+      change.end(wait, { result: JSON.stringify(NO_ITEMS) });
+    }
+  }
   return true;
 }
 
@@ -164,6 +180,7 @@ function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
   const { kind, name, turn, check } = wait;
   const { nowMs } = moment;
   const open = { kind, name, turn, check, sinceMs: nowMs, round: change.waits.begun };
+  if (wait.kind === "each" && wait.total === 0) return open;
   if (wait.kind === "call" || wait.kind === "each") {
     return { ...open, ...beginChildren(change, wait, moment.id) };
   }

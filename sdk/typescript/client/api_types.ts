@@ -3786,6 +3786,9 @@ export interface components {
                 readonly timeoutMs?: number;
                 /** @description JSON text. */
                 readonly checkpoint?: string;
+                /** @constant */
+                readonly checkpointFinal?: true;
+                readonly revision?: number;
                 readonly steps?: readonly {
                     readonly name: string;
                     readonly turn: number;
@@ -3801,7 +3804,13 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    readonly try?: number;
                     readonly error?: components["schemas"]["ErrorReport"];
+                    /** @constant */
+                    readonly retryable?: true;
+                    readonly backoffMs?: number;
+                    /** @constant */
+                    readonly again?: true;
                 }[];
                 readonly waits?: {
                     readonly ended: readonly {
@@ -3817,6 +3826,7 @@ export interface components {
                         readonly check?: string;
                     }[];
                     readonly resumeAt?: number;
+                    readonly emptyBelow?: number;
                     readonly signals: number;
                 };
                 /** @description JSON text. */
@@ -3911,6 +3921,8 @@ export interface components {
             readonly kind: "checkpoint";
             readonly seq?: number;
             readonly value: string;
+            /** @constant */
+            readonly final?: true;
         } | {
             readonly token: string;
             /** @constant */
@@ -3925,7 +3937,20 @@ export interface components {
                 number
             ])[];
             readonly position?: number;
+            readonly try?: number;
             readonly error?: components["schemas"]["WorkerError"];
+            readonly retryable?: boolean;
+            readonly backoffMs?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "undo";
+            readonly seq?: number;
+            readonly name: string;
+            readonly turn: number;
+            readonly try?: number;
+            readonly request: string;
+            readonly payload: string;
         } | {
             readonly token: string;
             /** @constant */
@@ -3934,6 +3959,8 @@ export interface components {
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
+            /** @constant */
+            readonly revision?: 2;
         } | {
             readonly token: string;
             /** @constant */
@@ -3960,6 +3987,8 @@ export interface components {
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
+            /** @constant */
+            readonly revision?: 2;
         } | {
             readonly token: string;
             /** @constant */
@@ -3976,11 +4005,27 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "continued";
+            readonly seq?: number;
+            readonly payload: string;
+            readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+            readonly unread?: readonly {
+                readonly name: string;
+                readonly body: string;
+            }[];
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "failed";
             readonly seq?: number;
             readonly error: components["schemas"]["WorkerError"];
             readonly retryable?: boolean;
             readonly retryAfterMs?: number;
+            readonly rerun?: readonly (readonly [
+                string,
+                number,
+                number
+            ])[];
         } | {
             readonly token: string;
             /** @constant */
