@@ -60,6 +60,8 @@ export interface AtomicWrites {
   readonly inserts?: readonly Omit<Draft, "shard">[];
   /** Lines for one of the actor's own journals. */
   readonly lines?: { readonly stream: string; readonly texts: readonly string[] };
+  /** Journals of the actor to delete. It must not use their names again. */
+  readonly droppedJournals?: readonly string[];
 }
 
 /** A state in its stored form: the part that changes. */

@@ -234,11 +234,12 @@ export class MemoryStore implements Store {
     if (version !== write.expectedVersion) return { kind: "conflict", version }; // (store.S2)
     this.#unindex(kept);
     const { head, index, carries = {} } = write;
-    const { body = kept.snapshot.body, inserts = [], lines } = carries;
+    const { body = kept.snapshot.body, inserts = [], lines, droppedJournals = [] } = carries;
     kept.snapshot = { ...kept.snapshot, version: version + 1, head, index, body };
     this.#index(kept);
     for (const draft of inserts) this.#insert(draft); // (store.S8)
     if (lines !== undefined) addLines(kept, { stream: lines.stream, lines: lines.texts });
+    for (const stream of droppedJournals) kept.journals.delete(stream);
     return APPLIED;
   }
 

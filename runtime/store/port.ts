@@ -46,6 +46,8 @@ export interface TransitionWrites {
   readonly inserts?: readonly Draft[];
   /** Lines for one of the actor's own journals. */
   readonly lines?: { readonly stream: string; readonly texts: readonly string[] };
+  /** Journals of the actor to delete. Lines that are added to them at the same time may stay. */
+  readonly droppedJournals?: readonly string[];
 }
 
 /**

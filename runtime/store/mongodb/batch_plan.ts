@@ -58,9 +58,11 @@ export function idsIn(batch: readonly Write[]): Set<ActorId> {
 export class BatchPlan {
   readonly outcomes: readonly WriteOutcome[];
   readonly counts = new CountChanges();
-  readonly lines: LineDocument[] = [];
+  lines: LineDocument[] = [];
   /** For journals that have grown too long: from the id before their first line to that of the last one to delete. */
   readonly trims = new Map<string, string>();
+  /** The same for journals that are deleted. That comes first, because new lines could have the ids of theirs. */
+  readonly drops = new Map<string, string>();
   readonly #stored: ReadonlyMap<ActorId, KnownActor>;
   readonly #planned = new Map<ActorId, Planned>();
 
@@ -126,7 +128,7 @@ export class BatchPlan {
 
   #move(before: KnownActor, write: Transition): WriteOutcome {
     if (before.v !== write.expectedVersion) return { kind: "conflict", version: before.v }; // (store.S2)
-    const { body, inserts = [], lines } = write.carries ?? {};
+    const { body, inserts = [], lines, droppedJournals } = write.carries ?? {};
     checkSize(write.id, { head: write.head, body: body ?? "" });
     const planned = this.#plan(before);
     const index = planned.index = indexFields(write.index);
@@ -138,6 +140,7 @@ export class BatchPlan {
     this.counts.count(planned.known, 1);
     for (const draft of inserts) this.#insert(draft); // (store.S8)
     if (lines !== undefined) this.#append(planned, lines.stream, lines.texts);
+    if (droppedJournals !== undefined) this.#drop(planned, droppedJournals);
     return APPLIED;
   }
 
@@ -150,6 +153,21 @@ export class BatchPlan {
       this.trims.set(lineId(id, stream, 0), lineId(id, stream, last - JOURNAL_LINES_MAX));
     }
     planned.fields.j = [...ends.set(stream, last)];
+    planned.known = { ...planned.known, j: planned.fields.j };
+  }
+
+  #drop(planned: Planned, streams: readonly string[]): void {
+    const { _id: id, j: journals } = planned.known;
+    if (journals === undefined) return;
+    const ends = new Map(journals);
+    for (const stream of streams.filter((one) => ends.has(one))) {
+      const [before, last] = [lineId(id, stream, 0), lineId(id, stream, ends.get(stream)!)];
+      if (!this.drops.has(before)) this.drops.set(before, last);
+      this.lines = this.lines.filter(({ _id }) => _id < before || _id > last);
+      this.trims.delete(before);
+      ends.delete(stream);
+    }
+    planned.fields.j = [...ends];
     planned.known = { ...planned.known, j: planned.fields.j };
   }
 }

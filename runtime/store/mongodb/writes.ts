@@ -42,6 +42,7 @@ export async function applyBatch(
     updateOne: { filter: { _id: id }, update },
   }));
   if (updates.length > 0) await collections.actors.bulkWrite(updates, options);
+  await deleteLines(transaction, Array.from(plan.drops, ([$gt, $lte]) => ({ $gt, $lte })));
   if (plan.lines.length > 0) await collections.lines.insertMany(plan.lines, options);
   await deleteLines(transaction, Array.from(plan.trims, ([$gt, $lte]) => ({ $gt, $lte })));
   await recordChanges(transaction, plan.counts);

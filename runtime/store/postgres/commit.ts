@@ -90,7 +90,38 @@ export class Commit {
       this.#frontRows(),
       replicated,
     );
-    this.text = `select to_json(stale), ${calls} from ${schema}.store_begin(${begin}) stale`;
+    const select = `select to_json(stale), ${calls} from ${schema}.store_begin(${begin}) stale`;
+    this.text = this.#withDrops(select, schema);
+  }
+
+  /**
+   * Adds the deletion of journals for the transitions that `select` doesn't refuse. That is no function of the schema,
+   * because nodes of 0.3.0 would not start after a migration.
+   */
+  #withDrops(select: string, schema: string): string {
+    const drops = this.#steps.flatMap((places, step) =>
+      places.map((at) => this.#batch[at] as Write).flatMap((write) => {
+        if (write.kind !== "transition") return [];
+        const streams = write.carries?.droppedJournals ?? [];
+        return streams.map((stream) => ({ step, id: write.id, stream: escaped(stream) }));
+      })
+    );
+    if (drops.length === 0) return select;
+    const answers = this.#steps.map((_, step) => `answer_${step}`);
+    // `offset 0` makes each journal a look-up in the index, whatever the statistics say.
+    return `with done (stale, ${answers}) as materialized (${select}), dropped as (
+      delete from ${schema}.journal where ctid = any (array(
+        select line.ctid
+        from done, json_to_recordset(${this.#parameters(JSON.stringify(drops))})
+          d (step int4, id text, stream text),
+          lateral (
+            select ctid from ${schema}.journal
+            where serial = (select serial from ${schema}.actor where id = d.id) and stream = d.stream
+            offset 0
+          ) line
+        where (array[${answers}])[d.step + 1] -> d.id is null
+      ))
+    ) select * from done`;
   }
 
   /** The outcomes in the order of the batch, from the row that the statement returned. */

@@ -131,11 +131,12 @@ class WriteList {
     this.fields.push(kind, shard, head, wakeAtMs ?? NEVER, expireAtMs ?? NEVER, shape);
   }
 
-  #carried({ body, inserts = [], lines }: TransitionWrites, serial: number): unknown[] {
+  #carried(carries: TransitionWrites, serial: number): unknown[] {
+    const { body, inserts = [], lines, droppedJournals = [] } = carries;
     const list = new WriteList(this.shapes);
     for (const draft of inserts) list.#insert(draft, serial);
     const journal = [lines?.stream ?? false, asUtf8(lines?.texts ?? []), JOURNAL_LINES_MAX];
-    return [body ?? false, list.ids, list.fields, ...journal];
+    return [body ?? false, list.ids, list.fields, ...journal, droppedJournals];
   }
 }
 

@@ -115,8 +115,10 @@ function unpackDraft(reader: Reader): Draft {
   return { id, shard, kind, createdAtMs, head, body, index: reader.indexing() };
 }
 
-function packAtomicWrites(writer: Writer, { body, inserts = [], lines }: TransitionWrites): void {
+function packAtomicWrites(writer: Writer, carries: TransitionWrites): void {
+  const { body, inserts = [], lines, droppedJournals = [] } = carries;
   const { flat } = writer;
+  flat.push(droppedJournals.length, ...droppedJournals);
   flat.push(body ?? null, inserts.length);
   for (const draft of inserts) packDraft(writer, draft);
   flat.push(lines?.stream ?? null);
@@ -124,6 +126,7 @@ function packAtomicWrites(writer: Writer, { body, inserts = [], lines }: Transit
 }
 
 function unpackAtomicWrites(reader: Reader): TransitionWrites {
+  const droppedJournals = reader.texts();
   const body = reader.maybe() as string | null;
   const inserts = Array.from({ length: reader.number() }, () => unpackDraft(reader));
   const stream = reader.maybe() as string | null;
@@ -131,6 +134,7 @@ function unpackAtomicWrites(reader: Reader): TransitionWrites {
     ...(body !== null && { body }),
     inserts,
     ...(stream !== null && { lines: { stream, texts: reader.texts() } }),
+    ...(droppedJournals.length > 0 && { droppedJournals }),
   };
 }
 

@@ -111,7 +111,7 @@ local function addLines(id, stream, lines, linesMax)
 end
 
 -- What goes with a transition that is applied. Takes and returns what its record keeps of the body.
-local function carry(id, inline, body, newIds, newFields, stream, lines, linesMax)
+local function carry(id, inline, body, newIds, newFields, stream, lines, linesMax, dropped)
   if body then
     local opening, text = keepBody(id, body)
     inline = opening .. text
@@ -122,6 +122,10 @@ local function carry(id, inline, body, newIds, newFields, stream, lines, linesMa
     insert(newId, key, written[key] or call('GET', key), unpack(newFields, (at - 1) * FIELDS + 2, at * FIELDS))
   end
   if stream then addLines(id, stream, lines, linesMax) end
+  for _, name in ipairs(dropped) do
+    call('DEL', G .. 'j:' .. id .. ':' .. name)
+    call('HDEL', G .. 'n:' .. id, name)
+  end
   return inline
 end
 

@@ -204,7 +204,7 @@ export class Writer {
 
   /** Applies the further writes of an applied transition (store.S8). */
   #carry(seq: number, { carries = {} }: Transition): void {
-    const { body, inserts = [], lines } = carries;
+    const { body, inserts = [], lines, droppedJournals = [] } = carries;
     if (body !== undefined) {
       const apart = body.length > BODY_INLINE_CHARS;
       this.#updateBody.run(apart ? null : body, seq);
@@ -213,6 +213,7 @@ export class Writer {
     }
     for (const draft of inserts) this.#insert(draft);
     if (lines !== undefined) this.#append(seq, { stream: lines.stream, lines: lines.texts });
+    for (const stream of droppedJournals) this.#trimLines.run(seq, stream, Number.MAX_SAFE_INTEGER);
   }
 
   #append(seq: number, write: Pick<Append, "stream" | "lines">): WriteOutcome {
