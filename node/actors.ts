@@ -234,7 +234,7 @@ export function remoteWorkersOf(
 
 /** The behaviour of this node's jobs. */
 function jobsOf(
-  { feed }: ActorsOptions,
+  { feed, traces }: ActorsOptions,
   { dispatcher, lanes, events, workers }: {
     readonly workers: RemoteWorkers;
     readonly dispatcher: Dispatcher;
@@ -251,6 +251,7 @@ function jobsOf(
       feed?.isFollowed(id) === false &&
       dispatcher.mayStartProvisionally(lane),
     events,
+    beginTrace: traces?.beginTrace,
   });
 }
 

@@ -79,6 +79,10 @@ export function alertEventsOf(
   if (hasSucceeded && wasRetried(after)) {
     add("job.failed", "resolved", `${spec.name} has completed after a retry`);
   }
+  const hasContinued = after.run !== before.run && before.running !== null;
+  if (hasContinued && wasRetried(before)) {
+    add("job.failed", "resolved", `${spec.name} has continued as new after a retry`);
+  }
   return events;
 }
 

@@ -25,11 +25,34 @@ export function postponedReport(atMs: number): ErrorReport {
   return { name: POSTPONED_NAME, message };
 }
 
-/** Tells whether the job's latest attempt put it off, or was suspended. */
+/** The error by which an interrupted attempt is known as one that has continued its job as new. */
+export const CONTINUED_NAME = "Continued";
+
+/** The error of an attempt after which its job goes on as `run`. */
+export function continuedReport(run: number): ErrorReport {
+  return { name: CONTINUED_NAME, message: `the handler continued the job as new, with run ${run}` };
+}
+
+/** How long a job is put off when it needs something that a node of its cluster is too old for, ms. */
+const UPGRADE_POSTPONED_MS = 10_000;
+/** The `code` of its error. */
+export const AWAITS_UPGRADE = "AWAITS_UPGRADE";
+
+/** The end of such a job's attempt at `nowMs`. */
+export function untilUpgrade(
+  why: string,
+  nowMs: number,
+): AttemptOutcome & { readonly kind: "interrupted" } {
+  const message = `the job is postponed until the upgrade is over: ${why}`;
+  const error = { name: POSTPONED_NAME, message, code: AWAITS_UPGRADE };
+  return { kind: "interrupted", error, postponedToMs: nowMs + UPGRADE_POSTPONED_MS };
+}
+
+/** Tells whether the job's latest attempt put it off, was suspended, or continued it as new. */
 export function wasPostponed({ attempts }: Pick<JobState, "attempts">): boolean {
   const last = attempts.at(-1);
   return last?.outcome === "interrupted" &&
-    (last.error?.name === POSTPONED_NAME || last.error?.name === WAITING.name);
+    [POSTPONED_NAME, WAITING.name, CONTINUED_NAME].includes(last.error?.name ?? "");
 }
 
 /** Tells whether `outcome` is that of an attempt that postponed its job, or suspended it for a wait. */

@@ -9,7 +9,7 @@
  *   dispatch.AW1. A write fails only if its attempt is no longer current, or with a fault that an operator must repair.
  *   dispatch.AW2. Lines whose write had an unknown outcome are written again only if the journal doesn't have them.
  *   dispatch.AW3. An attempt that times out after it had to wait for a write is interrupted: no attempt is used up.
- *   dispatch.AW4. An attempt that may be repeated reports its end only after its pending steps and checkpoints.
+ *   dispatch.AW4. An attempt that may have a successor reports its end only after its pending steps and checkpoints.
  *   dispatch.AW5. An attempt whose start is provisional writes nothing before that start is committed, so that the next
  *     attempt looks for what it wrote.
  *   dispatch.AW7. Steps are stored in the order of their reports, which is the order of a replay.
@@ -106,6 +106,8 @@ export class AttemptWriter {
   #asking: Promise<Standing> | null = null;
   #isOutdated = false;
   #hasReportedEnd = false;
+  /** Why one of the attempt's waits was refused, if it was because a node is too old. */
+  whyUpgradeFirst: string | null = null;
 
   constructor(
     readonly key: AttemptKey,
@@ -266,8 +268,8 @@ export class AttemptWriter {
   #reportEndIfReady(): void {
     if (this.#end === null || this.#hasReportedEnd) return;
     const { outcome, report } = this.#end;
-    const mayBeRepeated = outcome.kind !== "ok" && outcome.kind !== "cancelled";
-    if (mayBeRepeated && this.#pending > 0) return;
+    const isLast = outcome.kind === "ok" ? !outcome.continues : outcome.kind === "cancelled";
+    if (!isLast && this.#pending > 0) return;
     // Whoever sees the job finished expects its whole log.
     if (this.#logState === "writing" && this.#hasUnsentLines) return;
     this.#hasReportedEnd = true;

@@ -16,6 +16,7 @@
  *   dispatch.X5. An attempt that is aborted while its steps are being read is never passed to the executor.
  *   dispatch.X7. An attempt that is no longer its job's current one is aborted. The job's owner says so when it gives
  *     the attempt up; since that message may be lost, every attempt in a cluster also asks, each `CHECK_EVERY_MS`.
+ *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
  *   dispatch.PS1. An attempt whose start is provisional has a slot until its start or its end is committed, so that a
  *     crash repeats no more of them than there are slots.
  * @module
@@ -29,10 +30,10 @@ import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { AdmissionResult, WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
-import { isPostponed } from "../continuation/postponement.ts";
+import { isPostponed, untilUpgrade } from "../continuation/postponement.ts";
 import {
-  refusedWaits,
   REVISION,
+  WAIT_REFUSED,
   type WaitAnswer,
   type WaitRequest,
 } from "../continuation/waits.ts";
@@ -61,6 +62,8 @@ import { encodeStep, stepStream } from "./step_journal.ts";
 export const PROGRESS_EVERY_MS = 250;
 /** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
 export const CHECK_EVERY_MS = 1_000;
+
+const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
 
 /** What the dispatcher needs of its node. */
 export interface DispatcherOptions {
@@ -245,9 +248,11 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   }
 
   async wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer> {
+    const writer = this.#writerOf(key);
     const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits?.();
-    if (message) return { refusal: { message, retryable: true } };
-    return await this.#writerOf(key).wait(request);
+    if (!message) return await writer.wait(request);
+    writer.whyUpgradeFirst = message;
+    return { refusal: { message, retryable: true } };
   }
 
   async checkpoint(key: AttemptKey, value: string, final?: true): Promise<void> {
@@ -260,10 +265,11 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     return writer;
   }
 
-  ended(key: AttemptKey, outcome: AttemptOutcome): void {
+  ended(key: AttemptKey, reported: AttemptOutcome): void {
     const { slots } = this.#options;
     const writer = this.#writers.get(key.token);
     if (writer === undefined) return;
+    const outcome = this.#checked(reported, writer);
     this.#writers.delete(key.token);
     // It may have ended before it reached the worker that was held for it.
     this.#executor?.workers?.release(key.jobId);
@@ -274,18 +280,38 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     if (isPostponed(outcome)) this.#sendProgress(key.token);
     this.#progress.delete(key.token);
     this.#unacknowledged.add(key.token);
-    writer.end(
-      this.#withWaitsChecked(outcome, writer),
-      (final, log) => this.#sendOutcome(key, final, log),
-    );
+    writer.end(outcome, (final, log) => this.#sendOutcome(key, final, log));
     if (lane !== undefined) this.#options.capacityFreed(lane);
   }
 
-  #withWaitsChecked(outcome: AttemptOutcome, writer: AttemptWriter): AttemptOutcome {
+  /** The outcome that the job gets (dispatch.X8). */
+  #checked(outcome: AttemptOutcome, writer: AttemptWriter): AttemptOutcome {
+    const why = this.#whyUpgradeFirst(outcome, writer);
+    if (why) {
+      const postponed = untilUpgrade(why, this.#options.clock.wallMs());
+      this.log(writer.key, [postponed.error.message]);
+      return postponed;
+    }
     if (outcome.kind !== "interrupted" || outcome.waits === undefined) return outcome;
-    const message = this.#options.whyNoWaits?.();
-    if (message) return refusedWaits({ message, retryable: true });
     return { ...outcome, storedSteps: writer.steps };
+  }
+
+  #whyUpgradeFirst(outcome: AttemptOutcome, writer: AttemptWriter): string | null | undefined {
+    const { whyNoWaits, hasRevision } = this.#options;
+    switch (outcome.kind) {
+      case "interrupted":
+        return outcome.waits && whyNoWaits?.();
+      case "error": {
+        // The child of a call may have been refused before its wait came here.
+        const isRefusal = outcome.retryable && outcome.error.name === WAIT_REFUSED;
+        return writer.whyUpgradeFirst ?? (isRefusal ? whyNoWaits?.() : null);
+      }
+      case "ok":
+        // An older owner would complete the job.
+        return outcome.continues && hasRevision?.() === false ? NO_CONTINUING : null;
+      default:
+        return null;
+    }
   }
 
   /** Stops an attempt of any node's job that runs here: the job was cancelled, or has given the attempt up as lost. */

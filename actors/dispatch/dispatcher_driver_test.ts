@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { refusedWaits, suspension } from "../continuation/waits.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -9,6 +10,7 @@ import { settle, VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import type { AttemptOrder, AttemptOutcome, Executor, KeptStep } from "../executor/port.ts";
 import { draftOfJob } from "../job/codec.ts";
 import type { JobEffect, JobMessage, JobReply } from "../job/messages.ts";
+import { ended } from "../job/ending.ts";
 import { jobIn } from "../job/testing/samples.ts";
 import { CHECK_EVERY_MS, Dispatcher, PROGRESS_EVERY_MS } from "./dispatcher_driver.ts";
 import { Slots } from "./slots.ts";
@@ -61,6 +63,7 @@ function setup(whyNoWaits?: () => string | null) {
       sent.push({ message, settle });
     },
     whyNoWaits,
+    hasRevision: () => !whyNoWaits?.(),
     capacityFreed: () => void events.push("pump"),
     events: {
       publish: ({ id, version, after }) => void events.push(`${id} ${version} ${after.state}`),
@@ -338,16 +341,53 @@ Deno.test("step() resolves when its line is durable, and is refused after the at
   await assert.rejects(dispatcher.step(KEY, "d", "1"), /the attempt is over/);
 });
 
-Deno.test("no wait reaches its job while a node is too old for it: the attempt fails, and is retried", async () => {
-  const { dispatcher, run, sent } = setup(() => "upgrade b first");
-  run();
+Deno.test("a job that can't wait or continue while a node is too old is postponed, and says why (dispatch.X8)", async () => {
   const report = { known: 0, begin: [], awaited: [] };
   const refusal = { message: "upgrade b first", retryable: true };
-  assert.deepEqual(await dispatcher.wait(KEY, { kind: "wait", ...report }), { refusal });
-  dispatcher.ended(KEY, suspension(report));
-  assert.deepEqual(sent.map(({ message }) => message), [
-    { kind: "ended", token: KEY.token, outcome: refusedWaits(refusal) },
-  ]);
+  const failure = {
+    kind: "error",
+    error: { name: "Error", message: "" },
+    retryable: true,
+  } as const;
+  const endOf = async (outcome: AttemptOutcome, { asksFirst = false } = {}) => {
+    let why: string | null = refusal.message;
+    const { dispatcher, run, sent, store, clock } = setup(() => why);
+    const logged: string[] = [];
+    store.append = ({ lines }) => Promise.resolve(logged.push(...lines) > 0);
+    run();
+    if (asksFirst) {
+      assert.deepEqual(await dispatcher.wait(KEY, { kind: "wait", ...report }), { refusal });
+      why = null;
+    }
+    dispatcher.ended(KEY, outcome);
+    await settle();
+    const [message, ...others] = sent.map(({ message }) => message);
+    assert.ok(message?.kind === "ended" && others.length === 0);
+    const job = jobIn("running");
+    const end = { token: job.running!.token, outcome: message.outcome };
+    const { state } = ended(
+      job,
+      end,
+      { id: ID, nowMs: clock.wallMs(), chance: 0 } as ReducerContext,
+    );
+    const delayMs = message.outcome.kind === "interrupted" &&
+      message.outcome.postponedToMs! - clock.wallMs();
+    const said = [state.attempts.at(-1)?.error?.message, logged[0]?.replace(/^\S+ /, "")];
+    return { state: state.state, used: state.counted - job.counted, delayMs, said };
+  };
+  const postponed = (why: string) => {
+    const said = `the job is postponed until the upgrade is over: ${why}`;
+    return { state: "scheduled", used: 0, delayMs: 10_000, said: [said, said] };
+  };
+  assert.deepEqual(await endOf(suspension(report)), postponed(refusal.message));
+  assert.deepEqual(await endOf(failure, { asksFirst: true }), postponed(refusal.message));
+  assert.deepEqual(await endOf(refusedWaits(refusal)), postponed(refusal.message));
+  assert.deepEqual(
+    await endOf({ kind: "ok", result: "1", continues: { unread: [] } }),
+    postponed("continuing as new needs version 0.4.0 on every node"),
+  );
+  assert.equal((await endOf(failure)).used, 1);
+  assert.equal((await endOf(refusedWaits({ ...refusal, retryable: false }))).state, "failed");
 });
 
 Deno.test("an attempt is aborted when its job has gone on without it, but not while nobody answers (dispatch.X7)", async () => {

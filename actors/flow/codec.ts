@@ -111,7 +111,7 @@ export function decodeFlow(snapshot: Snapshot): FlowState {
 
 /** Writes the part of a flow that changes with every step. */
 export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
-  const { state, nodes, run, wakeAtMs, quiet, endedAtMs, taken, by, late } = flow;
+  const { state, nodes, run, wakeAtMs, quiet, endedAtMs, taken, by, late, lastJoin } = flow;
   const head: Head = {
     state,
     nodes,
@@ -122,6 +122,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
     ...(late && { late }),
+    ...(lastJoin !== undefined && { lastJoin }),
   };
   return { head: JSON.stringify(head), index: indexingOf(flow) };
 }

@@ -47,6 +47,8 @@ export interface FlowState {
   readonly by?: string;
   /** It has missed its schedule's `succeedBy`, and has reported that. */
   readonly late?: true;
+  /** As in `CreatesJobs` (actors/order/turns.ts). */
+  readonly lastJoin?: string;
 }
 
 /** The error of a node whose job could not be created. */

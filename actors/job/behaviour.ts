@@ -5,7 +5,8 @@
  *      │  ▲  └overdue▶ pending ─start─▶ │ ──error──▶ retrying ──start──▶ running
  *      │  └ submitted ┘  ▲              │ ──error, spent──▶ failed
  *      └──cancel, expired──▶ cancelled ◀──abort──┘ ──lost, interrupted, no handler──▶ pending
- *                                       └ ──postponed by its handler, or waiting (waits/)──▶ scheduled
+ *                                       ├ ──postponed by its handler, or waiting (waits/)──▶ scheduled
+ *                                       └ ──continued as new (continuing.ts)──▶ pending
  *
  * Intuition: the reducer decides, the runtime persists, and only then are effects performed, except for provisional starts.
  * Invariants are named where they are kept: step.ts, start.ts, provisional.ts, ending.ts, expiry.ts, and in commands/. Over all
@@ -22,8 +23,10 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
 import type { StartingJob } from "../executor/port.ts";
+import type { BeginTrace } from "../trace/job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, runNow, supersede } from "./commands/commands.ts";
+import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
@@ -42,7 +45,7 @@ import type { AssignedWorker, JobState } from "./state.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { BY_PARENT, withChildNews } from "./waits/outbox.ts";
-import { receiveSignal } from "./waits/signals.ts";
+import { receiveSignal, withUnreadLogged } from "./waits/signals.ts";
 import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
 
 /** Options of the job's behaviour. */
@@ -61,6 +64,8 @@ export interface JobOptions {
   readonly mayStartProvisionally?: (id: ActorId, lane: string) => boolean;
   /** Who hears of its changes; absent: nobody. */
   readonly events?: Pick<JobEvents, "withMessages"> | undefined;
+  /** Begins the trace of a job's next run; absent: that is not traced. */
+  readonly beginTrace?: BeginTrace | undefined;
 }
 
 /** The job as a kind of actor. */
@@ -73,18 +78,18 @@ export function jobBehaviour(
     claimWorker,
     mayStartProvisionally = () => false,
     events,
+    beginTrace,
   }: JobOptions = {},
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
+  const terms = { armAheadMs, hasHandler, claimWorker, beginTrace };
   return {
     kind: JOB_KIND,
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const received = receive(job, message, { context, armAheadMs, hasHandler, claimWorker });
+      const received = receive(job, message, { context, ...terms });
       if (received.state === job) return received;
-      const signed = withChangedBy(received, message);
-      const endsOrRestarts = signed.state.finishedAtMs !== job.finishedAtMs;
-      const step = endsOrRestarts ? withChildNews(signed, job, context) : signed;
+      const step = withAftermath(withChangedBy(received, message), job, context);
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
@@ -115,6 +120,15 @@ export function jobBehaviour(
   };
 }
 
+/** Adds what follows when the job `before` ends, is retried, or begins another run. */
+function withAftermath(step: JobStep, before: JobState, context: ReducerContext): JobStep {
+  const { finishedAtMs, run } = step.state;
+  if (finishedAtMs === before.finishedAtMs && run === before.run || step.state.purged) return step;
+  const told = withChildNews(step, before, context);
+  if (finishedAtMs !== null) return withUnreadLogged(told, finishedAtMs);
+  return run === before.run ? told : withoutEarlierRun(told, before);
+}
+
 /** Records the user behind a change. */
 function withChangedBy(step: JobStep, message: JobMessage): JobStep {
   if (!("by" in message) || message.by === undefined) {
@@ -136,8 +150,8 @@ function isSupervisor({ running }: JobState, message: JobMessage): boolean {
 function receive(
   job: JobState,
   message: JobMessage,
-  { context, armAheadMs, hasHandler, claimWorker }:
-    & Required<Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker">>
+  { context, armAheadMs, hasHandler, claimWorker, beginTrace }:
+    & Required<Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker" | "beginTrace">>
     & {
       readonly context: ReducerContext;
     },
@@ -167,7 +181,7 @@ function receive(
       return overdue(job, context);
     case "ended":
     case "ended-submitting":
-      return ended(job, message, context);
+      return ended(job, message, context, beginTrace);
     case "commit-start":
       return commitStart(job, message);
     case "progress":
@@ -182,6 +196,8 @@ function receive(
       return childrenEnded(job, message, context);
     case "fill":
       return fill(job, message, context);
+    case "drop-journals":
+      return dropJournals(job, message.streams);
     case "signal":
       return receiveSignal(job, message, context);
     case "adopted":

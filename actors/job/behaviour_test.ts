@@ -48,6 +48,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "items": { kind: "items", token: TOKEN, batch: "a", page: 0, line: "[]" },
   "children-ended": { kind: "children-ended", ends: [{ jobId: "other", state: "completed" }] },
   "fill": { kind: "fill", base: actorId("other"), created: 0, payloads: ["1"], endsPage: true },
+  "drop-journals": { kind: "drop-journals", streams: ["items-a-0"] },
   "signal": { kind: "signal", name: "go", body: "null" },
 };
 const IGNORED = "= · done ·";
@@ -80,6 +81,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "items": REFUSED,
     "children-ended": IGNORED,
     "fill": IGNORED,
+    "drop-journals": "scheduled · done ·",
     "signal": "scheduled · done ·",
   },
   pending: {
@@ -108,6 +110,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "items": REFUSED,
     "children-ended": IGNORED,
     "fill": IGNORED,
+    "drop-journals": "pending · done ·",
     "signal": "pending · done ·",
   },
   running: {
@@ -136,6 +139,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "items": "running · done ·",
     "children-ended": IGNORED,
     "fill": IGNORED,
+    "drop-journals": "running · done ·",
     "signal": "running · done ·",
   },
   retrying: {
@@ -164,6 +168,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "items": REFUSED,
     "children-ended": IGNORED,
     "fill": IGNORED,
+    "drop-journals": "retrying · done ·",
     "signal": "retrying · done ·",
   },
   completed: finishedRow("completed", REFUSED),
@@ -198,6 +203,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "items": REFUSED,
     "children-ended": IGNORED,
     "fill": IGNORED,
+    "drop-journals": `${state} · done ·`,
     "signal": REFUSED,
   };
 }

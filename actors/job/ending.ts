@@ -8,6 +8,7 @@
  *
  *     end \ job         at-least-once                    at-most-once       being cancelled
  *     ok                completed                        completed          completed: it won
+ *     continues         pending, as its next run         the same           cancelled
  *     error, timeout    retrying, or failed (backoff.ts) failed             cancelled
  *     lost              pending; failed beyond the bound failed             cancelled
  *     interrupted       pending                          failed, if begun   cancelled
@@ -22,18 +23,22 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import type { AttemptKey, AttemptOutcome, ErrorReport } from "../executor/port.ts";
+import type { AttemptKey, AttemptOutcome, ErrorReport, TakenSignal } from "../executor/port.ts";
 import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
 import { refusedWaits, WAITING, type WaitReport } from "../continuation/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
+import { whyNoRoomFor } from "./waits/signals.ts";
 import { suspend, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
+import { withBody } from "./commands/respec.ts";
+import { nextRun, nextSpec } from "./continuing.ts";
+import type { BeginTrace } from "../trace/job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import type { JobEffect, JobMessage } from "./messages.ts";
 import { orderOf } from "./start.ts";
-import { postponedReport, resumesAtMs } from "../continuation/postponement.ts";
+import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "../continuation/postponement.ts";
 import {
   type JobPatch,
   type JobStep,
@@ -74,6 +79,7 @@ interface Ending {
   /** The time of the end: never before the start, whatever the clock did. */
   readonly nowMs: number;
   readonly chance: number;
+  readonly beginTrace?: BeginTrace | undefined;
 }
 
 /** `ended`: the attempt `token` ended with `outcome` (job.J7). */
@@ -81,12 +87,13 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
+  beginTrace?: BeginTrace,
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
   const step = conclude(
-    { id: context.id, job, running, nowMs, chance: context.chance },
+    { id: context.id, job, running, nowMs, chance: context.chance, beginTrace },
     message.outcome,
   );
   if (message.log === undefined) return step;
@@ -168,7 +175,10 @@ function abortOf(running: RunningAttempt, key: AttemptKey): JobEffect[] {
 }
 
 function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
-  if (outcome.kind === "ok") return completed(ending, outcome);
+  if (outcome.kind === "ok") {
+    const { continues } = outcome;
+    return continues ? continued(ending, outcome, continues.unread) : completed(ending, outcome);
+  }
   if (ending.running.cancelling) return cancelled(ending, outcome);
   switch (outcome.kind) {
     case "cancelled":
@@ -188,19 +198,39 @@ function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
   }
 }
 
-function completed(ending: Ending, { result, submissions = [] }: End<"ok">): JobStep {
-  const { id, job, nowMs } = ending;
-  const ids = submissions.map((submission) => submission.id);
-  const step = transitionTo(job, {
+function completed(ending: Ending, outcome: End<"ok">): JobStep {
+  const { job, nowMs } = ending;
+  return submitting(ending, outcome, {
     running: null,
     attempts: recorded(ending, "ok").attempts,
     counted: job.counted + 1,
     state: "completed",
     finishedAtMs: nowMs,
-    result,
+    result: outcome.result,
     error: null,
-    ...(ids.length > 0 && { submitted: ids }),
-  }, ending);
+  });
+}
+
+function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSignal[]): JobStep {
+  const { id: jobId, job, beginTrace } = ending;
+  // A retry gets the unread signals from their waits again, so they stay out of the mailbox.
+  if (ending.running.cancelling) return cancelled(ending, { kind: "cancelled" });
+  const message = whyNoRoomFor(unread, job.waits ?? NO_WAITS);
+  if (message !== null) {
+    return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
+  }
+  const last = recorded(ending, "interrupted").attempts.at(-1)!;
+  const spec = nextSpec(job.spec, { jobId, payload: outcome.result, beginTrace });
+  const patch = { ...OVER, ...laneAfter(ending), ...nextRun(job, { last, unread }) };
+  return withBody(submitting({ ...ending, job: { ...job, spec } }, outcome, patch));
+}
+
+/** The step to `patch`, with the jobs that the attempt has submitted. */
+function submitting(ending: Ending, { submissions = [] }: End<"ok">, patch: JobPatch): JobStep {
+  const { id, job, nowMs } = ending;
+  const ids = submissions.map((submission) => submission.id);
+  const submitted = (ids.length > 0 || job.submitted !== undefined) && { submitted: ids };
+  const step = transitionTo(job, { ...patch, ...submitted }, ending);
   if (ids.length === 0) return step;
   const parent = { id, spec: job.spec };
   return withInserts(step, draftsOfSubmissions(submissions, { parent, nowMs })); // (continuation.SB1)
@@ -302,7 +332,9 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   if (outcome.waits !== undefined) {
     return suspended(ending, outcome.waits, outcome.storedSteps ?? 0);
   }
-  if (outcome.postponedToMs !== undefined) return postponed(ending, outcome.postponedToMs);
+  if (outcome.postponedToMs !== undefined) {
+    return postponed(ending, outcome.postponedToMs, outcome.error);
+  }
   const past = recorded(ending, "interrupted", outcome.error);
   if (job.spec.delivery === "at-most-once") {
     return failed(ending, past, {
@@ -315,10 +347,11 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   return transitionTo(job, { ...AGAIN, ...past, ...laneAfter(ending) }, ending);
 }
 
-/** Its handler postponed the job: this is no failure, and nothing is counted. */
-function postponed(ending: Ending, askedMs: number): JobStep {
+/** Its handler, or its node, postponed the job: this is no failure, and nothing is counted. */
+function postponed(ending: Ending, askedMs: number, why: ErrorReport): JobStep {
   const runAtMs = resumesAtMs(askedMs, ending.nowMs);
-  const past = recorded(ending, "interrupted", postponedReport(runAtMs));
+  const error = why.code === AWAITS_UPGRADE ? why : postponedReport(runAtMs);
+  const past = recorded(ending, "interrupted", error);
   return transitionTo(ending.job, {
     ...OVER,
     ...past,
@@ -396,9 +429,10 @@ function recorded(
     outcome,
     error: error === undefined ? null : brief(error),
   };
-  // A suspended attempt goes on after its wait, so it has one record in the end.
+  // A suspended attempt goes on after its wait, or after the upgrade, so it has one record in the end.
   const last = job.attempts.at(-1);
-  const wasSuspended = last?.outcome === "interrupted" && last.error?.name === WAITING.name;
+  const wasSuspended = last?.outcome === "interrupted" &&
+    (last.error?.name === WAITING.name || last.error?.code === AWAITS_UPGRADE);
   const earlier = wasSuspended ? job.attempts.slice(0, -1) : job.attempts;
   return { attempts: [...earlier.slice(1 - ATTEMPTS_KEPT_MAX), record] };
 }

@@ -85,6 +85,8 @@ type JobOrder =
     readonly payloads: readonly string[];
     readonly endsPage: boolean;
   }
+  /** These journals are of fan-outs of an earlier run. */
+  | { readonly kind: "drop-journals"; readonly streams: readonly string[] }
   /** A user's signal; `body` is JSON text. `idempotency`: hashes of its key and of the request. */
   | {
     readonly kind: "signal";

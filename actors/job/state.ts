@@ -68,6 +68,8 @@ export interface JobState {
   readonly waiting: "handler" | "key" | null;
   /** Its place in the order of its key (actors/order/); absent: none. While it is held, it is not woken. */
   readonly turn?: { readonly ticket: string; readonly isHeld: boolean };
+  /** As in `CreatesJobs` (actors/order/turns.ts). */
+  readonly lastJoin?: string;
   readonly progress: number | null;
   /** JSON text; `null` when there is none. */
   readonly checkpoint: string;
@@ -80,13 +82,13 @@ export interface JobState {
   readonly breached: readonly ServiceLevel[];
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;
-  /** How often it has run from scratch; absent: once. */
+  /** How often it has run from scratch, or continued as new; absent: once. */
   readonly run?: number;
   /** It was purged: its data is gone, and the row is deleted soon (purge.ts). */
   readonly purged?: true;
   /** It is failed, and a user has taken it out of the inbox. Stored in its labels only. */
   readonly dismissed?: true;
-  /** Ids of the jobs that it submitted with its success; absent: none. */
+  /** Ids of the jobs that it submitted with its success, or when it last continued; absent: none. */
   readonly submitted?: readonly string[];
   /** Its waits and its mailbox; absent: it has had neither waits nor signals. */
   readonly waits?: JobWaits;

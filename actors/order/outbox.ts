@@ -11,8 +11,8 @@ import { draftOfOrderedKey, type KeyNews, ORDERED_KEY_KIND } from "./behaviour.t
 import { entryId } from "./ids.ts";
 import { checkedPlaces } from "./page.ts";
 
-/** News with the id of its key. An entry holds a list of these. */
-export type AddressedNews = KeyNews & { readonly key: ActorId };
+/** News with the id of its key. An entry holds a list of these; the first may name an entry that is told before. */
+export type AddressedNews = KeyNews & { readonly key: ActorId; readonly after?: ActorId };
 
 /** Its entries store their moment, and are told as soon as they wake. */
 export const ORDER_OUTBOX: Outbox = {
@@ -36,6 +36,7 @@ export function orderRoute(
     recipient: ORDERED_KEY_KIND,
     items: (content) => content.map((item) => ({ to: item.key, item })),
     messageOf: (news) => ({ kind: "news", news }),
+    after: ([first]) => first?.after ?? null,
     whenMissing: (news) => {
       const joining = news.find((one) => "join" in one);
       return joining === undefined ? null : draftOfOrderedKey(joining.key, nowMs());

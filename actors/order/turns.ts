@@ -9,7 +9,8 @@
  *
  * Invariants: order.T1. A held job doesn't start. order.T2. A job keeps its turn until it ends or moves, through
  * retries and lost attempts. order.T3. Joining and leaving are committed with the job's change (outbox.OB1), and a
- * ticket that a job has given up never returns.
+ * ticket that a job has given up never returns. order.T4. The jobs that one actor creates join in the order of their
+ * creation, also across its commits: each entry is told after the one before.
  * @module
  */
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
@@ -22,12 +23,18 @@ import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "../job/step.ts";
-import { orderedKeyId, ticketOf } from "./ids.ts";
+import { entryId, orderedKeyId, ticketOf } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
 
 /** Tells whether a queue keeps its keys in order now. */
 export type IsOrdered = (queue: string) => boolean;
+
+/** The state of an actor that creates jobs. */
+export interface CreatesJobs {
+  /** The ticket with which its latest jobs have joined their keys; absent: none has. */
+  readonly lastJoin?: string;
+}
 
 type JobBehaviour = Behaviour<JobState, JobMessage, JobReply, JobEffect>;
 
@@ -80,7 +87,7 @@ export function withTurns(jobs: JobBehaviour, isOrdered: IsOrdered): JobBehaviou
 }
 
 /** A behaviour whose new jobs join their ordered keys, in the order of their inserts. */
-export function withOrderedJobs<State, Message, Reply, Effect>(
+export function withOrderedJobs<State extends CreatesJobs, Message, Reply, Effect>(
   behaviour: Behaviour<State, Message, Reply, Effect>,
   isOrdered: IsOrdered,
 ): Behaviour<State, Message, Reply, Effect> {
@@ -126,7 +133,7 @@ function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
 }
 
 /** Jobs in a commit that has no room for the entry join when they would start. */
-function withNewJobsHeld<State, Reply, Effect>(
+function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
   step: Step<State, Reply, Effect>,
   { isOrdered, context }: { readonly isOrdered: IsOrdered; readonly context: ReducerContext },
 ): Step<State, Reply, Effect> {
@@ -143,7 +150,10 @@ function withNewJobsHeld<State, Reply, Effect>(
     places.set(key, [...places.get(key) ?? [], [draft.id, ticket]]);
     return heldDraft(draft, ticket);
   });
-  const news = Array.from(places, ([key, join]) => ({ key, join }));
+  const { lastJoin } = step.state;
+  const after = lastJoin !== undefined && { after: entryId(context.id, lastJoin) }; // (order.T4)
+  const news = Array.from(places, ([key, join], at) => ({ key, join, ...(at === 0 && after) }));
   inserts.push(draftOfNews(news, { owner: context.id, ticket, nowMs: context.nowMs }));
-  return { ...step, carries: { ...step.carries, inserts } };
+  const state = { ...step.state, lastJoin: ticket };
+  return { ...step, state, carries: { ...step.carries, inserts } };
 }

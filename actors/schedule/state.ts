@@ -45,6 +45,8 @@ export interface ScheduleState {
   readonly catchUpFromMs?: number | null;
   /** How its runs ended, if failures can pause it or raise an alert; absent: nothing was counted. Above 0 while paused: they did. */
   readonly streak?: Streak;
+  /** As in `CreatesJobs` (actors/order/turns.ts). */
+  readonly lastJoin?: string;
 }
 
 /** Open jobs that one schedule tracks; beyond it the oldest count as ended. */

@@ -17,9 +17,9 @@ export interface JobTrace {
   readonly parentSpanId: string;
 }
 
-/** The origin of a job that no request submitted. */
+/** The origin of a job, or of a run of one, that no request submitted. */
 export interface TraceOrigin {
-  readonly operation: "fire" | "alert";
+  readonly operation: "fire" | "alert" | "continue";
   readonly jobId: string;
   readonly name: string;
   readonly queue: string;

@@ -39,6 +39,8 @@ export interface UniqueKeyState {
   readonly lookAtMs: number | null;
   /** When it can be deleted, ms; null: it is needed. */
   readonly forgottenAtMs: number | null;
+  /** As in `CreatesJobs` (actors/order/turns.ts). */
+  readonly lastJoin?: string;
 }
 
 /** A unique key's messages. */

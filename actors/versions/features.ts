@@ -13,7 +13,7 @@ import { API_KEY_KIND, decodeApiKey } from "../api_key/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../calendar/behaviour.ts";
 import { isDate } from "../calendar/state.ts";
 import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
-import { JOB_KIND } from "../job/codec.ts";
+import { JOB_KIND, label } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { JobWaits } from "../job/waits/state.ts";
 import { isQueuePattern } from "../queue/pauses.ts";
@@ -227,9 +227,12 @@ function headOf({ head }: Snapshot): { h?: number; e?: unknown[]; a?: unknown[][
   return JSON.parse(head);
 }
 
-function usesSecondRevision({ head }: Snapshot): boolean {
+function usesSecondRevision({ head, index }: Snapshot): boolean {
   const waits: Partial<JobWaits> = JSON.parse(head).y ?? {};
-  return (waits.rerun ?? waits.checkpointFinal) !== undefined;
+  // A job that has continued as new would try that again.
+  const continues = waits.continuedAtMs !== undefined &&
+    !index.labels.includes(label.state("completed"));
+  return continues || (waits.rerun ?? waits.checkpointFinal) !== undefined;
 }
 
 function hasDetailFields(snapshot: Snapshot): boolean {

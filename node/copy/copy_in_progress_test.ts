@@ -92,6 +92,7 @@ Deno.test("waiting jobs, a fan-out and an ordered key go on in a copy, which has
     assert.ok(kinds.has(kind), `${kind} is not among ${[...kinds]}`);
   }
   for (const { id, stream } of written) {
+    if ((await old.store.journal({ id, stream, after: 0, limit: 1 })).length === 0) continue;
     const [record] = await old.store.load([id]);
     assert.ok(journalsOf(record!).includes(stream), `a copy would lose ${stream} of ${id}`);
   }

@@ -2,6 +2,7 @@
  * TerminalText: the output of `orrery dev`: lines of the node's log, and the progress of jobs.
  * @module
  */
+import { CONTINUED_NAME } from "../../actors/continuation/postponement.ts";
 import { WAITING } from "../../actors/continuation/waits.ts";
 import { waitingFor } from "../../services/jobs/timeline.ts";
 import { decodedUrl } from "../../executor/attempt/stack_url.ts";
@@ -68,7 +69,8 @@ const WAITS_SHOWN_MAX = 3;
 export function jobTexts(job: JobState, sinceMs: number, paint: Paint): string[] {
   const ended = job.attempts.filter(({ startedAtMs }) => startedAtMs > sinceMs);
   const failed = ended.filter(({ outcome, error }) =>
-    outcome !== "ok" && outcome !== "cancelled" && error?.name !== WAITING.name
+    outcome !== "ok" && outcome !== "cancelled" && error?.name !== WAITING.name &&
+    error?.name !== CONTINUED_NAME
   );
   // The job holds only its latest error in full, the attempts' errors without stacks.
   const texts = failed.map((attempt, at) =>
@@ -78,6 +80,7 @@ export function jobTexts(job: JobState, sinceMs: number, paint: Paint): string[]
       paint,
     )
   );
+  if (ended[0]?.error?.name === CONTINUED_NAME) texts.unshift(`continues as new, run ${job.run}`);
   if (job.waits?.suspended && ended.length > 0) {
     const waits = waitingFor(job).map(({ kind, name, untilMs }) =>
       (kind === name ? kind : `${kind} ${name}`) +

@@ -6,6 +6,7 @@
  * rates, exact numbers are in the store.
  * @module
  */
+import { wasPostponed } from "../../actors/continuation/postponement.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -75,7 +76,7 @@ export class JobMetrics {
     series.transitions[job.state]++;
     if (job.state === "failed") series.failures[causeOf(job, before)]++;
     // An attempt that never began left no trace, and its repetition is not counted.
-    const again = job.state === "retrying" || job.state === "pending";
+    const again = job.state === "retrying" || job.state === "pending" && !wasPostponed(job);
     if (again && before.running !== null && job.attempts !== before.attempts) {
       series.retries[causeOf(job, before)]++;
     }

@@ -57,6 +57,7 @@ Deno.test("changed() counts attempts that are to be repeated, by what ended them
   step(endedBy({ kind: "interrupted", error }));
   step(endedBy({ kind: "interrupted", error, begun: false }));
   step(endedBy({ kind: "unknown-handler" }));
+  step(endedBy({ kind: "ok", result: "null", continues: { unread: [] } }));
   for (const cause of ["error", "timeout", "lost", "interrupted"]) {
     assert.equal(await value("orrery_job_retries_total", { ...OF, cause }), 1, cause);
   }

@@ -9,6 +9,7 @@
  *                     ├─▶ dispatch ─▶ process           on another node
  *                     └─▶ settle                        when it fails for good, or is cancelled
  *     fire, alert ────┴ as submit, for jobs that schedules and incidents make: traces of their own
+ *     continue       likewise, for each further run of a job that continues as new
  *
  * Names and attributes are those of OpenTelemetry's conventions for messaging: the queue is the destination.
  * @module

@@ -46,7 +46,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
- * Annotations: e details of the error · a those of each attempt's · i who changed it · d who cancelled it. The last two
+ * Annotations: e details of the error · a those of each attempt's · j ticket of the latest jobs that it has created
+ * with ordered keys · i who changed it · d who cancelled it. The last two
  * are also read as fields.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
@@ -85,6 +86,7 @@ export function encodeHead(job: JobState): string {
   return annotate(text, {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
+    j: job.lastJoin,
     i: job.changedBy,
     d: job.cancelledBy,
   });
@@ -103,6 +105,7 @@ export function decodeHead(
   const newsVersion = fields.number("n", null);
   const turn = fields.text("o", null);
   const run = fields.number("g", null);
+  const lastJoin = annotations.text("j", null);
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
   return {
@@ -133,6 +136,7 @@ export function decodeHead(
     ...(fields.number("z", 0) === 1 && { purged: true }),
     ...(fields.raw("u") !== undefined && { submitted: fields.texts("u") }),
     ...(fields.raw("y") !== undefined && { waits: readWaits(fields.raw("y")) }),
+    ...(lastJoin !== null && { lastJoin }),
     ...(changedBy !== null && { changedBy }),
     ...(cancelledBy !== null && { cancelledBy }),
   };

@@ -5,6 +5,7 @@
  * its unfinished children unless they are detached. waits.W12. A retry of the parent retries those, and if a child's
  * error failed it, the children that failed along with that one. Each keeps its time if it has not started. A child
  * that has completed meanwhile, or is detached and was cancelled, stays as it is, and the parent gets that outcome.
+ * A parent that continues as new counts as ended for its children. Those of its next run have other ids.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -35,6 +36,8 @@ export interface ChildNews {
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   readonly retry?: { readonly parent: ActorId; readonly children: readonly ActorId[] } | undefined;
+  /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
+  readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }
 
 export const CHILD_OUTBOX: Outbox = {
@@ -57,7 +60,7 @@ export function draftOfChildNews(
   return draftOfEntry(CHILD_OUTBOX, { id, content, nowMs });
 }
 
-/** `step`, which finishes the job `before` or runs it again, with what its parent and children have to hear. */
+/** `step`, which finishes the job `before`, runs it again or continues it, with what its parent and children have to hear. */
 export function withChildNews(
   step: JobStep,
   before: JobState,
@@ -73,6 +76,11 @@ export function withChildNews(
     const cancel = attachedChildrenOf(waits);
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (parent !== undefined) news = { ...news, ended: { parent, end: endOf(id, job) } }; // (waits.W10)
+  } else if (job.run !== before.run) {
+    const cancel = before.finishedAtMs === null ? attachedChildrenOf(before.waits) : [];
+    if (cancel.length > 0) news = { cancel }; // (waits.W11)
+    const itemPages = before.waits?.itemPages;
+    if (itemPages !== undefined) news = { ...news, drop: { parent: id, itemPages } }; // (job.J25)
   } else if (waits !== undefined) {
     waits = withFailedCalls(waits, before.error);
     const children = childrenOf(waits).map(({ id }) => id);
@@ -98,7 +106,10 @@ export function attachedChildrenOf(waits: JobWaits | undefined): ActorId[] {
   return childrenOf(waits).filter(({ detached }) => !detached).map(({ id }) => id);
 }
 
-function childrenOf(waits: JobWaits | undefined): { id: ActorId; detached?: true | undefined }[] {
+/** The unfinished children. */
+export function childrenOf(
+  waits: JobWaits | undefined,
+): { id: ActorId; detached?: true | undefined }[] {
   return (waits?.open ?? []).flatMap(({ child, fanOut, detached }) => {
     if (child === undefined) return [];
     return fanOut?.active.map((index) => ({ id: itemId(child, index) })) ?? { id: child, detached };

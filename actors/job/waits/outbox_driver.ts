@@ -24,21 +24,26 @@ import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import type { Vacancy } from "./children.ts";
 import {
-  attachedChildrenOf,
   BY_PARENT,
   cancelledError,
   CHILD_OUTBOX,
   type ChildEnd,
   type ChildNews,
+  childrenOf,
   endOf,
   expiryOf,
 } from "./outbox.ts";
+import { fanOutJournalsOf } from "./state.ts";
 
 /** What one job is told. */
 type Item =
   | { readonly kind: "ended"; readonly end: ChildEnd }
   | { readonly kind: "fill" | "cancel" }
-  | { readonly kind: "retry"; readonly parent: ActorId };
+  | { readonly kind: "retry"; readonly parent: ActorId }
+  | { readonly kind: "drop"; readonly streams: readonly string[] };
+
+/** Journals that one commit deletes. Each has a page of a fan-out. */
+const DROPPED_PER_COMMIT = 20;
 
 const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 
@@ -82,16 +87,29 @@ export class ChildNewsDriver {
     for (const item of items) {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
       else if (item.kind === "retry") await this.#retry(id, item.parent);
+      else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
     const mustFill = items.some(({ kind }) => kind === "fill");
     if (ends.length > 0 || mustFill) await this.#tellParent(id, ends, { mustFill });
   }
 
-  /** Entries are told in any order: the parent may have ended again, and its cancellation have come before this retry. */
+  async #drop(id: ActorId, streams: readonly string[]): Promise<void> {
+    for (let at = 0; at < streams.length; at += DROPPED_PER_COMMIT) {
+      const some = streams.slice(at, at + DROPPED_PER_COMMIT);
+      await this.#send(id, { kind: "drop-journals", streams: some });
+    }
+  }
+
+  /**
+   * Entries are told in any order: the parent may have ended again, or continued as new, and its cancellation have come
+   * before this retry.
+   */
   async #retry(id: ActorId, parentId: ActorId): Promise<void> {
-    const child = await this.#read(id);
-    if (child !== undefined && await this.#staysFinished(id, child, parentId)) { // (waits.W12)
+    const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
+    const awaited = childrenOf(before?.waits).find((one) => one.id === id);
+    if (awaited === undefined) return;
+    if (child !== undefined && staysFinished(child, awaited)) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
     }
     if (await this.#send(id, { kind: "retry", keepsTime: true }) === undefined) {
@@ -99,14 +117,8 @@ export class ChildNewsDriver {
       return await this.#tellParent(parentId, [{ jobId: id, state: "cancelled", error }]);
     }
     const parent = await this.#read(parentId);
-    if (parent?.finishedAtMs != null && attachedChildrenOf(parent.waits).includes(id)) {
-      await this.#send(id, CANCEL);
-    }
-  }
-
-  async #staysFinished(id: ActorId, child: JobState, parentId: ActorId): Promise<boolean> {
-    if (child.state !== "cancelled" || expiryOf(child) !== null) return child.state === "completed";
-    return !attachedChildrenOf((await this.#read(parentId))?.waits).includes(id);
+    const hasEnded = parent?.finishedAtMs !== null || parent.run !== before?.run;
+    if (hasEnded && !awaited.detached) await this.#send(id, CANCEL);
   }
 
   /** Undefined if there is no such job, or it can't be read. */
@@ -180,12 +192,22 @@ export class ChildNewsDriver {
   }
 }
 
-function itemsOf({ ended, fill, cancel = [], retry }: ChildNews): readonly OutboxItem<Item>[] {
+function staysFinished(child: JobState, { detached }: { detached?: true | undefined }): boolean {
+  if (child.state !== "cancelled" || expiryOf(child) !== null) return child.state === "completed";
+  return detached === true;
+}
+
+function itemsOf(
+  { ended, fill, cancel = [], retry, drop }: ChildNews,
+): readonly OutboxItem<Item>[] {
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" } }));
   for (const to of retry?.children ?? []) {
     items.push({ to, item: { kind: "retry", parent: retry!.parent } });
   }
   if (ended) items.push({ to: ended.parent, item: { kind: "ended", end: ended.end } });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
+  if (drop) {
+    items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });
+  }
   return items;
 }

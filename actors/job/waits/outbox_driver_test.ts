@@ -11,14 +11,19 @@ import { NO_WAITS } from "./state.ts";
 const PARENT = actorId("order");
 const CHILD = actorId("order/~call-1");
 
-/** The kinds of the messages that the child gets when its parent's retry is told, and the parent is like this by then. */
-async function messagesOfRetry(patch: Partial<JobState>, detached?: true): Promise<string[]> {
+/** The kinds of the messages that the child gets when its parent's retry is told, and the parent is like this by then, and `later` after it. */
+async function messagesOfRetry(
+  patch: Partial<JobState>,
+  { detached, later }: { detached?: true; later?: Partial<JobState> } = {},
+): Promise<string[]> {
   const spec: JobSpec = { ...SPEC_DEFAULTS, name: "main", runAtMs: 0 };
   const call = { kind: "call", name: "render", turn: 1, sinceMs: 0, round: 0 } as const;
   const waits = { ...NO_WAITS, begun: 1, open: [{ ...call, child: CHILD, detached }] };
-  const { head, index } = encodeJob({ ...newJob(spec, 0), ...patch, waits });
-  const parent = { ...draftOfJob(spec, { id: PARENT, nowMs: 0 }), head, index } as Snapshot;
   const kinds: string[] = [];
+  const parent = () => {
+    const job = { ...newJob(spec, 0), waits, ...patch, ...(kinds.length > 0 && later) };
+    return { ...draftOfJob(spec, { id: PARENT, nowMs: 0 }), ...encodeJob(job) } as Snapshot;
+  };
   const told = Promise.withResolvers<void>();
   const driver = new ChildNewsDriver({
     clock: { after: () => assert.fail("no timer is needed") },
@@ -26,7 +31,7 @@ async function messagesOfRetry(patch: Partial<JobState>, detached?: true): Promi
     system: {
       create: () => assert.fail("nothing is created"),
       journal: () => assert.fail("no journal is read"),
-      read: (id) => Promise.resolve(id === PARENT ? parent : undefined),
+      read: (id) => Promise.resolve(id === PARENT ? parent() : undefined),
       router: {
         send(to, { message }, settle) {
           if (to.kind === JOB_KIND) kinds.push((message as JobMessage).kind);
@@ -46,5 +51,11 @@ Deno.test("a retry that reaches a child after its parent has ended again is undo
   const cancelled = { state: "cancelled", finishedAtMs: 5 } as const;
   assert.deepEqual(await messagesOfRetry({}), ["retry"]);
   assert.deepEqual(await messagesOfRetry(cancelled), ["retry", "cancel"]);
-  assert.deepEqual(await messagesOfRetry(cancelled, true), ["retry"]);
+  assert.deepEqual(await messagesOfRetry(cancelled, { detached: true }), ["retry"]);
+});
+
+Deno.test("a retry leaves no child running for a parent that has continued as new", async () => {
+  const continued = { run: 2, waits: NO_WAITS };
+  assert.deepEqual(await messagesOfRetry(continued), []);
+  assert.deepEqual(await messagesOfRetry({}, { later: continued }), ["retry", "cancel"]);
 });

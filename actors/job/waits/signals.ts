@@ -3,17 +3,24 @@
  *
  * Invariant: waits.W6. A signal with a known idempotency key is not stored again, and is acknowledged even after the
  * job's end.
+ * waits.W13. A job that ends with signals in its mailbox says so in its log.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import type { TakenSignal } from "../../executor/port.ts";
 import type { JobMessage, SignalRefusal } from "../messages.ts";
-import type { JobState } from "../state.ts";
+import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
+import type { JobWaits, Signal } from "./state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
 const MAILBOX_SIGNALS_MAX = 1_000;
 const MAILBOX_CHARS_MAX = 256 * 1024;
+/** So many times as much may be passed on to the next run, with the signals that waits have taken in vain. */
+const PASSED_ON_FACTOR = 4;
+/** Names of unread signals in a line of the log. */
+const NAMES_LOGGED_MAX = 10;
 
 export function receiveSignal(
   job: JobState,
@@ -39,12 +46,49 @@ export function receiveSignal(
     keys: entry === undefined ? keys : [...keys, entry],
   });
   if (suspended) change.settle(true);
-  const left = change.waits.mailbox;
-  const chars = left.reduce((sum, signal) => sum + signal.body.length, 0);
-  if (left.length <= MAILBOX_SIGNALS_MAX && chars <= MAILBOX_CHARS_MAX) return change.step();
+  if (fillOf(change.waits.mailbox) <= 1) return change.step();
   return refuse(
     "mailbox-full",
     `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
       `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all`,
   );
+}
+
+/** 1 for a full mailbox. */
+function fillOf(signals: readonly TakenSignal[]): number {
+  const chars = signals.reduce((sum, { body }) => sum + body.length, 0);
+  return Math.max(signals.length / MAILBOX_SIGNALS_MAX, chars / MAILBOX_CHARS_MAX);
+}
+
+/** The mailbox with the signals in front that waits have taken, but that the handler never got. */
+export function mailboxWith(
+  { mailbox }: JobWaits,
+  unread: readonly TakenSignal[],
+  nowMs: number,
+): readonly Signal[] {
+  const atMs = mailbox[0]?.atMs ?? nowMs;
+  return [...unread.map(({ name, body }) => ({ name, body, atMs })), ...mailbox];
+}
+
+/** Why the job can't take `unread` back into its mailbox; null: it can. */
+export function whyNoRoomFor(unread: readonly TakenSignal[], { mailbox }: JobWaits): string | null {
+  if (fillOf([...unread, ...mailbox]) <= PASSED_ON_FACTOR) return null;
+  return `the job can't continue as new: its waits have taken ${unread.length} signals that the ` +
+    "handler never awaited, and its mailbox has no room for them. Await each ctx.waitFor";
+}
+
+/** `step`, which ends its job at `nowMs`, with a line about its unread signals (waits.W13). */
+export function withUnreadLogged(step: JobStep, nowMs: number): JobStep {
+  const mailbox = step.state.waits?.mailbox ?? [];
+  const { stream = LOG_STREAM, texts = [] } = step.carries?.lines ?? {};
+  if (mailbox.length === 0 || stream !== LOG_STREAM) return step;
+  const counts = new Map<string, number>();
+  for (const { name } of mailbox) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const names = Array.from(counts, ([name, count]) => `"${name}" (${count})`);
+  const line = `${new Date(nowMs).toISOString()} the job has ended with ${mailbox.length} unread ` +
+    `${mailbox.length === 1 ? "signal" : "signals"}: ${
+      names.slice(0, NAMES_LOGGED_MAX).join(", ")
+    }` +
+    (names.length > NAMES_LOGGED_MAX ? " and others" : "");
+  return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, line] } } };
 }

@@ -91,6 +91,8 @@ export interface JobWaits {
   readonly keys: readonly string[];
   /** The calls whose children have failed or were cancelled since a wait last began. */
   readonly failedCalls?: readonly OpenWait[] | undefined;
+  /** When the run before this one continued the job as new; absent: it didn't. */
+  readonly continuedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */
   readonly itemPages?: Readonly<Record<string, number>>;
 }
@@ -123,7 +125,9 @@ export function summaryOf(waits: JobWaits): WaitSummary {
 }
 
 /** The journals that the job's fan-outs may have. */
-export function fanOutJournalsOf({ itemPages = {} }: JobWaits): readonly string[] {
+export function fanOutJournalsOf(
+  { itemPages = {} }: Pick<JobWaits, "itemPages">,
+): readonly string[] {
   return Object.entries(itemPages).flatMap(([batch, pages]) => {
     const outcomePages = Math.ceil(pages * ITEMS_PER_PAGE_MAX / OUTCOMES_PER_PAGE);
     return [

@@ -1,0 +1,81 @@
+/**
+ * Continuing: a job goes on under its id with a new payload and a fresh history (`ctx.continueAsNew`).
+ *
+ * Intuition: for everyone else the job has not ended: it is due again at once, and keeps its keys, its observer and its
+ * parent. Its next run differs from a new job only by its mailbox.
+ *
+ * Invariants: job.J24. A signal that no handler got is in the next run's mailbox, in its order. job.J25. Nothing that is
+ * stored grows with the number of runs.
+ * Not here: the children of the earlier run, and the journals of its fan-outs (waits/outbox.ts).
+ * @module
+ */
+import { continuedReport } from "../continuation/postponement.ts";
+import { stepStream } from "../dispatch/step_journal.ts";
+import type { TakenSignal } from "../executor/port.ts";
+import { type BeginTrace, traceparentOf } from "../trace/job_trace.ts";
+import type { JobSpec } from "./spec.ts";
+import type { AttemptRecord, JobState } from "./state.ts";
+import { type JobPatch, type JobStep, unchanged } from "./step.ts";
+import { mailboxWith } from "./waits/signals.ts";
+import { NO_WAITS } from "./waits/state.ts";
+
+/** Idempotency keys of signals that a run passes on to the next, the latest ones (job.J25). */
+const KEYS_PASSED_ON_MAX = 1_000;
+
+/** What changes in a job whose attempt `last` continues it. */
+export function nextRun(
+  job: JobState,
+  { last, unread }: { readonly last: AttemptRecord; readonly unread: readonly TakenSignal[] },
+): JobPatch {
+  const { run = 1, waits = NO_WAITS } = job;
+  const nowMs = last.finishedAtMs;
+  return {
+    run: run + 1,
+    state: "pending",
+    runAtMs: nowMs,
+    counted: 0,
+    lost: 0,
+    maxAttempts: job.spec.retry.attempts,
+    attempts: [{ ...last, error: continuedReport(run + 1) }],
+    error: null,
+    progress: null,
+    checkpoint: "null",
+    waits: {
+      ...NO_WAITS,
+      mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)
+      keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
+      continuedAtMs: nowMs,
+    },
+  };
+}
+
+/** The spec of the next run. That has a trace of its own, which is linked to the one before. */
+export function nextSpec(
+  spec: JobSpec,
+  { jobId, payload, beginTrace }: {
+    readonly jobId: string;
+    readonly payload: string;
+    readonly beginTrace: BeginTrace | undefined;
+  },
+): JobSpec {
+  const { parentSpanId: _, ...untraced } = spec;
+  const { name, queue } = spec;
+  const cause = traceparentOf(spec);
+  const trace = beginTrace?.({ operation: "continue", jobId, name, queue, cause });
+  return { ...untraced, ...trace, payload };
+}
+
+/** The journals that belong to one run, apart from those of its fan-outs. */
+export function journalsOfRun(run: number | undefined): readonly string[] {
+  return [stepStream(run)];
+}
+
+/** `step`, which begins another run of the job `before`, with the deletion of the earlier run's journals (job.J25). */
+export function withoutEarlierRun(step: JobStep, before: JobState): JobStep {
+  return { ...step, carries: { ...step.carries, droppedJournals: journalsOfRun(before.run) } };
+}
+
+/** `drop-journals`: deletes journals of an earlier run. */
+export function dropJournals(job: JobState, streams: readonly string[]): JobStep {
+  return { ...unchanged({ ...job }), carries: { droppedJournals: streams } };
+}
