@@ -19,7 +19,10 @@ export type {
   JobDefinition,
   ParentView,
   Register,
+  StepOptions,
+  StepResult,
   SubmitOptions,
+  UndoOptions,
   WaitForOptions,
   WaitOptions,
 } from "./actors/executor/define.ts";

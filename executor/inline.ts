@@ -12,7 +12,7 @@
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
 import { JsonPart } from "../runtime/json/part.ts";
-import { createContext, finishWaits } from "./attempt/context.ts";
+import { courseOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
 import { encodeJson } from "./attempt/json.ts";
 import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
@@ -24,6 +24,7 @@ import { GRACE_MS, type StopReason } from "./pool/protocol.ts";
 import {
   type AttemptOrder,
   type AttemptOutcome,
+  idempotencyKeyOf,
   RESULT_CHARS_MAX,
 } from "../actors/executor/port.ts";
 
@@ -129,27 +130,27 @@ export class InlineRunner {
   /** Never rejects. */
   async #call(attempt: InlineAttempt, { run, bigint }: InlineCode): Promise<void> {
     let outcome: AttemptOutcome;
-    let log: HandlerContext["log"] | undefined;
+    let ctx: HandlerContext | undefined;
     try {
       const text = attempt.order.payload;
-      const ctx = this.#contextOf(attempt, bigint);
-      log = ctx.log;
+      ctx = this.#contextOf(attempt, bigint);
+      const { log } = ctx;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await run(ctx, payload, text, attempt.order.submitter?.queue);
-      const finishing = finishWaits(ctx);
-      if (finishing !== undefined) await finishing;
       const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
-      const result = value instanceof JsonPart ? value.text : encodeJson(value, options);
-      outcome = { kind: "ok", result };
+      const encode = () => value instanceof JsonPart ? value.text : encodeJson(value, options);
+      const ending = courseOf(ctx).returned(value, encode);
+      outcome = "then" in ending ? await ending : ending;
     } catch (error) {
-      outcome = failureOf(error, { log, nowMs: this.#clock.wallMs() });
+      const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs() });
+      outcome = ctx === undefined ? failure : await courseOf(ctx).threw(error, failure);
     }
     this.#end(attempt, endOf(attempt.postponed ?? outcome, attempt));
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(attempt: InlineAttempt, bigint: BigIntChoice): HandlerContext {
-    const { key, fence, scheduledForMs, checkpoint, steps, parents, run, trace } = attempt.order;
+    const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
     const reports = this.#reports;
     const live = () => this.#attempts.get(key.token) === attempt;
@@ -163,8 +164,10 @@ export class InlineRunner {
       checkpoint,
       steps,
       waits: attempt.order.waits,
+      checkpointFinal: attempt.order.checkpointFinal,
+      revision: attempt.order.revision,
       parents,
-      run,
+      idempotencyKey: idempotencyKeyOf(attempt.order),
     };
     return createContext(facts, {
       signal: () => (attempt.controller ??= new AbortController()).signal,
@@ -179,7 +182,7 @@ export class InlineRunner {
         progress: (percent) => live() && reports.progress(key, percent),
         log: (line) => live() && this.#log(attempt, line),
         step: (...step) => durable(() => reports.step(key, ...step)),
-        checkpoint: (value) => durable(() => reports.checkpoint(key, value)),
+        checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
         submit: (call) => durable(() => reports.submit(key, call)),
         postpone: (outcome) => attempt.postponed = outcome,
         wait: (request) => durable(() => reports.wait(key, request)),

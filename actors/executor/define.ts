@@ -8,7 +8,7 @@
  * Not here: how definitions are checked when they are loaded (catalog/description.ts).
  * @module
  */
-import type { SubmitArguments } from "../../sdk/typescript/client/handler_types.ts";
+import type { AsJson, SubmitArguments } from "../../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
 /** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
@@ -129,6 +129,36 @@ type JobArguments<Options> = Register extends { readonly handlers: infer Handler
   ? SubmitArguments<Handlers, Options>
   : [name: string, payload?: unknown, options?: Options];
 
+/** A step's result as the handler gets it. */
+export type StepResult<Result> = unknown extends Result ? Result
+  : [Result] extends [PlainJson] ? Result
+  : [void, Result] extends [Result, void] ? void
+  : AsJson<Result>;
+
+type PlainJson =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly PlainJson[]
+  | { readonly [key: string]: PlainJson };
+
+export interface StepOptions<Result = unknown> {
+  /** Tries the step again by these rules before its error is thrown. The job holds no slot between the tries. */
+  readonly retry?: HandlerRetry | undefined;
+  /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
+  readonly undo?: string | UndoOptions<Result> | undefined;
+}
+
+/** The job that undoes a step. */
+export interface UndoOptions<Result = unknown>
+  extends Omit<SubmitOptions, "key" | "id" | "unique"> {
+  /** Its handler. */
+  readonly name: string;
+  /** Makes its payload from the step's result. */
+  readonly payload?: (result: Result) => unknown;
+}
+
 export interface WaitOptions {
   /**
    * Identifies the wait when the job resumes, like the name of a step, so that new code can add and remove other waits.
@@ -211,10 +241,14 @@ export interface HandlerContext {
   /**
    * Runs `fn` once in the job's life. Resolves with its result, as JSON keeps it, once that is durable; a later
    * attempt gets the stored result and `fn` is not called. A name that is used again is the next step of that name; two
-   * at once fail the job: give each a name of its own. If `fn` throws, nothing is stored. A crash between `fn`'s
-   * effect and the commit repeats `fn`.
+   * at once fail the job: give each a name of its own. If its error fails the attempt, a retry calls `fn` again.
+   * A crash between `fn`'s effect and the commit repeats `fn`.
    */
-  step<Result>(name: string, fn: () => Result | Promise<Result>): Promise<Result>;
+  step<Result>(
+    name: string,
+    fn: () => Result | Promise<Result>,
+    options?: StepOptions<StepResult<NoInfer<Result>>>,
+  ): Promise<StepResult<Result>>;
   /** Stores `value` (JSON, at most 64 Ki characters) for later attempts; resolves once it is durable. */
   checkpoint(value: unknown): Promise<void>;
   /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
@@ -247,6 +281,11 @@ export interface HandlerContext {
     items: Iterable<unknown> | AsyncIterable<unknown>,
     options?: CallEachOptions,
   ): Promise<FanOut<Result>>;
+  /**
+   * Return this from the handler: the job then runs again under its id, with this payload, a fresh history and its
+   * unread signals. For loops that would pass 1,000 steps and waits.
+   */
+  continueAsNew(payload?: unknown): never;
   /**
    * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
    * but not within a second. No attempt is spent; steps, checkpoint and progress stay.

@@ -105,12 +105,21 @@ export interface AttemptOrder {
   readonly beginByMs?: number;
   /** The results of the job's parents: JSON text `{[key]: {state, result?, error?}}`; absent: it has none. */
   readonly parents?: string;
-  /** The number of the job's run from scratch: each run has its own steps and idempotency key; absent: the first. */
+  /** The number of the job's run from scratch: each run has its own steps; absent: the first. */
   readonly run?: number;
+  /** Absent: it follows from the job's id and `run`. */
+  readonly idempotencyKey?: string;
   /** Absent: it is not traced. */
   readonly trace?: AttemptTrace;
   /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
   readonly submitter?: SubmissionScope;
+}
+
+/** No job's id contains a `#`, so the key of another run differs from that of the first, and from all other jobs' keys. */
+export function idempotencyKeyOf(
+  { key, run, idempotencyKey }: Pick<AttemptOrder, "key" | "run" | "idempotencyKey">,
+): string {
+  return idempotencyKey ?? (run === undefined ? key.jobId : `${key.jobId}#${run}`);
 }
 
 /** The trace context of an attempt. */
@@ -183,6 +192,8 @@ export type AttemptOutcome =
     readonly begun?: false;
     readonly noWorker?: true;
     readonly postponedToMs?: number;
+    /** With `postponedToMs`: as for an error. */
+    readonly rerun?: readonly StepTry[];
     readonly waits?: WaitReport;
     /** With `waits`, from the dispatcher: how many steps the job has stored. */
     readonly storedSteps?: number;

@@ -71,6 +71,8 @@ const AGAIN: JobPatch = { ...OVER, state: "pending" };
 
 type End<Kind extends AttemptOutcome["kind"]> = Extract<AttemptOutcome, { kind: Kind }>;
 
+type Rerun = End<"error">["rerun"];
+
 /** A job whose attempt has just ended. */
 interface Ending {
   readonly id: ActorId;
@@ -274,10 +276,7 @@ function attemptFailed(
   { error, retry, rerun, ...judged }: Omit<End<"error">, "kind">,
 ): JobStep {
   const { nowMs } = ending;
-  const past: JobPatch = {
-    ...counted(ending, how, error),
-    ...(rerun && { waits: { ...ending.job.waits ?? NO_WAITS, rerun } }),
-  };
+  const past = { ...counted(ending, how, error), ...withRerun(ending, rerun) };
   if (ending.job.spec.delivery === "at-most-once") return failed(ending, past, error);
   const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;
@@ -333,7 +332,7 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
     return suspended(ending, outcome.waits, outcome.storedSteps ?? 0);
   }
   if (outcome.postponedToMs !== undefined) {
-    return postponed(ending, outcome.postponedToMs, outcome.error);
+    return postponed(ending, outcome.postponedToMs, outcome);
   }
   const past = recorded(ending, "interrupted", outcome.error);
   if (job.spec.delivery === "at-most-once") {
@@ -348,7 +347,11 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
 }
 
 /** Its handler, or its node, postponed the job: this is no failure, and nothing is counted. */
-function postponed(ending: Ending, askedMs: number, why: ErrorReport): JobStep {
+function postponed(
+  ending: Ending,
+  askedMs: number,
+  { error: why, rerun }: End<"interrupted">,
+): JobStep {
   const runAtMs = resumesAtMs(askedMs, ending.nowMs);
   const error = why.code === AWAITS_UPGRADE ? why : postponedReport(runAtMs);
   const past = recorded(ending, "interrupted", error);
@@ -356,6 +359,7 @@ function postponed(ending: Ending, askedMs: number, why: ErrorReport): JobStep {
     ...OVER,
     ...past,
     ...laneAfter(ending),
+    ...withRerun(ending, rerun),
     state: "scheduled",
     runAtMs,
   }, ending);
@@ -402,6 +406,10 @@ function failed(ending: Ending, past: JobPatch, error: ErrorReport): JobStep {
 /** A remote worker's job waits in its handler's lane again, where it needs no slot of the node. */
 function laneAfter({ running }: Ending): JobPatch {
   return running.worker === undefined ? {} : { waiting: "handler" };
+}
+
+function withRerun({ job }: Ending, rerun: Rerun): JobPatch {
+  return rerun === undefined ? {} : { waits: { ...job.waits ?? NO_WAITS, rerun } };
 }
 
 /** Reverts the start: neither counted nor recorded. */

@@ -32,7 +32,13 @@ import {
 import type { SignalJob } from "../dispatch/attempt_writer_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import { tryKeyOf } from "../dispatch/history.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../executor/port.ts";
+import {
+  type AttemptKey,
+  type AttemptOrder,
+  type AttemptOutcome,
+  type AttemptReports,
+  idempotencyKeyOf,
+} from "../executor/port.ts";
 import { queueOfLane } from "../job/codec.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import type { AssignedWorker } from "../job/state.ts";
@@ -393,7 +399,7 @@ export class Leases {
       queue: lease.queue,
       payload: order.payload,
       attempt,
-      idempotencyKey: run === undefined ? jobId : `${jobId}#${run}`,
+      idempotencyKey: idempotencyKeyOf(lease.order),
       fence: order.fence,
       scheduledForMs: order.scheduledForMs,
       timeoutMs: this.#timeoutOf(lease),

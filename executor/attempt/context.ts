@@ -4,26 +4,23 @@
  * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
  * at the line that made it; progress and log lines never fail the attempt.
  *
- * Not here: steps (steps.ts), waits (waits/), lines (log.ts), transport of reports (worker/, inline.ts).
+ * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (worker/, inline.ts).
  * @module
  */
 import type { SubmitCall } from "../../actors/continuation/submit_call.ts";
 import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/continuation/waits.ts";
-import { WaitFunctions } from "../waits/wait_functions.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
 import {
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
   type KeptStep,
 } from "../../actors/executor/port.ts";
-import { failureOf } from "./failure.ts";
+import { Course } from "./course.ts";
 import { encodeJson } from "./json.ts";
-import { boundedLog } from "./log.ts";
 import { createPostpone } from "../continuation/postpone.ts";
-import { type BigIntChoice, parseForeignJson, parseOwnJson } from "./bigint_json.ts";
+import { type BigIntChoice, parseForeignJson } from "./bigint_json.ts";
 import { Date, Object } from "./primordials.ts";
 import type { CodeSpans } from "./spans.ts";
-import { Steps } from "./steps.ts";
 import { createSubmit } from "../continuation/submit.ts";
 
 /** The part of an attempt's order that its `ctx` shows. */
@@ -34,12 +31,15 @@ export interface AttemptFacts {
   readonly scheduledForMs: number;
   /** JSON text. */
   readonly checkpoint: string;
+  readonly checkpointFinal?: true | undefined;
+  /** Of the worker protocol; absent: the first. */
+  readonly revision?: number | undefined;
   readonly steps: Iterable<KeptStep>;
   readonly waits?: StoredWaits | undefined;
   /** JSON text; absent: the job had no parents. */
   readonly parents?: string | undefined;
-  /** The number of the job's run from scratch; absent: the first. */
-  readonly run?: number | undefined;
+  /** Absent: the job's id. */
+  readonly idempotencyKey?: string | undefined;
 }
 
 /** The receiver of an attempt's reports. Promises resolve when the report is durable. */
@@ -47,7 +47,7 @@ export interface ReportSink {
   progress(percent: number): void;
   log(line: string): void;
   step(...step: KeptStep): Promise<void>;
-  checkpoint(value: string): Promise<void>;
+  checkpoint(value: string, final?: true): Promise<void>;
   /** Resolves with the id of the future job. */
   submit(call: SubmitCall): Promise<string>;
   /** The attempt ends with `outcome`, however its code ends. */
@@ -74,85 +74,61 @@ export interface ContextParts {
 }
 
 const SIGNAL = Symbol("signal");
-const WAITS = Symbol("waits");
-const { setTimeout, clearTimeout } = globalThis;
+const COURSE = Symbol("course");
 
 /** A `ctx` before it has its getters. */
 interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
-  lastCheckpoint: unknown;
   readonly [SIGNAL]: () => AbortSignal;
-  [WAITS]: WaitFunctions | undefined;
+  readonly [COURSE]: Course;
 }
 
 /**
  * Shared by all contexts. V8 puts a getter of an object literal into the old generation, where it keeps its whole
  * attempt alive; one of a prototype would be missing in `{ ...ctx }`.
  */
-const SIGNAL_GETTER = {
-  __proto__: null,
-  enumerable: true,
-  configurable: true,
-  get(this: PlainContext) {
-    return this[SIGNAL]();
-  },
-};
+const SIGNAL_GETTER = getterOf((ctx) => ctx[SIGNAL]());
+const CHECKPOINT_GETTER = getterOf((ctx) => ctx[COURSE].checkpoints.read());
+
+function getterOf(read: (ctx: PlainContext) => unknown): PropertyDescriptor {
+  const descriptor = {
+    __proto__: null,
+    enumerable: true,
+    configurable: true,
+    get(this: PlainContext) {
+      return read(this);
+    },
+  };
+  return descriptor;
+}
 
 /** The `ctx` of one attempt. */
 export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
-  const { sink, signal, spans, bigint, now } = parts;
+  const { sink, signal, bigint, now } = parts;
   let oddProgress = false;
-  let fate: AttemptOutcome | undefined;
-  const endWith = (outcome: AttemptOutcome) => sink.postpone(fate = outcome);
-  const write = boundedLog(sink.log);
-  // What the handler reported before it was suspended is not reported again.
-  const isRepeated = () => steps.timeline.isReplaying && steps.current === undefined;
-  const log: HandlerContext["log"] = (...parts) => void (isRepeated() || write(...parts));
-  const steps: Steps = new Steps(facts.steps, {
-    signal,
-    spans,
-    bigint,
-    log,
-    fail: (error) => endWith(failureOf(error)),
-    keep: sink.step,
-    submit: sink.submit,
-    waits: facts.waits,
-    nextTurn: parts.nextTurn,
-  });
-  const { timeline } = steps;
-  const waits = () =>
-    ctx[WAITS] ??= new WaitFunctions(facts.waits, {
-      timeline,
-      steps,
-      signal,
-      bigint,
-      log,
-      ask: sink.wait,
-      end: sink.end,
-      fail: (outcome) => endWith(fate ?? outcome),
-      fate: () => fate,
-      after: parts.after ?? afterRealTime,
-    });
+  const course = new Course(facts, parts);
+  const { steps, log } = course;
   const ctx: PlainContext = {
     jobId: facts.jobId,
     attempt: facts.attempt,
-    // No job's id contains a `#`, so the key of another run differs from that of the first, and from all other jobs'
-    // keys.
-    idempotencyKey: facts.run === undefined ? facts.jobId : `${facts.jobId}#${facts.run}`,
+    idempotencyKey: facts.idempotencyKey ?? facts.jobId,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
     parents: {},
-    lastCheckpoint: facts.checkpoint === "null" ? null : parseOwnJson(facts.checkpoint, bigint),
     [SIGNAL]: signal,
-    step: ((name, fn) => steps.use(name, fn)) as HandlerContext["step"],
-    [WAITS]: undefined,
-    sleep: (when, options) => waits().sleep(when, options),
-    waitFor: ((name, options) => waits().waitFor(name, options)) as HandlerContext["waitFor"],
-    call: ((...[name, payload, options]) => waits().call(name, payload, options)) as HandlerContext[
-      "call"
-    ],
-    callEach: ((name, items, options) => waits().callEach(name, items, options)) as HandlerContext[
-      "callEach"
-    ],
+    [COURSE]: course,
+    step: ((name, fn, options) => steps.use(name, fn, options)) as HandlerContext["step"],
+    sleep: (when, options) => course.waits.sleep(when, options),
+    waitFor: ((name, options) => course.waits.waitFor(name, options)) as HandlerContext["waitFor"],
+    call:
+      ((...[name, payload, options]) =>
+        course.waits.call(name, payload, options)) as HandlerContext[
+          "call"
+        ],
+    callEach:
+      ((name, items, options) => course.waits.callEach(name, items, options)) as HandlerContext[
+        "callEach"
+      ],
+    continueAsNew: (payload) => course.continueAsNew(payload) as never,
     async checkpoint(value) {
       const text = encodeJson(value, {
         charsMax: CHECKPOINT_CHARS_MAX,
@@ -160,12 +136,11 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         digits: bigint === true,
         lost: log,
       });
-      if (!isRepeated()) await timeline.request(() => sink.checkpoint(text));
-      ctx.lastCheckpoint = parseOwnJson(text, bigint);
+      await course.checkpoints.write(text, course);
     },
     progress(percent: unknown) {
       const known = percentOf(percent);
-      if (known !== undefined && !isRepeated()) sink.progress(known);
+      if (known !== undefined && !course.isRepeated) sink.progress(known);
       if ((known === undefined || Math.abs(known - Number(percent)) > 1) && !oddProgress) {
         oddProgress = true;
         const taken = known === undefined ? "ignored" : `taken as ${known}`;
@@ -173,8 +148,8 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => timeline.request(() => steps.submit(call)), log),
-    postpone: createPostpone(endWith, now),
+    submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), log),
+    postpone: createPostpone((outcome) => course.endWith(outcome), now),
     log,
   };
   const text = facts.parents;
@@ -183,17 +158,13 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     const get = () => parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
     Object.defineProperty(ctx, "parents", { __proto__: null, get } as PropertyDescriptor);
   }
+  Object.defineProperty(ctx, "lastCheckpoint", CHECKPOINT_GETTER);
   return Object.defineProperty(ctx, "signal", SIGNAL_GETTER) as PlainContext & HandlerContext;
 }
 
-/** To be called when the handler has returned. If there is a promise, the attempt ends only after it. */
-export function finishWaits(ctx: HandlerContext): Promise<void> | undefined {
-  return (ctx as HandlerContext & PlainContext)[WAITS]?.finish();
-}
-
-function afterRealTime(ms: number, run: () => void): () => void {
-  const timer = setTimeout(run, ms);
-  return () => clearTimeout(timer);
+/** To be told when the handler that has this `ctx` has returned or thrown. */
+export function courseOf(ctx: HandlerContext): Pick<Course, "returned" | "threw"> {
+  return (ctx as HandlerContext & PlainContext)[COURSE];
 }
 
 /** 0 to 100, without rounding errors. Undefined: no number. */

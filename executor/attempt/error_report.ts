@@ -20,7 +20,7 @@ const NESTED_MAX = 20;
 const NESTED_CHARS_MAX = 8_192;
 /** Characters of one text below the first error's own, and among the details. */
 const TEXT_CHARS_MAX = 2_000;
-const DETAILS_MAX = 20;
+export const DETAILS_MAX = 20;
 /** How many of an `AggregateError`'s errors are shown. */
 const GATHERED_MAX = 5;
 

@@ -169,7 +169,8 @@ function permissionProblems(permissions: unknown): string[] {
   });
 }
 
-function retryProblems(retry: unknown): string[] {
+/** What is wrong with these retry rules. */
+export function retryProblems(retry: unknown): string[] {
   if (retry === undefined) return [];
   if (!isRecord(retry)) return ["`retry` must be an object"];
   const { attempts, backoff, base, factor, max, jitter, on, notOn } = retry;

@@ -3,7 +3,7 @@
  *
  * Intuition: this class sits between the executor and the receiver of its reports. A submission is parsed and gets its
  * id at the call; the jobs are sent with a successful outcome, and dropped with any other. Submissions that
- * were stored with a step come here again at the start of every later attempt (attempt/steps.ts).
+ * were stored with a step come here again at the start of every later attempt (steps/steps.ts).
  *
  * Invariants: executor.SU2. An attempt with a refused submission does not succeed. executor.SU3. The submissions of one
  * attempt fit into one commit. executor.SU4. Within an attempt no two submissions have one id. executor.SU5. No

@@ -3,7 +3,12 @@
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
-import type { AttemptKey, AttemptOrder, StartingJob } from "../../actors/executor/port.ts";
+import {
+  type AttemptKey,
+  type AttemptOrder,
+  idempotencyKeyOf,
+  type StartingJob,
+} from "../../actors/executor/port.ts";
 import type { WaitAnswer } from "../../actors/continuation/waits.ts";
 import type { HostExit } from "./host_process.ts";
 import {
@@ -115,7 +120,8 @@ export function wireOrderOf(
     exclusive: profile.exclusive === true,
     ...(order.beginByMs !== undefined && { beginByMs: order.beginByMs }),
     ...(order.parents !== undefined && { parents: order.parents }),
-    ...(order.run !== undefined && { run: order.run }),
+    ...((order.run ?? order.idempotencyKey) !== undefined &&
+      { idempotencyKey: idempotencyKeyOf(order) }),
     ...(order.trace !== undefined && { traceparent: order.trace.parent }),
   };
 }

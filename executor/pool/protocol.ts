@@ -73,8 +73,8 @@ export interface WireOrder {
   /** It must not begin from then on (ms, wall clock). */
   readonly beginByMs?: number;
   readonly parents?: string;
-  /** The number of the job's run from scratch; absent: the first. */
-  readonly run?: number;
+  /** Absent: the job's id. */
+  readonly idempotencyKey?: string;
   /** W3C traceparent of the attempt's span; absent: it is not traced. */
   readonly traceparent?: string;
 }
@@ -312,6 +312,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
       (value.continues === undefined ||
         isRecord(value.continues) && isHistoryList(value.continues.unread, isTakenSignal));
   }
+  if (!isHistoryList(value.rerun ?? [], (use) => isStepUse(use, 3))) return false;
   if (value.kind === "interrupted") {
     return value.begun === undefined && value.noWorker === undefined &&
       isRecord(value.error) &&
@@ -323,8 +324,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
   return value.kind === "error" && isErrorReport(value.error) &&
     typeof value.retryable === "boolean" &&
     (value.retryAfterMs === undefined || typeof value.retryAfterMs === "number") &&
-    isFlag(value.retryNoSooner) &&
-    (value.rerun === undefined || isHistoryList(value.rerun, (use) => isStepUse(use, 3)));
+    isFlag(value.retryNoSooner);
 }
 
 function isTakenSignal(value: unknown): boolean {

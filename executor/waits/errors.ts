@@ -1,5 +1,5 @@
 /**
- * The errors that a handler gets from waits and from the stored errors of steps.
+ * The errors that a handler gets from waits and from replays.
  * @module
  */
 import { WAIT_REFUSED } from "../../actors/continuation/waits.ts";
@@ -12,12 +12,20 @@ export class WaitRefusedError extends Error {
   readonly retryable = false;
 }
 
-/** The error of a child or a step, from its report. A retry would only get the same one again. */
+/** A replay that doesn't fit the job's history. Not retried. */
+export class ReplayMismatchError extends Error {
+  override readonly name = "ReplayMismatchError";
+  readonly retryable = false;
+}
+
+/** The error of a child, from its report. A retry would only get the same one again. */
 export function storedError(report: ErrorReport): Error {
   return Object.assign(errorOf(report), { retryable: false });
 }
 
-function errorOf({ name, message, stack, code, details, cause, errors }: ErrorReport): Error {
+export function errorOf(
+  { name, message, stack, code, details, cause, errors }: ErrorReport,
+): Error {
   const error = new Error(message, cause && { cause: errorOf(cause) });
   return Object.assign(error, details, {
     name,

@@ -12,7 +12,8 @@
  */
 import { setImmediate as nodeSetImmediate } from "node:timers";
 import { Promise } from "../attempt/primordials.ts";
-import { never } from "./watched.ts";
+import type { TakenSignals } from "./taken_signals.ts";
+import { type Listeners, never, type Watcher } from "./watched.ts";
 
 /** Tests of handlers may replace the timers later. */
 const setImmediate = nodeSetImmediate;
@@ -23,24 +24,33 @@ interface Delivery {
   deliver: (() => void) | null;
 }
 
-export class Timeline {
+export class Timeline implements Watcher {
   /** The next new position. */
   length: number;
   /** Steps whose functions run, and items that are being sent. */
   working = 0;
   /** The attempt has ended while its handler was waiting: none of its code goes on. */
   isHalted = false;
+  /** The attempt is about to end: running steps go on, but no other step or wait begins. */
+  isClosed = false;
+  /** Set by the attempt's first `waitFor`. */
+  signals: TakenSignals | undefined;
   /** Set while a report of waits is under way (executor.TL2). */
   reporting: Promise<void> | undefined;
   /** Called when there is nothing to deliver; set by the attempt's first wait. */
   onQuiet: (() => void) | undefined;
+  /** Called before each delivery, likewise. */
+  onTurn: (() => void) | undefined;
   /** Positions below this one are stored, and wait for requests to the node, as they did the first time. */
   readonly #replayedBelow: number;
   /** The delivery from which on the handler's code is new; undefined: it is. */
   #resumeAt: number | undefined;
   /** By position. */
   readonly #queue: Delivery[] = [];
+  readonly #whenEmpty: (() => void)[] = [];
   readonly #nextTurn: (run: () => void) => void;
+  /** The highest position that was delivered. */
+  #reached = -1;
   #requests = 0;
   #isScheduled = false;
 
@@ -64,6 +74,11 @@ export class Timeline {
   /** True when nothing that `ctx` knows of will make the handler go on, except for waits. */
   get isIdle(): boolean {
     return this.working + this.#requests + this.#queue.length === 0;
+  }
+
+  /** Tells whether the handler has got only results before `position` so far. */
+  isBefore(position: number): boolean {
+    return this.#reached < position;
   }
 
   /** Resolves when it is the turn of `position` (executor.TL1). */
@@ -91,6 +106,7 @@ export class Timeline {
       return await new Promise((deliver) => delivery.deliver = deliver);
     }
     this.#queue.pop();
+    this.#reached = delivery.position;
     this.#resumeAt = undefined;
   }
 
@@ -113,6 +129,28 @@ export class Timeline {
     this.#requests++;
     answer.then(done, done);
     return answer;
+  }
+
+  /** Runs `work` when every result so far is delivered, and lets no step take a position meanwhile (executor.TL2). */
+  async exclusively(work: () => Promise<void>): Promise<void> {
+    while (this.reporting !== undefined || this.#queue.length > 0) {
+      await (this.reporting ?? new Promise<void>((resolve) => this.#whenEmpty.push(resolve)));
+    }
+    const working = work();
+    const done = () => {
+      this.reporting = undefined;
+      this.schedule();
+    };
+    this.reporting = working.then(done, done);
+    await working;
+  }
+
+  listened(): void {
+    if (this.onQuiet !== undefined) this.schedule();
+  }
+
+  unheard(loser: Listeners): void {
+    this.signals?.unheard(loser);
   }
 
   /** Looks again in the next turn of the event loop. */
@@ -138,11 +176,17 @@ export class Timeline {
 
   #deliverNext(): void {
     if (this.isHalted) return;
+    this.signals?.reacted();
+    this.onTurn?.();
     const next = this.#queue[0];
-    if (next === undefined) return this.onQuiet?.();
+    if (next === undefined) {
+      if (this.#whenEmpty.length === 0) return this.onQuiet?.();
+      return this.#whenEmpty.splice(0).forEach((resolve) => resolve());
+    }
     const { position, deliver } = next;
     if (deliver === null || this.#requests > 0 && position < this.#replayedBelow) return;
     this.#queue.shift();
+    this.#reached = Math.max(this.#reached, Math.ceil(position));
     if (position >= (this.#resumeAt ?? 0) - 0.5) this.#resumeAt = undefined;
     deliver();
     this.schedule();

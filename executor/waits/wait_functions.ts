@@ -7,6 +7,7 @@
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/continuation/submit_call.ts";
 import {
   FAN_OUT_CONCURRENCY,
+  NO_ITEMS,
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
   type StoredWaits,
@@ -24,6 +25,7 @@ import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
+import type { Backoff } from "../steps/steps.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, sendItems } from "./fan_out.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
@@ -38,10 +40,12 @@ export interface WaitFunctionParts extends WaitParts {
 export class WaitFunctions {
   readonly #parts: WaitFunctionParts;
   readonly #waits: Waits;
+  readonly #emptyBelow: number | undefined;
 
   constructor(stored: StoredWaits | undefined, parts: WaitFunctionParts) {
     this.#parts = parts;
     this.#waits = new Waits(stored, parts);
+    this.#emptyBelow = stored?.emptyBelow;
   }
 
   /** See {@link Waits.finish}. */
@@ -55,6 +59,11 @@ export class WaitFunctions {
       const time = timeOf(when, "the time");
       return { kind: "sleep", name, terms: () => ({ kind: "sleep", ...time }), valueOf: () => {} };
     });
+  }
+
+  backOff({ name, delayMs, ...backoff }: Backoff): Promise<void> {
+    const terms = () => ({ kind: "sleep", delayMs } as const);
+    return this.#waits.use({ kind: "sleep", name, backoff, terms, valueOf: () => {} });
   }
 
   waitFor(signal: string, options?: WaitOptions & { timeout?: unknown }): Promise<unknown> {
@@ -86,7 +95,10 @@ export class WaitFunctions {
         // Without a name, only its payload tells a call from another one that new code has put before it.
         check: name === undefined ? hashOf(payload) : hashOf(handler),
         terms: () => ({ kind: "call", request, payload, detached }),
-        valueOf: (outcome) => this.#valueOf(outcome, "the child's result"),
+        valueOf: (outcome) => {
+          if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
+          return this.#valueOf(outcome, "the child's result");
+        },
       };
     });
   }
@@ -100,7 +112,7 @@ export class WaitFunctions {
       }
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
       const request = requestOf(handler, job);
-      const { timeline } = this.#parts;
+      const { timeline, steps, hasRevision } = this.#parts;
       const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);
       const parse = (text: string) => this.#parse(text, "a child's result");
@@ -109,11 +121,15 @@ export class WaitFunctions {
         name: name ?? handler,
         check: hashOf(handler),
         terms: async (key) => {
+          if (timeline.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const sent = await sendItems(items, { key, request, encode, ask });
-          return sent.total === 0 ? null : { kind: "each", request, concurrency, ...sent };
+          return sent.total === 0 && !hasRevision
+            ? null
+            : { kind: "each", request, concurrency, ...sent };
         },
         valueOf: ({ result, error }) => {
           if (error !== undefined) throw storedError(error);
+          steps.errors.childCompleted();
           const ended = result === undefined ? NO_ITEMS : JSON.parse(result);
           return fanOutOf(ended, { ask, parse });
         },
@@ -159,8 +175,6 @@ export class WaitFunctions {
     return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true, lost });
   }
 }
-
-const NO_ITEMS = { batch: "", total: 0, failed: 0 };
 
 /** `known`: all options that there are; absent: the node checks them. */
 function optionsOf<Options extends object>(

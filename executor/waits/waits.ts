@@ -14,6 +14,7 @@ import {
   NEW_WAITS_MAX,
   type NewWait,
   refusedWaits,
+  REVISION,
   type StoredWaits,
   suspension,
   WAIT_PAYLOAD_CHARS_MAX,
@@ -28,13 +29,20 @@ import {
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";
-import type { Steps } from "../attempt/steps.ts";
+import type { Checkpoints } from "../steps/checkpoints.ts";
+import type { Steps } from "../steps/steps.ts";
+import { stretchOf } from "./combinators.ts";
+import { ReplayMismatchError } from "./errors.ts";
+import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import type { Timeline } from "./timeline.ts";
-import { never, Watched } from "./watched.ts";
+import { Listeners, never, Watched } from "./watched.ts";
 
 export interface WaitParts {
   readonly timeline: Timeline;
   readonly steps: Steps;
+  readonly checkpoints: Pick<Checkpoints, "before">;
+  /** False while a node doesn't know the worker protocol's present revision. */
+  readonly hasRevision: boolean;
   readonly signal: () => AbortSignal;
   /** Rejects when the attempt is over. */
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
@@ -52,7 +60,9 @@ export interface WaitParts {
 export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
   /** What a stored wait must have to be this one. */
   readonly check?: string;
-  /** Called only if the wait is new. Null: it ends at once, without a result. */
+  /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
+  readonly backoff?: { readonly turn: number; readonly listeners: Listeners };
+  /** Called only if the wait is new. Null: it ends at once, without a result, and is not stored. */
   readonly terms: (key: WaitKey) => WaitTerms | Promise<WaitTerms | null>;
   /** What the handler gets; may throw. */
   readonly valueOf: (outcome: WaitOutcome) => Value;
@@ -60,7 +70,9 @@ export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
 
 /** A wait that the handler has begun, and whose outcome hasn't come. */
 interface PendingWait {
-  readonly promise: Watched<unknown>;
+  readonly listeners: Listeners;
+  readonly isBackoff: boolean;
+  readonly signalWait: SignalWait | undefined;
   readonly settle: (outcome: PlacedOutcome) => void;
   /** Set until the node has it. */
   unsent: NewWait | undefined;
@@ -69,12 +81,6 @@ interface PendingWait {
 }
 
 type PlacedOutcome = StoredWaits["ended"][number];
-
-/** A replay that doesn't fit the stored waits. Not retried. */
-class ReplayMismatchError extends Error {
-  override readonly name = "ReplayMismatchError";
-  readonly retryable = false;
-}
 
 export class Waits {
   readonly #parts: WaitParts;
@@ -99,33 +105,88 @@ export class Waits {
     this.#known = stored?.ended.length ?? 0;
     this.#signals = stored?.signals ?? 0;
     parts.timeline.onQuiet = () => this.#decide();
+    parts.timeline.onTurn = () => this.#passOnSpareSignal();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
     const { timeline } = this.#parts;
-    if (timeline.isHalted) return never();
-    const { kind, name, check } = call;
-    const turn = (this.#turns.get(`${kind}:${name}`) ?? 0) + 1;
-    this.#turns.set(`${kind}:${name}`, turn);
-    const key = { kind, name, turn };
+    if (timeline.isHalted || timeline.isClosed) return never();
+    const { kind, name, check, backoff } = call;
+    const key = { kind, name, turn: backoff?.turn ?? this.#nextTurn(`${kind}:${name}`) };
     const id = waitId(key);
     const stored = this.#ended.get(id);
     const isNew = stored === undefined && !this.#open.has(id);
+    if (backoff === undefined) this.#announce(key, { isStored: !isNew });
+    if (timeline.isClosed) return never();
     const fits = isNew || (stored === undefined ? this.#open.get(id) : stored.check) === check;
     if (!fits) this.#parts.fail(failureOf(mismatchOf(key))); // (executor.WT1)
+    const listeners = backoff?.listeners ?? new Listeners(timeline);
+    const stretch = stretchOf(timeline);
+    const signalWait = kind === "signal" && fits
+      ? (timeline.signals ??= new TakenSignals()).begin({ signal: check!, listeners, stretch })
+      : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
-      settle = (outcome) => void timeline.turnOf(outcome.position).then(() => resolve(outcome));
+      if (fits) settle = (outcome) => this.#deliver(outcome, signalWait, resolve);
     }).then(call.valueOf);
-    const promise = Watched.of(value, () => timeline.schedule());
     if (stored !== undefined && fits) settle(stored);
     else {
-      const wait = { promise, settle, unsent: undefined, isPreparing: false };
-      this.#pending.set(id, fits ? wait : { ...wait, settle: () => {} });
+      const isBackoff = backoff !== undefined;
+      const wait = {
+        listeners,
+        isBackoff,
+        signalWait,
+        settle,
+        unsent: undefined,
+        isPreparing: false,
+      };
+      this.#pending.set(id, wait);
       if (isNew) this.#prepare(wait, { ...key, check }, call.terms(key));
     }
     timeline.schedule();
-    return promise;
+    return backoff === undefined ? Watched.of(value, listeners) : value;
+  }
+
+  #nextTurn(use: string): number {
+    const turn = (this.#turns.get(use) ?? 0) + 1;
+    this.#turns.set(use, turn);
+    return turn;
+  }
+
+  /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
+  #announce({ kind, name }: WaitKey, { isStored }: { readonly isStored: boolean }): void {
+    const { timeline, steps, checkpoints, fail } = this.#parts;
+    timeline.signals?.used();
+    steps.errors.waitBegins(kind === "call" || kind === "each" ? name : undefined);
+    checkpoints.before({ kind, name, isStored })?.catch((error) => fail(failureOf(error)));
+  }
+
+  #deliver(
+    outcome: PlacedOutcome,
+    wait: SignalWait | undefined,
+    to: (outcome: WaitOutcome) => void,
+  ): void {
+    const { timeline } = this.#parts;
+    const { result: body, position } = outcome;
+    if (wait !== undefined && body !== undefined) wait.taken = { body, position };
+    void timeline.turnOf(position).then(() => {
+      if (this.#finished !== undefined && wait !== undefined) return;
+      if (wait?.taken !== undefined) timeline.signals?.deliver(wait);
+      to(outcome);
+    });
+  }
+
+  /** Gives a spare signal to the latest wait for it. */
+  #passOnSpareSignal(): void {
+    const { signals } = this.#parts.timeline;
+    if (signals === undefined || this.#finished !== undefined) return;
+    for (const [id, { signalWait, listeners, settle }] of [...this.#pending].reverse()) {
+      const spare = signalWait && listeners.interest !== "lost" &&
+        signals.takeSpare(signalWait.signal);
+      if (!spare) continue;
+      this.#pending.delete(id);
+      return settle({ id, result: spare.body, position: spare.position });
+    }
   }
 
   /** Sends the node a request. If it is refused, the attempt fails, and this resolves with undefined. */
@@ -141,17 +202,19 @@ export class Waits {
   }
 
   /** The handler has returned. Resolves when the detached children that it didn't await are created. */
-  finish(): Promise<void> {
+  async finish(): Promise<void> {
+    const { timeline } = this.#parts;
+    this.#finished = () => {};
+    timeline.signals?.used();
+    // The answer may bring a signal, which is then unread.
+    while (timeline.reporting !== undefined) await timeline.reporting;
     for (const [id, { unsent }] of this.#pending) {
-      if (unsent?.kind !== "call" || !unsent.detached) this.#pending.delete(id);
+      if (!isDetached(unsent)) this.#pending.delete(id);
     }
     this.#cancelTimer?.();
-    if (this.#pending.size === 0) {
-      this.#finished = () => {};
-      return Promise.resolve();
-    }
-    this.#parts.timeline.schedule();
-    return new Promise((resolve) => this.#finished = resolve);
+    if (this.#pending.size === 0) return;
+    timeline.schedule();
+    await new Promise<void>((resolve) => this.#finished = resolve);
   }
 
   #prepare(
@@ -182,7 +245,9 @@ export class Waits {
   /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
   #decide(): void {
     const { timeline, steps } = this.#parts;
-    if (timeline.reporting !== undefined) return;
+    if (timeline.reporting !== undefined || timeline.isClosed && this.#finished === undefined) {
+      return;
+    }
     const waits = [...this.#pending.values()];
     const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
     const fate = this.#fate();
@@ -190,20 +255,21 @@ export class Waits {
       return this.#finished();
     }
     const isIdle = timeline.isIdle && this.#finished === undefined &&
-      waits.some(({ promise }) => promise.interest === "awaited");
+      waits.some(({ listeners }) => listeners.interest === "awaited");
     if (fate !== undefined) return isIdle ? this.#end(fate) : undefined; // (executor.WT3)
     if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
-      return this.#exclusively(steps.storeErrors());
+      return this.#exclusively(() => steps.storeErrors());
     }
     const report = this.#reportOf(unsent);
-    // A signal in the mailbox is worth a request, because that saves a replay.
+    // A signal in the mailbox, or a fan-out without items, is worth a request, because that saves a replay.
     const mayHaveSignal = this.#signals > 0 && this.#answered !== textOf(report) &&
       report.awaited.some((id) => id.startsWith("signal:"));
-    if (isIdle && report.begin.length === unsent.length && !mayHaveSignal) {
+    const hasEmptyFanOut = unsent.some((wait) => wait.kind === "each" && wait.total === 0);
+    if (isIdle && report.begin.length === unsent.length && !mayHaveSignal && !hasEmptyFanOut) {
       return this.#end(suspension(report));
     }
     if (isIdle || unsent.length > 0 || this.#mayAsk && report.awaited.length > 0) {
-      this.#exclusively(this.#report(report));
+      this.#exclusively(() => this.#report(report));
     }
   }
 
@@ -214,10 +280,18 @@ export class Waits {
       if ("payload" in wait) chars += wait.payload.length + wait.request.length;
       return fits;
     });
-    const awaited = [...this.#pending].flatMap(([id, { promise, unsent, isPreparing }]) =>
-      promise.interest === "lost" || isPreparing || unsent && !begin.includes(unsent) ? [] : id
+    const awaited = [...this.#pending].flatMap(
+      ([id, { listeners, isBackoff, unsent, isPreparing }]) => {
+        const isLost = listeners.interest === "lost" && !isBackoff;
+        return isLost || isPreparing || unsent && !begin.includes(unsent) ? [] : id;
+      },
     );
-    return { known: this.#known, begin, awaited };
+    return {
+      known: this.#known,
+      begin,
+      awaited,
+      ...(this.#parts.hasRevision && { revision: REVISION }),
+    };
   }
 
   async #report(report: WaitReport): Promise<void> {
@@ -247,13 +321,9 @@ export class Waits {
     });
   }
 
-  /** (executor.TL2) */
-  #exclusively(work: Promise<void>): void {
+  #exclusively(work: () => Promise<void>): void {
     const { timeline, fail } = this.#parts;
-    timeline.reporting = work.catch((error) => fail(failureOf(error))).then(() => {
-      timeline.reporting = undefined;
-      timeline.schedule();
-    });
+    void timeline.exclusively(() => work().catch((error) => fail(failureOf(error))));
   }
 
   #end(outcome: AttemptOutcome): void {
@@ -261,6 +331,10 @@ export class Waits {
     this.#parts.timeline.isHalted = true;
     this.#parts.end(outcome);
   }
+}
+
+function isDetached(wait: NewWait | undefined): boolean {
+  return wait?.kind === "call" && wait.detached === true;
 }
 
 function textOf({ known, awaited }: WaitReport): string {

@@ -3,14 +3,29 @@
  *
  * A wait that has lost a `Promise.race` must neither take a signal nor keep its job waiting. `Promise.race` hands the
  * same resolving functions to all of its promises, so once one of them has called such a function, the others know
- * that theirs is spent. The same holds for `Promise.any`, and for the rejection of `Promise.all`. A race is not seen
- * through an `async` function around the wait, or if another kind of promise wins it: then the wait stays awaited.
+ * that theirs is spent. The same holds for `Promise.any`, and for the rejection of `Promise.all`.
+ *
+ * Not here: how the other promises of a race come to be watched (combinators.ts).
  * @module
  */
-import { Promise } from "../attempt/primordials.ts";
+import { Object, Promise } from "../attempt/primordials.ts";
 
 /** `none`: nobody has listened yet. `lost`: all who did have got another promise's value. */
 export type Interest = "none" | "awaited" | "lost";
+
+/** The attempt that a watched promise belongs to. */
+export interface Watcher {
+  /** One of its promises has a new listener. */
+  listened(): void;
+  /** One that has lost its race has settled, and nobody got its value. */
+  unheard(listeners: Listeners): void;
+}
+
+/** One call of `Promise.all`, `race` or the like. */
+export interface Combination {
+  /** Those of the promise that it has returned. */
+  result: Listeners | undefined;
+}
 
 type Callback<Value, Result> = ((value: Value) => Result | PromiseLike<Result>) | null | undefined;
 
@@ -18,26 +33,51 @@ const nativeThen = Promise.prototype.then;
 const sourceOf = Function.prototype.toString;
 /** Resolving functions that were called. */
 const spent = new WeakSet<object>();
+const listenersByPromise = new WeakMap<object, Listeners>();
 /** True while this module calls the native `then`, which reads `constructor`, too. */
 let isOwnCall = false;
+/** The combinator that is being called. */
+let combining: Combination | undefined;
 
-export class Watched<Value> extends Promise<Value> {
-  /** How often it was awaited. */
-  #awaits = 0;
-  #races: (readonly [object, object])[] | undefined;
-  #derived: Watched<unknown>[] | undefined;
-  #onListen: (() => void) | undefined;
+/** Who listens to one promise. */
+export class Listeners {
+  /** How often it was awaited, and how often it was listened to in any way. */
+  awaits = 0;
+  count = 0;
+  /** One of its races has seen it settle. */
+  isSettled = false;
+  readonly races: { ok: object; fail: object; within: Combination | undefined }[] = [];
+  readonly derived: Listeners[] = [];
 
-  /** Follows `source`. Its rejection is never an unhandled one; `onListen` is called for each new listener. */
-  static of<Value>(source: Promise<Value>, onListen?: () => void): Watched<Value> {
-    const watched = Watched.#following(source, onListen);
-    ownThen(watched, undefined, () => {});
-    return watched;
+  constructor(readonly watcher: Watcher | undefined) {}
+
+  get interest(): Interest {
+    if (this.awaits > 0) return "awaited";
+    if (this.races.length + this.derived.length === 0) return "none";
+    const isLost = this.derived.every(({ interest }) => interest === "lost") &&
+      this.races.every(({ ok, fail, within }) =>
+        spent.has(ok) || spent.has(fail) || within?.result?.interest === "lost"
+      );
+    return isLost ? "lost" : "awaited";
   }
 
-  static #following<Value>(source: Promise<Value>, onListen?: () => void): Watched<Value> {
-    const watched = new Watched<Value>((resolve, reject) => void ownThen(source, resolve, reject));
-    watched.#onListen = onListen;
+  /** These, and those of the lost combinations that the promise is part of. */
+  get losers(): Listeners[] {
+    const results = this.races.flatMap(({ within }) => within?.result ?? []);
+    return [this, ...results.flatMap((one) => one.interest === "lost" ? one.losers : [])];
+  }
+
+  add(): void {
+    this.count++;
+    this.watcher?.listened();
+  }
+}
+
+export class Watched<Value> extends Promise<Value> {
+  /** Follows `source`. Its rejection is never an unhandled one. */
+  static of<Value>(source: Promise<Value>, listeners = new Listeners(undefined)): Watched<Value> {
+    const watched = following(source, listeners);
+    ownThen(watched, undefined, () => {});
     return watched;
   }
 
@@ -46,9 +86,10 @@ export class Watched<Value> extends Promise<Value> {
     // with its own functions instead of those of a wrapper.
     Object.defineProperty(Watched.prototype, "constructor", {
       get(this: object) {
-        if (!isOwnCall && #awaits in this) {
-          this.#awaits++;
-          this.#onListen?.();
+        const listeners = isOwnCall ? undefined : listenersByPromise.get(this);
+        if (listeners !== undefined) {
+          listeners.awaits++;
+          listeners.add();
         }
         return Promise;
       },
@@ -56,37 +97,73 @@ export class Watched<Value> extends Promise<Value> {
   }
 
   get interest(): Interest {
-    if (this.#awaits > 0) return "awaited";
-    if (this.#races === undefined && this.#derived === undefined) return "none";
-    const isLost = (this.#races ?? []).every(([ok, fail]) => spent.has(ok) || spent.has(fail)) &&
-      (this.#derived ?? []).every((derived) => derived.interest === "lost");
-    return isLost ? "lost" : "awaited";
+    return listenersByPromise.get(this)!.interest;
   }
 
   override then<Ok = Value, Failed = never>(
     ok?: Callback<Value, Ok>,
     fail?: Callback<unknown, Failed>,
   ): Promise<Ok | Failed> {
-    this.#onListen?.();
+    const listeners = listenersByPromise.get(this)!;
+    listeners.add();
     if (!isResolving(ok) || !isResolving(fail)) {
-      const derived = Watched.#following(ownThen(this, ok, fail), this.#onListen);
-      (this.#derived ??= []).push(derived);
-      return derived;
+      const derived = new Listeners(listeners.watcher);
+      listeners.derived.push(derived);
+      return following(ownThen(this, ok, fail), derived);
     }
     // The read of `constructor` just before was not an `await`.
-    if (this.#awaits > 0) this.#awaits--;
-    (this.#races ??= []).push([ok, fail]);
+    if (listeners.awaits > 0) listeners.awaits--;
+    listeners.races.push({ ok, fail, within: combining });
+    const settled = (by: object) => {
+      if (!listeners.isSettled && listeners.interest === "lost") {
+        listeners.watcher?.unheard(listeners);
+      }
+      listeners.isSettled = true;
+      spent.add(by);
+    };
     return ownThen(
       this,
-      (value) => (spent.add(ok), ok(value)),
-      (error) => (spent.add(fail), fail(error)),
+      (value) => (settled(ok), ok(value)),
+      (error) => (settled(fail), fail(error)),
     );
+  }
+}
+
+/** Undefined: `value` is no watched promise. */
+export function listenersOf(value: unknown): Listeners | undefined {
+  return listenersByPromise.get(value as object);
+}
+
+/** Watches a native promise from now on. Undefined: `value` is none. */
+export function adopt(value: unknown, watcher: Watcher): Listeners | undefined {
+  const isNative = value instanceof Promise && Object.getPrototypeOf(value) === Promise.prototype;
+  if (!isNative || !Object.isExtensible(value)) return undefined;
+  const listeners = new Listeners(watcher);
+  listenersByPromise.set(Object.setPrototypeOf(value, Watched.prototype), listeners);
+  return listeners;
+}
+
+/** Calls a combinator. Its promises are lost when the one that it returns is. */
+export function combine<Result>(call: () => Result, watcher: Watcher): Result {
+  const combination: Combination = combining = { result: undefined };
+  try {
+    const result = call();
+    combination.result = adopt(result, watcher);
+    return result;
+  } finally {
+    combining = undefined;
   }
 }
 
 /** A promise that never settles: the code that awaits it doesn't go on, not even in `catch` or `finally`. */
 export function never<Value>(): Promise<Value> {
   return new Promise(() => {});
+}
+
+function following<Value>(source: Promise<Value>, listeners: Listeners): Watched<Value> {
+  const watched = new Watched<Value>((resolve, reject) => void ownThen(source, resolve, reject));
+  listenersByPromise.set(watched, listeners);
+  return watched;
 }
 
 function ownThen<Value, Ok, Failed>(

@@ -12,7 +12,7 @@
  */
 import { SubmissionRefused } from "../../actors/continuation/submit_call.ts";
 import { AsyncStorage } from "../attempt/async_storage.ts";
-import { type AttemptFacts, createContext, finishWaits } from "../attempt/context.ts";
+import { type AttemptFacts, courseOf, createContext } from "../attempt/context.ts";
 import { cut } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson } from "../attempt/json.ts";
@@ -194,13 +194,13 @@ export class Runner {
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await handler.run(ctx, payload);
-      const finishing = finishWaits(ctx);
-      if (finishing !== undefined) await finishing;
       const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
-      const result = encodeJson(value, options);
-      outcome = { kind: "ok", result };
+      const ending = courseOf(ctx).returned(value, () => encodeJson(value, options));
+      outcome = "then" in ending ? await ending : ending;
     } catch (error) {
-      outcome = failed(error, { log: attempt.ctx?.log });
+      const { ctx } = attempt;
+      const failure = failed(error, { log: ctx?.log });
+      outcome = ctx === null ? failure : await courseOf(ctx).threw(error, failure);
     }
     this.#end(attempt, outcome);
   }
@@ -225,9 +225,14 @@ export class Runner {
             ...(turn !== undefined && { turn }),
             ...(effects !== undefined && { effects }),
           }),
-        checkpoint: (value) => {
+        checkpoint: (value, final) => {
           const request = ++attempt.requests;
-          return this.#keep(attempt, { kind: "checkpoint", request, value });
+          return this.#keep(attempt, {
+            kind: "checkpoint",
+            request,
+            value,
+            ...(final && { final }),
+          });
         },
         submit: async (call) => {
           const request = ++attempt.requests;

@@ -198,6 +198,9 @@ const waitsShape = {
   revision: z.literal(REVISION).optional(),
 };
 
+const rerunSchema = z.array(z.tuple([stepName, counter(1), counter(1)])).max(JOURNAL_LINES_MAX)
+  .optional();
+
 const submittedSchema = z.array(callSchema)
   .refine(isNumberedInOrder, "must have the calls outside of steps in order, from number 1 on")
   .optional();
@@ -258,9 +261,9 @@ const reportSchema = z.discriminatedUnion(
       error: errorSchema,
       retryable: z.boolean().optional(),
       retryAfterMs: whole(0, DURATION_MS_MAX).optional(),
-      rerun: z.array(z.tuple([stepName, counter(1), counter(1)])).max(JOURNAL_LINES_MAX).optional(),
+      rerun: rerunSchema,
     }),
-    report("postponed", timeShape).refine(
+    report("postponed", { ...timeShape, rerun: rerunSchema }).refine(
       ({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined),
       {
         message: "must have either delayMs or untilMs",
@@ -463,7 +466,12 @@ function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
     }
     case "postponed": {
       const postponedToMs = end.untilMs ?? nowMs + (end.delayMs ?? 0);
-      return { kind: "interrupted", error: postponedReport(postponedToMs), postponedToMs };
+      return {
+        kind: "interrupted",
+        error: postponedReport(postponedToMs),
+        postponedToMs,
+        ...given({ rerun: end.rerun }),
+      };
     }
     case "timeout":
       return { kind: "timeout", error: { name: "TimeoutError", message: "the attempt timed out" } };

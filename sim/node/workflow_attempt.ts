@@ -3,7 +3,7 @@
  * @module
  */
 import type { AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
-import { createContext, finishWaits } from "../../executor/attempt/context.ts";
+import { courseOf, createContext } from "../../executor/attempt/context.ts";
 import { failureOf } from "../../executor/attempt/failure.ts";
 import type { ReportsWithSubmit } from "../../executor/continuation/submissions.ts";
 import { delay } from "../../runtime/async.ts";
@@ -38,7 +38,7 @@ export async function runWorkflowAttempt(
       progress: () => {},
       log: (line) => isLive() && reports.log(key, [line]),
       step: (...step) => durable(() => reports.step(key, ...step)),
-      checkpoint: (value) => durable(() => reports.checkpoint(key, value)),
+      checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
       submit: (call) => durable(() => reports.submit(key, call)),
       wait: (request) => durable(() => reports.wait(key, request)),
       postpone: (outcome) => fate = outcome,
@@ -52,9 +52,10 @@ export async function runWorkflowAttempt(
   try {
     const { workflow } = JSON.parse(order.payload) as WorkflowPayload;
     const result = JSON.stringify(await runWorkflow(ctx, workflow, host));
-    await finishWaits(ctx);
-    end(fate ?? { kind: "ok", result });
+    const outcome = await courseOf(ctx).returned(result, () => result);
+    end(fate ?? outcome);
   } catch (error) {
-    end(fate ?? failureOf(error, { nowMs: clock.wallMs() }));
+    const outcome = await courseOf(ctx).threw(error, failureOf(error, { nowMs: clock.wallMs() }));
+    end(fate ?? outcome);
   }
 }

@@ -3,28 +3,12 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { defineJob, type HandlerContext, type JobDefinition } from "../../mod.ts";
+import { defineJob } from "../../mod.ts";
 import { RefusedError } from "../../sdk/typescript/client.ts";
-import { createTestNode, type TestNodeOptions } from "../../testing.ts";
+import { createTestNode } from "../../testing.ts";
+import { fatal, type Run, start } from "../support/workflow_node.ts";
 
 const DAY_MS = 86_400_000;
-
-type Run = (ctx: HandlerContext, payload: never) => unknown;
-
-/** A node with these handlers, and a job of the one called `main`. */
-async function start(runs: Record<string, Run>, options: TestNodeOptions = {}) {
-  const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> => ({ name, run }));
-  const node = createTestNode({ handlers, ...options });
-  const job = await node.client.submit("main", null);
-  const timeline = async () =>
-    (await job.timeline()).entries.map(({ kind, name, state }) => `${kind} ${name} ${state}`);
-  await node.pass("1s");
-  return { node, job, timeline };
-}
-
-function fatal(message: string): Error {
-  return Object.assign(new Error(message), { name: "Declined", code: 51, retryable: false });
-}
 
 function isRefusal(status: number, detail: RegExp) {
   return (error: unknown) =>

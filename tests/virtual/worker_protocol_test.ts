@@ -31,6 +31,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
     jobId: id,
     name: "greet",
     queue: "default",
+    revision: 2,
     payload: '{"to":"Ada"}',
     attempt: 1,
     idempotencyKey: id,
@@ -464,6 +465,7 @@ Deno.test("a report of waits can be repeated, and an outdated one begins nothing
     ended: [{ ...ended[0], position: 0 }, { id: "sleep:1:sleep", position: 1 }],
     open: [],
     resumeAt: 1,
+    emptyBelow: 1,
     signals: 1,
   }]);
 });

@@ -4033,6 +4033,11 @@ export interface components {
             readonly seq?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
+            readonly rerun?: readonly (readonly [
+                string,
+                number,
+                number
+            ])[];
         } | {
             readonly token: string;
             /** @constant */

@@ -12,7 +12,7 @@ import {
   SubmissionRefused,
   type SubmitCall,
 } from "../../../actors/continuation/submit_call.ts";
-import type { WaitAnswer, WaitRequest } from "../../../actors/continuation/waits.ts";
+import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/continuation/waits.ts";
 import type { AttemptOrder, AttemptOutcome, KeptStep } from "../../../actors/executor/port.ts";
 import { failureOf } from "../../../executor/attempt/failure.ts";
 import { type InlineRun, InlineRunner } from "../../../executor/inline.ts";
@@ -66,7 +66,8 @@ export class Attempts {
       progress: ({ token }, percent) => this.#progress(token, percent),
       log: ({ token }, lines) => this.#log(token, lines),
       step: ({ token }, ...step) => this.#store(token, { kind: "step", ...stepOf(step) }),
-      checkpoint: ({ token }, value) => this.#store(token, { kind: "checkpoint", value }),
+      checkpoint: ({ token }, value, final) =>
+        this.#store(token, { kind: "checkpoint", value, final }),
       submit: ({ token }, call) => this.#submit(token, call),
       wait: ({ token }, request) => this.#wait(token, request),
       ended: ({ token }, outcome) => this.#ended(token, outcome),
@@ -263,7 +264,7 @@ export class Attempts {
 }
 
 function orderOf(attempt: Attempt): AttemptOrder {
-  const { token, jobId, name, queue, payload, fence, scheduledForMs, parents, run } = attempt;
+  const { token, jobId, name, queue, payload, fence, scheduledForMs, parents } = attempt;
   return {
     key: { jobId, attempt: attempt.attempt, token },
     name,
@@ -273,19 +274,21 @@ function orderOf(attempt: Attempt): AttemptOrder {
     scheduledForMs,
     fence,
     checkpoint: attempt.checkpoint ?? "null",
+    checkpointFinal: attempt.checkpointFinal,
+    revision: attempt.revision === undefined ? undefined : REVISION,
+    idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],
     waits: attempt.waits,
     exclusive: false,
     // Also without a parent: the application may trace a job that the node doesn't.
     trace: { parent: attempt.traceparent ?? "", queue },
     ...(parents !== undefined && { parents }),
-    ...(run !== undefined && { run }),
   };
 }
 
-function keptStepOf({ name, result, turn, submitted = [], inner = [], error }: Step): KeptStep {
+function keptStepOf({ name, result, turn, submitted = [], inner = [], ...marks }: Step): KeptStep {
   const calls = submitted.map((call): JobRequestCall => ({ ...call, kind: "submit" }));
-  return [name, result, turn, { submitted: calls, inner, ...(error && { error }) }];
+  return [name, result, turn, { ...marks, submitted: calls, inner }];
 }
 
 function stepOf([name, result, turn = 1, effects]: KeptStep): Step {
@@ -299,11 +302,13 @@ function callOf({ kind: _, ...call }: JobRequestCall): Call {
 function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
   switch (outcome.kind) {
     case "ok":
-      return { kind: "completed", result: outcome.result, submitted };
+      return outcome.continues === undefined
+        ? { kind: "completed", result: outcome.result, submitted }
+        : { kind: "continued", payload: outcome.result, submitted, ...outcome.continues };
     case "error": {
-      const { error, retryable, retryAfterMs } = outcome;
+      const { error, retryable, retryAfterMs, rerun } = outcome;
       const wholeMs = retryAfterMs === undefined ? undefined : Math.ceil(retryAfterMs);
-      return { kind: "failed", error, retryable, retryAfterMs: wholeMs };
+      return { kind: "failed", error, retryable, retryAfterMs: wholeMs, rerun };
     }
     case "timeout":
     case "cancelled":
@@ -313,7 +318,7 @@ function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
         return { kind: "waiting", ...outcome.waits };
       }
       return outcome.kind === "interrupted" && outcome.postponedToMs !== undefined
-        ? { kind: "postponed", untilMs: Math.ceil(outcome.postponedToMs) }
+        ? { kind: "postponed", untilMs: Math.ceil(outcome.postponedToMs), rerun: outcome.rerun }
         : { kind: "interrupted" };
   }
 }

@@ -9,7 +9,12 @@ import type {
   WaitRequest,
 } from "../../../actors/continuation/waits.ts";
 import type { HandlerRetry } from "../../../actors/executor/define.ts";
-import type { ErrorReport, StepEffects } from "../../../actors/executor/port.ts";
+import type {
+  ErrorReport,
+  StepEffects,
+  StepTry,
+  TakenSignal,
+} from "../../../actors/executor/port.ts";
 
 /** Tokens in one heartbeat. */
 export const HELD_MAX = 10_000;
@@ -34,14 +39,12 @@ export interface Call {
   readonly restored?: true;
 }
 
-export interface Step {
+export interface Step extends Omit<StepEffects, "submitted" | "inner"> {
   readonly name: string;
   readonly turn: number;
   readonly result: string;
   readonly submitted?: readonly Call[] | undefined;
   readonly inner?: StepEffects["inner"] | undefined;
-  readonly position?: number | undefined;
-  readonly error?: ErrorReport | undefined;
 }
 
 export interface Attempt {
@@ -51,14 +54,16 @@ export interface Attempt {
   readonly queue: string;
   readonly payload: string;
   readonly attempt: number;
+  readonly idempotencyKey: string;
   readonly fence: number;
   readonly scheduledForMs: number;
   readonly timeoutMs?: number;
   readonly checkpoint?: string;
+  readonly checkpointFinal?: true;
+  readonly revision?: number;
   readonly steps?: readonly Step[];
   readonly waits?: StoredWaits;
   readonly parents?: string;
-  readonly run?: number;
   readonly traceparent?: string;
 }
 
@@ -70,13 +75,24 @@ export type End =
     readonly submitted?: readonly Call[] | undefined;
   }
   | {
+    readonly kind: "continued";
+    readonly payload: string;
+    readonly submitted?: readonly Call[] | undefined;
+    readonly unread: readonly TakenSignal[];
+  }
+  | {
     readonly kind: "failed";
     readonly error: ErrorReport;
     readonly retryable: boolean;
     readonly retryAfterMs?: number | undefined;
+    readonly rerun?: readonly StepTry[] | undefined;
   }
   | { readonly kind: "waiting" } & WaitReport
-  | { readonly kind: "postponed"; readonly untilMs: number }
+  | {
+    readonly kind: "postponed";
+    readonly untilMs: number;
+    readonly rerun?: readonly StepTry[] | undefined;
+  }
   | { readonly kind: "timeout" | "cancelled" | "interrupted" };
 
 /** A report without its `token` and `seq`. */
@@ -85,7 +101,7 @@ export type Report =
   | WaitRequest
   | { readonly kind: "progress"; readonly percent: number }
   | { readonly kind: "log"; readonly lines: readonly string[] }
-  | { readonly kind: "checkpoint"; readonly value: string }
+  | { readonly kind: "checkpoint"; readonly value: string; readonly final?: true | undefined }
   | { readonly kind: "step" } & Step
   | { readonly kind: "submit"; readonly call: Call };
 

@@ -2,6 +2,7 @@
  * Claims about the client's types. There is nothing to run: the type check of `deno task ok` fails if one is false.
  * @module
  */
+import type { StepResult } from "../../../../actors/executor/define.ts";
 import type { BulkJob, Client } from "../../client.ts";
 import type { AsJson, PayloadOf, ResultOf, Sendable } from "../handler_types.ts";
 import type { JobHandle } from "../job_handle.ts";
@@ -125,3 +126,13 @@ type Needed<Value> = {
   > = true;
   holds(same);
 }
+
+// A step's result is typed as the handler gets it.
+holds(
+  true satisfies Same<StepResult<{ at: Date }>, { at: string }>,
+  true satisfies Same<StepResult<Invoice>, Invoice>,
+  true satisfies Same<StepResult<Set<number>>, number[]>,
+  true satisfies Same<StepResult<string | undefined>, string | null>,
+  true satisfies Same<StepResult<ReturnType<JSON["parse"]>>, ReturnType<JSON["parse"]>>,
+  true satisfies Same<StepResult<void>, void>,
+);

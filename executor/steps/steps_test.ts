@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
 import type { KeptStep } from "../../actors/executor/port.ts";
-import type { CodeSpans } from "./spans.ts";
-import { StepRefusedError, Steps } from "./steps.ts";
+import type { CodeSpans } from "../attempt/spans.ts";
+import { type StepHost, StepRefusedError, Steps } from "./steps.ts";
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
 function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
@@ -16,6 +16,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     submit: () => Promise.resolve("id"),
     signal: () => controller.signal,
     spans,
+    host: { checkpoints: { before: () => undefined }, hasRevision: false } as unknown as StepHost,
     log: (...parts) => logged.push(parts.join(" ")),
     fail: (error) => failed.push(error),
     async keep(...step) {

@@ -1,0 +1,111 @@
+/**
+ * Checkpoints: `ctx.checkpoint` and `ctx.lastCheckpoint`, beside steps and waits.
+ *
+ * Intuition: a handler that resumes at a checkpoint skips code. If that code has used a name which comes again, the
+ * next use gets the result of a skipped one. So when a handler that reads its checkpoint turns out to be such a one, the
+ * job goes back to the checkpoint before those uses, and keeps it for good. Later attempts then replay the checkpoints in
+ * order, like the steps. Work outside of steps is not repeated as long as the last checkpoint is safe to resume at.
+ *
+ * Invariant: executor.CP1. No use of a step or wait goes on before the checkpoint that it makes final is stored.
+ * @module
+ */
+import { Map } from "../attempt/primordials.ts";
+import { ReplayMismatchError } from "../waits/errors.ts";
+
+/** A step outside of others, or a wait, that is about to run or to get its stored result. */
+export interface Use {
+  readonly kind: string;
+  readonly name: string;
+  readonly isStored: boolean;
+}
+
+export interface CheckpointParts {
+  /** JSON text. */
+  readonly start: string;
+  readonly isFinal: boolean;
+  readonly parse: (text: string) => unknown;
+  readonly store: (text: string, final?: true) => Promise<void>;
+  /** Ends the attempt when `stored` has resolved, and runs the job again. */
+  readonly restart: (stored: Promise<void>) => void;
+  /** Ends the attempt with this error. */
+  readonly refuse: (error: Error) => void;
+}
+
+/** The uses since the handler first read its checkpoint. */
+interface Trail {
+  /** The checkpoint at the first one. */
+  base: string | undefined;
+  /** By kind and name: how often the checkpoint had changed at the first use. */
+  readonly changesAt: Map<string, number>;
+  changes: number;
+  /** Work is any use but a sleep. */
+  hasWork: boolean;
+  hasWorkSinceChange: boolean;
+  hadWorkBeforeChange: boolean;
+  hasStoredWork: boolean;
+}
+
+export class Checkpoints {
+  readonly #parts: CheckpointParts;
+  #text: string;
+  #parsed: { readonly value: unknown } | undefined;
+  #isFinal: boolean;
+  #trail: Trail | undefined;
+
+  constructor(parts: CheckpointParts) {
+    this.#parts = parts;
+    this.#text = parts.start;
+    this.#isFinal = parts.isFinal;
+  }
+
+  read(): unknown {
+    this.#trail ??= {
+      base: undefined,
+      changesAt: new Map(),
+      changes: 0,
+      hasWork: false,
+      hasWorkSinceChange: false,
+      hadWorkBeforeChange: false,
+      hasStoredWork: false,
+    };
+    return (this.#parsed ??= { value: this.#parts.parse(this.#text) }).value;
+  }
+
+  /** `isRepeated`: an earlier attempt has made this call. */
+  async write(text: string, { isRepeated }: { readonly isRepeated: boolean }): Promise<void> {
+    const trail = this.#trail;
+    if (trail !== undefined && text !== this.#text) {
+      trail.changes++;
+      trail.hadWorkBeforeChange = trail.hasWorkSinceChange;
+      trail.hasWorkSinceChange = false;
+    }
+    if (!isRepeated && !this.#isFinal) await this.#parts.store(text);
+    this.#text = text;
+    this.#parsed = undefined;
+  }
+
+  /** If there is a promise, the use goes on only after it (executor.CP1). The attempt may be closed by then. */
+  before({ kind, name, isStored }: Use): Promise<void> | undefined {
+    const trail = this.#trail;
+    if (trail === undefined || this.#isFinal) return undefined;
+    const { start, store, restart, refuse } = this.#parts;
+    const key = `${kind}:${name}`;
+    const firstAt = trail.changesAt.get(key) ?? trail.changes;
+    trail.changesAt.set(key, firstAt);
+    trail.base ??= this.#text;
+    trail.hasStoredWork ||= isStored && kind !== "sleep";
+    if (kind !== "sleep") trail.hasWork = trail.hasWorkSinceChange = true;
+    const isRepeatedName = firstAt < trail.changes && trail.hasWork;
+    const waitsInLoop = kind !== "step" && trail.hadWorkBeforeChange;
+    const isPastItsHistory = isStored && start !== "null" && this.#text !== start;
+    if (!isRepeatedName && !waitsInLoop && !isPastItsHistory) return undefined;
+    if (!trail.hasWork) return void refuse(new ReplayMismatchError(SKIPPED_SLEEP));
+    this.#isFinal = true;
+    const mayHaveSkipped = isPastItsHistory || start !== "null" && trail.hasStoredWork;
+    if (!mayHaveSkipped) return store(trail.base, true);
+    restart(store("null", true));
+  }
+}
+
+const SKIPPED_SLEEP = "a checkpoint has skipped a sleep that the replay needs: in a handler that " +
+  "waits, do the work of each round in a step";

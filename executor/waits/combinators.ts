@@ -1,0 +1,67 @@
+/**
+ * Combinators: lets a race be seen through `Promise.all` and through `async` functions.
+ *
+ * Both return native promises, which tell nobody that they have lost. So `Promise.race`, `any`, `all` and `allSettled`
+ * are wrapped. A call that has a watched promise, or directly follows a step or wait, has its other promises and its
+ * result watched too. Every other call goes straight to the original.
+ * @module
+ */
+import { Object, Promise } from "../attempt/primordials.ts";
+import { adopt, combine, type Listeners, listenersOf, type Watcher } from "./watched.ts";
+
+/** What a handler runs without a pause, from a step or wait on. */
+export interface Stretch {
+  readonly watcher: Watcher;
+  /** The native promises that it has put into races. */
+  readonly racers: Listeners[];
+}
+
+const { queueMicrotask } = globalThis;
+const { apply } = Reflect;
+const { isArray } = Array;
+let current: Stretch | undefined;
+
+/** A step or wait was called: the stretch goes on, or begins. */
+export function stretchOf(watcher: Watcher): Stretch {
+  if (current?.watcher === watcher) return current;
+  const stretch = current = { watcher, racers: [] };
+  queueMicrotask(() => {
+    if (current === stretch) current = undefined;
+  });
+  return stretch;
+}
+
+/** Runs the function of a step, whose promises are no business of the workflow. */
+export function outsideOfStretch<Result>(run: () => Result): Result {
+  const around = current;
+  current = undefined;
+  try {
+    return run();
+  } finally {
+    current = around;
+  }
+}
+
+function watcherOf(values: readonly unknown[]): Watcher | undefined {
+  for (let at = 0; at < values.length; at++) {
+    const watcher = listenersOf(values[at])?.watcher;
+    if (watcher !== undefined) return watcher;
+  }
+  return current?.watcher;
+}
+
+for (const name of ["all", "allSettled", "any", "race"] as const) {
+  const original = Promise[name];
+  const { [name]: value } = {
+    [name](this: unknown, values: unknown): unknown {
+      const watcher = this === Promise && isArray(values) ? watcherOf(values) : undefined;
+      if (watcher === undefined) return apply(original, this, [values]);
+      for (const one of values as unknown[]) {
+        const adopted = adopt(one, watcher);
+        if (adopted && (name === "race" || name === "any")) current?.racers.push(adopted);
+      }
+      return combine(() => apply(original, this, [values]), watcher);
+    },
+  };
+  if (!Object.isFrozen(Promise)) Object.defineProperty(Promise, name, { value });
+}
