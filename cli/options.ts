@@ -83,6 +83,11 @@ export const OPTIONS = {
   "name": text("NAME", "filter by job name"),
   "by": text("name|queue", "group rows by handler name or by queue; default: name"),
   "failure": text("GROUP", "only jobs in this failure group (see orrery failures)"),
+  "waiting-for": text(
+    "WHAT",
+    "only jobs that wait for this: any, signal, child, sleep, a name as in signal:approval, " +
+      "or nothing",
+  ),
   "search": text("TEXT", "only jobs with this text in their payload, error, name or tags"),
   "dismissed": flag("show dismissed failures instead of open ones"),
   "undo": flag("restore dismissed jobs to the failure inbox"),

@@ -42,6 +42,7 @@ import { keyFree, observe } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, start, type WorkerAnswer } from "./start.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
 import type { AssignedWorker, JobState } from "./state.ts";
+import { lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { BY_PARENT, withChildNews } from "./waits/outbox.ts";
@@ -110,12 +111,12 @@ export function jobBehaviour(
       overdue: () => ({ kind: "overdue" }),
     },
     adopts: { label: "state=running", message: { kind: "adopted" } },
-    // Versions up to 0.2.0 took jobs without a handler out of the due index.
+    // Versions up to 0.2.0 took jobs without a handler out of the due index. Those up to 0.3.0 gave waits no labels.
     reindexes: {
-      among: [LABEL_WAITS_FOR_HANDLER],
-      isOld: (tally) => parseTally(tally)?.state === "pending",
-      isOldIndex: ({ wakeAtMs }) => wakeAtMs === null,
-      message: { kind: "handler-known" },
+      among: [LABEL_WAITS_FOR_HANDLER, "state=scheduled"],
+      isOld: (tally) => parseTally(tally)?.state === "pending" || lacksWaitLabels(tally),
+      isOldIndex: ({ wakeAtMs, tally }) => wakeAtMs === null || lacksWaitLabels(tally),
+      message: { kind: "adopted", reindex: true },
     },
   };
 }
@@ -201,6 +202,7 @@ function receive(
     case "signal":
       return receiveSignal(job, message, context);
     case "adopted":
+      if (message.reindex && job.finishedAtMs === null) return unchanged({ ...job });
       return message.reindex ? reindex(job) : adopted(job, context);
     case "supervise":
       return supervise(job, message, context);

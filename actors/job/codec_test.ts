@@ -144,7 +144,7 @@ Deno.test("parseTally() reads queue, state and size back, whatever the queue is 
     fc.property(queues, fc.constantFrom(...JOB_STATES), sizes, (queue, state, chars) => {
       const spec = specOf({ queue, payload: JSON.stringify("x".repeat(chars)) });
       const job = jobIn(state, { spec });
-      const { bytesEach = 0, ...read } = parseTally(encodeJob(job).index.tally)!;
+      const { bytesEach = 0, waits: _, ...read } = parseTally(encodeJob(job).index.tally)!;
       assert.deepEqual(read, { queue, state });
       const bytes = spec.payload.length + job.result.length + job.checkpoint.length;
       const isCounted = state !== "running" && bytes > 1_024;

@@ -14,6 +14,7 @@ export const FILTER = [
   "schedule",
   "flow",
   "failure",
+  "waiting-for",
   "search",
   ...RANGE_OPTIONS,
 ] as const;
@@ -41,6 +42,7 @@ export function jobFilter(values: Values) {
       scheduleId,
       flowId,
       failure,
+      waitingFor: values["waiting-for"],
       search,
       ...range,
     },

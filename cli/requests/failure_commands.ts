@@ -123,6 +123,19 @@ export const FAILURE_COMMANDS: Commands = {
       return EXIT.done;
     },
   },
+  "waits": {
+    summary: "count waiting jobs by the signal, child or sleep that they wait for",
+    options: FILTER,
+    meanings: FILTER_MEANINGS,
+    examples: ["waits", "waits --name order"],
+    run: async (plan, world) => {
+      const waits = await connect(plan, world).matching(filterOf(plan, world)).waits();
+      const rows = waits.map(({ waitingFor, count }) => [String(count), waitingFor]);
+      const text = table(rows, ["JOBS", "WAITING FOR"]) || "no job waits";
+      world.print(plan.json ? JSON.stringify({ waits }) : text);
+      return EXIT.done;
+    },
+  },
 };
 
 function filterOf({ values, json }: ProgramPlan, world: World): Query {

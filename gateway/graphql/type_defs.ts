@@ -151,6 +151,7 @@ const SCALARS = /* GraphQL */ `
   enum Order { newest oldest }
   enum HistoryRange { hour day week }
   enum HistoryGrouping { name queue }
+  enum MatchGrouping { concurrencyKey waitingFor }
 `;
 
 /** Lists in place of pages and of objects whose keys are data, which GraphQL cannot select from. */
@@ -167,7 +168,7 @@ const LISTS = /* GraphQL */ `
   type Drained { id: ID state: String }
   input JobFilter {
     state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-    concurrencyKey: String failure: ID search: String ids: [ID!]
+    concurrencyKey: String failure: ID waitingFor: String search: String ids: [ID!]
   }
 `;
 
@@ -177,12 +178,12 @@ const ROOTS = /* GraphQL */ `
     job(id: ID!): Job
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-      concurrencyKey: String failure: ID search: String
+      concurrencyKey: String failure: ID waitingFor: String search: String
       from: DateTime to: DateTime order: Order limit: Int cursor: String
     ): JobPage
     history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
     counts(queue: String): Counts
-    jobMatches(filter: JobFilter, cursor: String): JobMatches
+    jobMatches(filter: JobFilter, by: MatchGrouping, cursor: String): JobMatches
     failures(queue: String, dismissed: Boolean, limit: Int): FailureGroups
     queue(name: ID!): Queue
     queues: [Queue!]

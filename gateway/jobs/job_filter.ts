@@ -5,6 +5,7 @@
 import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
+import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
 import type { JobFilter } from "../../services/jobs/service.ts";
 import { given } from "../schemas/validate.ts";
 import { fromStart } from "./job_request.ts";
@@ -23,6 +24,11 @@ export const failureId = z.string().regex(FAILURE_ID, "must be an id from GET /f
 
 const SEARCH_RULE = "must be 1 to 200 characters";
 
+/** Longer than the name of any wait, and short enough for a label. */
+const WAITING_FOR = new RegExp(`^(any|nothing|(${TERM_KINDS.join("|")})(:[\\s\\S]{1,250})?)$`);
+const WAITING_FOR_RULE = "must be any, nothing, signal, child or sleep; the last three may be " +
+  "followed by a colon and a name, as in signal:approval";
+
 const filterShape = {
   state: jobStateName.optional(),
   name: simpleName.optional(),
@@ -32,6 +38,11 @@ const filterShape = {
   scheduleId: jobId.optional(),
   flowId: jobId.optional(),
   failure: failureId.optional().meta({ description: "Only the jobs of this failure group." }),
+  waitingFor: z.string().regex(WAITING_FOR, WAITING_FOR_RULE).optional().meta({
+    description:
+      "Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` " +
+      "or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs.",
+  }),
   search: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional()
     .meta({ description: "Case-insensitive text to find in the payload, error, name or tags." }),
   from: instant.optional().meta({ description: "Created at or after." }),
@@ -60,8 +71,11 @@ export const jobListQuery = z.strictObject({
 export const matchesQuery = z.strictObject({
   ...filterShape,
   id: jobId.optional(),
-  by: z.enum(["concurrencyKey"], "must be concurrencyKey").optional()
-    .meta({ description: "Also count the jobs of each concurrency key." }),
+  by: z.enum(["concurrencyKey", "waitingFor"], "must be concurrencyKey or waitingFor").optional()
+    .meta({
+      description: "Also count the jobs of each concurrency key; or count only jobs that wait, " +
+        "and also by what they wait for.",
+    }),
   cursor,
 });
 
@@ -128,7 +142,7 @@ type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape
 /** The service's terms for the filter in a validated request. */
 export function jobFilter(fields: FilterFields): JobFilter {
   const { state, name, queue, tag, flowId, scheduleId, failure, search } = fields;
-  const { concurrencyKey, from: fromMs, to: toMs } = fields;
+  const { concurrencyKey, waitingFor, from: fromMs, to: toMs } = fields;
   return given({
     state,
     name,
@@ -138,6 +152,7 @@ export function jobFilter(fields: FilterFields): JobFilter {
     flowId,
     scheduleId,
     failure,
+    waitingFor,
     search,
     fromMs,
     toMs,

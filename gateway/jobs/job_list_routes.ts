@@ -122,13 +122,21 @@ function matchesRoute(clock: Clock): Route {
       const found = await jobs.matches({
         filter,
         id: query.id,
-        byKey: query.by !== undefined,
+        byKey: query.by === "concurrencyKey",
+        byWait: query.by === "waitingFor",
         ...(cursor !== null && { cursor }),
       });
       return {
         states: { ...zeros(), ...Object.fromEntries(found.states) },
         total: [...found.states.values()].reduce((sum, count) => sum + count, 0),
-        ...(query.by !== undefined && {
+        waiting: found.waiting,
+        ...(query.by === "waitingFor" && {
+          waits: [...found.waits].map(([waitingFor, count]) => ({ waitingFor, count }))
+            .sort((one, other) =>
+              other.count - one.count || (one.waitingFor < other.waitingFor ? -1 : 1)
+            ),
+        }),
+        ...(query.by === "concurrencyKey" && {
           keys: found.keys.map(({ states, ...key }) => ({
             ...key,
             states: { ...zeros(), ...Object.fromEntries(states) },

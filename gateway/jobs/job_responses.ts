@@ -4,6 +4,7 @@
  */
 import { JOB_STATES } from "../../actors/job/messages.ts";
 import { z } from "../../deps.ts";
+import { NAMED_LABELS_MAX, NAMES_COUNTED_MAX } from "../../services/jobs/find/waiting_for.ts";
 import { jobId } from "../schemas/fields.ts";
 import {
   cursorResponseSchema,
@@ -83,10 +84,25 @@ export const countsResponseSchema = z.strictObject({
 export const matchesResponseSchema = z.strictObject({
   states: stateCounts,
   total: z.int(),
+  waiting: z.int().meta({
+    description: "How many of the scheduled jobs wait for a signal, a child or a sleep.",
+  }),
+  waits: z.array(
+    z.strictObject({
+      waitingFor: z.string().meta({ description: "A value for the filter of this name." }),
+      count: z.int(),
+    }).meta({ id: "WaitCount" }),
+  ).optional().meta({
+    description: "With `by=waitingFor`: job counts per kind of wait and per name, largest first. " +
+      `A job counts for up to ${NAMED_LABELS_MAX} names. Without a filter, the first ` +
+      `${NAMES_COUNTED_MAX} names of each kind in alphabetical order are counted.`,
+  }),
   keys: z.array(
     z.strictObject({ queue: z.string(), concurrencyKey: z.string(), states: stateCounts }),
   )
-    .optional().meta({ description: "With `by`: job counts per concurrency key and queue." }),
+    .optional().meta({
+      description: "With `by=concurrencyKey`: job counts per concurrency key and queue.",
+    }),
   at: moment.meta({
     description:
       "The current time, or `to` if earlier. Pass it as `to` to exclude jobs created later.",

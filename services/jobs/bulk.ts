@@ -34,7 +34,7 @@ export interface BulkResult {
 
 /** Has `act` do it to up to `limit` jobs of `filter`, page by page. Rejects with `Fault` when a page can't be read. */
 export async function applyToAll(
-  system: Pick<ActorSystem, "find" | "tallies" | "readAll">,
+  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "readAll">,
   request: BulkRequest,
   act: (ids: readonly ActorId[]) => Promise<readonly { readonly kind: string }[]>,
 ): Promise<BulkResult> {
@@ -66,7 +66,7 @@ interface IdPage {
 }
 
 async function found(
-  system: Pick<ActorSystem, "find" | "tallies">,
+  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts">,
   query: JobListQuery,
 ): Promise<IdPage> {
   const { snapshots, cursor } = await findJobs(system, { ...query, indexOnly: true });

@@ -9,7 +9,7 @@ import type { FindQuery } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { JobFilter } from "./service.ts";
 
-/** The labels and the span of time that `filter` asks for. */
+/** The labels and the span of time that `filter` asks for, except for `waitingFor` (find/waiting_for.ts). */
 export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs" | "toMs"> {
   const labels: string[] = [];
   if (filter.state !== undefined) labels.push(label.state(filter.state));

@@ -151,6 +151,8 @@ export interface JobFilter {
   readonly concurrencyKey?: string;
   /** The id of a failure group. */
   readonly failure?: string;
+  /** A term such as `signal:approval` (actors/job/stored/wait_labels.ts), or `nothing`. */
+  readonly waitingFor?: string;
   /** A part of its payload, error, name or tags, in any case. */
   readonly search?: string;
   /** Created at or after, ms. */

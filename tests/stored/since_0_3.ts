@@ -156,6 +156,15 @@ async function finish(client: Client): Promise<undefined> {
 
 async function assertWorkflowsGoOn(client: Client): Promise<void> {
   const result = async (id: string) => (await client.reach(id, "completed")).result;
+  const terms = ["signal:answer", "sleep:cooling off", "child:item"];
+  await eventually(async () => {
+    const { body } = await client.get<{ waits: { waitingFor: string }[] }>(
+      "/jobs/matches?by=waitingFor",
+    );
+    return terms.every((term) => body.waits.some((one) => one.waitingFor === term)) || undefined;
+  }, { what: "the waiting jobs to be indexed" });
+  const found = await Promise.all(terms.map((term) => client.list(`waitingFor=${term}`)));
+  assert.deepEqual(found.flat().map(({ id }) => id), ["approval", "checkout", "fan"]);
   assert.equal(await signal(client, "checkout/signal/note", { at: 2 }, "note-2"), 200);
   await ask(client, "POST /job/checkout/run");
   assert.deepEqual(await result("checkout"), {

@@ -14,6 +14,7 @@ import { failureOf } from "../failure/group.ts";
 import { JOB_STATES, type JobStateName } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { NEVER_MS } from "../waits/state.ts";
+import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
@@ -104,6 +105,8 @@ export function indexingOf(job: JobState): Indexing {
   const { spec } = job;
   const { lane, labels, tally } = commonTextsOf(job);
   const more = furtherLabelsOf(job);
+  const exponent = sizeExponentOf(job);
+  const waits = isAwaiting(job);
   const base = spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey);
   return {
     wakeAtMs: wakeAtMs(job),
@@ -111,11 +114,13 @@ export function indexingOf(job: JobState): Indexing {
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],
-    tally: tally + sizeMark(job),
+    tally: exponent === SMALL_EXPONENT && !waits
+      ? tally
+      : tallyOf(spec.queue, job.state) + markOf(job.state, exponent, waits),
   };
 }
 
-/** What follows from a job's state, name and queue alone. */
+/** What follows from a job's state, name and queue alone, if it is small and doesn't wait. */
 interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
   readonly name: string;
   readonly queue: string;
@@ -128,12 +133,13 @@ function commonTextsOf({ spec: { name, queue }, state }: JobState): CommonTexts 
   const last = lastTexts.get(state);
   if (last?.name === name && last.queue === queue) return last;
   const labels = [label.state(state), label.name(name), label.queue(queue)];
-  const texts = { name, queue, lane: laneOf(queue), labels, tally: tallyOf(queue, state) };
+  const tally = tallyOf(queue, state) + markOf(state, SMALL_EXPONENT, false);
+  const texts = { name, queue, lane: laneOf(queue), labels, tally };
   lastTexts.set(state, texts);
   return texts;
 }
 
-/** The tally of a queue's jobs in one state, large ones separately by size; or of its schedules or flows. */
+/** The tally of a queue's jobs in one state, some of them separately (`markOf`); or of its schedules or flows. */
 export function tallyOf(queue: string, state: string): string {
   return `${queue}/${state}`;
 }
@@ -141,17 +147,27 @@ export function tallyOf(queue: string, state: string): string {
 /** Jobs of up to 2^10 bytes are small. */
 const SMALL_EXPONENT = 10;
 
-/**
- * The suffix of a large job's tally: its size, rounded up to a power of two, so that the store's counts also give the
- * jobs' total size. Running jobs have none, because they are few, and change soon.
- */
-function sizeMark({ state, spec, result, checkpoint, waits }: JobState): string {
-  if (state === "running") return "";
+/** A job's size, rounded up to a power of two. Running jobs count as small, because they are few, and change soon. */
+function sizeExponentOf({ state, spec, result, checkpoint, waits }: JobState): number {
+  if (state === "running") return SMALL_EXPONENT;
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;
   const bytes = signals + utf8Bytes(payload) + utf8Bytes(parents) + utf8Bytes(result) +
     utf8Bytes(checkpoint);
-  return bytes <= 2 ** SMALL_EXPONENT ? "" : `/${32 - Math.clz32(bytes - 1)}`;
+  return bytes <= 2 ** SMALL_EXPONENT ? SMALL_EXPONENT : 32 - Math.clz32(bytes - 1);
+}
+
+const SCHEDULED_MARK = "0";
+const WAITING_MARK = "00";
+
+/**
+ * The suffix of a job's tally. That of a large job has its size, so that the store's counts also give the jobs' total
+ * size. That of a scheduled job also says whether it waits, by zeros before the size: versions up to 0.3.0 write none,
+ * and read them as part of the number.
+ */
+function markOf(state: JobStateName, exponent: number, waits: boolean): string {
+  if (state === "scheduled") return `/${waits ? WAITING_MARK : SCHEDULED_MARK}${exponent}`;
+  return exponent === SMALL_EXPONENT ? "" : `/${exponent}`;
 }
 
 /** The meaning of a tally. */
@@ -160,9 +176,11 @@ export interface JobTally {
   readonly state: JobStateName;
   /** The approximate size of each of its jobs: the middle of its range. */
   readonly bytesEach: number;
+  /** Its jobs are scheduled, and wait for a sleep, a signal or a child. */
+  readonly waits: boolean;
 }
 
-const TALLY = /^(.*)\/([a-z]+)(?:\/(\d+))?$/s;
+const TALLY = /^(.*)\/([a-z]+)(?:\/(0*)(\d+))?$/s;
 
 /** The queue whose jobs, schedules or flows a tally counts; undefined when there is none. */
 export function queueOfTally(tally: string): string | undefined {
@@ -174,9 +192,15 @@ export function queueOfTally(tally: string): string | undefined {
  * be parsed from its end, whatever the queue's name. Several may have the same queue and state.
  */
 export function parseTally(tally: string): JobTally | undefined {
-  const [, queue, state, exponent = SMALL_EXPONENT] = TALLY.exec(tally) ?? [];
+  const [, queue, state, zeros, exponent = SMALL_EXPONENT] = TALLY.exec(tally) ?? [];
   if (queue === undefined || state === undefined || !isJobState(state)) return undefined;
-  return { queue, state, bytesEach: 0.75 * 2 ** Number(exponent) };
+  return { queue, state, bytesEach: 0.75 * 2 ** Number(exponent), waits: zeros === WAITING_MARK };
+}
+
+/** Tells whether a tally is of scheduled jobs that a version up to 0.3.0 has written: those that wait lack their labels. */
+export function lacksWaitLabels(tally: string): boolean {
+  const [, , state, zeros] = TALLY.exec(tally) ?? [];
+  return state === "scheduled" && !zeros;
 }
 
 function isJobState(text: string): text is JobStateName {
@@ -211,6 +235,7 @@ function furtherLabelsOf(job: JobState): readonly string[] {
     labels.push(LABEL_WAITS_FOR_HANDLER);
     if (state === "pending") labels.push(label.handlerLane(spec.name, spec.queue));
   }
+  if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {
     const second = String(Math.floor((job.finishedAtMs ?? 0) / 1_000)).padStart(10, "0");

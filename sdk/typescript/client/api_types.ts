@@ -2321,7 +2321,11 @@ export interface components {
                 readonly cancelled: number;
             };
             readonly total: number;
-            /** @description With `by`: job counts per concurrency key and queue. */
+            /** @description How many of the scheduled jobs wait for a signal, a child or a sleep. */
+            readonly waiting: number;
+            /** @description With `by=waitingFor`: job counts per kind of wait and per name, largest first. A job counts for up to 8 names. Without a filter, the first 1000 names of each kind in alphabetical order are counted. */
+            readonly waits?: readonly components["schemas"]["WaitCount"][];
+            /** @description With `by=concurrencyKey`: job counts per concurrency key and queue. */
             readonly keys?: readonly {
                 readonly queue: string;
                 readonly concurrencyKey: string;
@@ -2343,6 +2347,11 @@ export interface components {
             /** @description Null on the last page. */
             readonly cursor: string | null;
         };
+        readonly WaitCount: {
+            /** @description A value for the filter of this name. */
+            readonly waitingFor: string;
+            readonly count: number;
+        };
         readonly JobActionAnswer: {
             readonly matched: number;
             readonly done: number;
@@ -2360,6 +2369,8 @@ export interface components {
             readonly flowId?: components["schemas"]["JobId"];
             /** @description Only the jobs of this failure group. */
             readonly failure?: string;
+            /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
+            readonly waitingFor?: string;
             /** @description Case-insensitive text to find in the payload, error, name or tags. */
             readonly search?: string;
             /** @description Created at or after. */
@@ -2387,6 +2398,8 @@ export interface components {
             readonly flowId?: components["schemas"]["JobId"];
             /** @description Only the jobs of this failure group. */
             readonly failure?: string;
+            /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
+            readonly waitingFor?: string;
             /** @description Case-insensitive text to find in the payload, error, name or tags. */
             readonly search?: string;
             /** @description Created at or after. */
@@ -4400,6 +4413,7 @@ export type WaitRequest = components['schemas']['WaitRequest'];
 export type JobPage = components['schemas']['JobPage'];
 export type JobCounts = components['schemas']['JobCounts'];
 export type JobMatches = components['schemas']['JobMatches'];
+export type WaitCount = components['schemas']['WaitCount'];
 export type JobActionAnswer = components['schemas']['JobActionAnswer'];
 export type JobRetryAction = components['schemas']['JobRetryAction'];
 export type JobAction = components['schemas']['JobAction'];
@@ -4580,6 +4594,7 @@ export interface operations {
                 readonly scheduleId?: components["schemas"]["JobId"];
                 readonly flowId?: components["schemas"]["JobId"];
                 readonly failure?: string;
+                readonly waitingFor?: string;
                 readonly search?: string;
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
@@ -4771,11 +4786,12 @@ export interface operations {
                 readonly scheduleId?: components["schemas"]["JobId"];
                 readonly flowId?: components["schemas"]["JobId"];
                 readonly failure?: string;
+                readonly waitingFor?: string;
                 readonly search?: string;
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
-                readonly by?: "concurrencyKey";
+                readonly by?: "concurrencyKey" | "waitingFor";
                 readonly cursor?: string;
             };
             readonly header?: never;

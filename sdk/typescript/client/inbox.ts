@@ -10,6 +10,8 @@ import type {
   AlertTestAnswer,
   FailureGroup,
   FailureGroups,
+  JobMatches,
+  WaitCount,
 } from "./api_types.ts";
 import { segment, withQuery } from "./address.ts";
 import type { Requester } from "./requester.ts";
@@ -28,13 +30,31 @@ export class MatchingJobs {
 
   /** How many there are. */
   async count(): Promise<number> {
+    let sum = 0;
+    for await (const { total } of this.#matches()) sum += total;
+    return sum;
+  }
+
+  /** How many of them wait for each kind of thing and for each name, largest first. */
+  async waits(): Promise<WaitCount[]> {
+    const sums = new Map<string, number>();
+    for await (const { waits = [] } of this.#matches("waitingFor")) {
+      for (const { waitingFor, count } of waits) {
+        sums.set(waitingFor, (sums.get(waitingFor) ?? 0) + count);
+      }
+    }
+    return Array.from(sums, ([waitingFor, count]) => ({ waitingFor, count }))
+      .sort((one, other) => other.count - one.count);
+  }
+
+  async *#matches(by?: "waitingFor"): AsyncGenerator<JobMatches> {
     const { all: _, ...filter } = this.filter;
-    for (let sum = 0, query = filter;;) {
-      const { body } = await this.requester.send<{ total: number; cursor: string | null }>({
-        path: withQuery("/jobs/matches", query),
+    for (let query = filter;;) {
+      const { body } = await this.requester.send<JobMatches>({
+        path: withQuery("/jobs/matches", { ...query, by }),
       });
-      sum += body.total;
-      if (body.cursor === null) return sum;
+      yield body;
+      if (body.cursor === null) return;
       query = { ...filter, cursor: body.cursor };
     }
   }

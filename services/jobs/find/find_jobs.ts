@@ -14,6 +14,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { queuesWithin, searchOf } from "../search.ts";
 import type { JobFilter, JobListQuery } from "../service.ts";
 import { hasText, storedPartOf } from "./text.ts";
+import { labelsFor, NOTHING, waitsFor } from "./waiting_for.ts";
 
 /** Pages of the store for one call; those of a search for a text are shorter. */
 const PAGES_MAX = 5;
@@ -28,18 +29,22 @@ const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
  * bodies even with `indexOnly`. Rejects with `Fault`.
  */
 export async function findJobs(
-  system: Pick<ActorSystem, "find" | "tallies">,
+  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts">,
   { filter, order, limit, cursor, indexOnly, ...whose }: JobListQuery & ReadOptions,
 ): Promise<FoundPage> {
-  const compares = needsComparing(filter);
+  const awaited = await labelsFor(system, filter.waitingFor);
+  const readsJobs = needsComparing(filter) || awaited.length > 1;
+  const compares = readsJobs || filter.waitingFor === NOTHING;
+  const search = searchOf(filter);
   const text = storedPartOf(filter.search ?? filter.concurrencyKey ?? "");
   const query = {
     kind: JOB_KIND,
     order,
-    ...searchOf(filter),
+    ...search,
+    ...(awaited.length === 1 && { labels: [...search.labels, ...awaited] }),
     ...(text !== undefined && { text }),
-    ...(indexOnly && !compares && { indexOnly }),
-    ...await queuesWithin(system, JOB_KIND, whose),
+    ...(indexOnly && !readsJobs && { indexOnly }),
+    ...(awaited.length > 1 ? { anyOf: awaited } : await queuesWithin(system, JOB_KIND, whose)),
   };
   const snapshots: Snapshot[] = [];
   let next: string | null | undefined = cursor;
@@ -81,8 +86,9 @@ export function needsComparing({ search, concurrencyKey }: JobFilter): boolean {
   return search !== undefined || concurrencyKey !== undefined;
 }
 
-function isAlike(snapshot: Snapshot, { search, concurrencyKey }: JobFilter): boolean {
+function isAlike(snapshot: Snapshot, { search, concurrencyKey, waitingFor }: JobFilter): boolean {
   return (concurrencyKey === undefined || concurrencyKeyOf(snapshot.index) === concurrencyKey) &&
+    (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
     (search === undefined || hasText(decodeJob(snapshot), search));
 }
 

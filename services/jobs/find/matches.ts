@@ -1,19 +1,21 @@
 /**
  * Matches: how many jobs a filter means, for whoever is about to act on them.
  *
- * States, queues and failure groups are counted by the store. For other conditions their index entries are read, page
- * by page; only a search for a text or a concurrency key reads the jobs themselves.
+ * States, queues, failure groups and whether jobs wait are counted by the store. For other conditions their index entries
+ * are read, page by page; only a search for a text or a concurrency key reads the jobs themselves.
  * @module
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/messages.ts";
 import { covers } from "../../../actors/ownership/ownership.ts";
+import type { JobTally } from "../../../actors/job/stored/indexing.ts";
 import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../service.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import { concurrencyKeyOf, findJobs, isOfFilter } from "./find_jobs.ts";
+import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
 /** Jobs of one read, and reads of one call. */
 const STEP = 200;
@@ -25,6 +27,8 @@ export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
   readonly id?: string | undefined;
   /** Also counts the jobs of each concurrency key. */
   readonly byKey?: boolean;
+  /** Counts only jobs that wait, and also by what they wait for. */
+  readonly byWait?: boolean;
 };
 
 /** The jobs of one concurrency key in one queue. */
@@ -37,59 +41,102 @@ export interface KeyCounts {
 /** The jobs up to `cursor`, by state; null: there are no more. */
 export interface MatchCounts {
   readonly states: ReadonlyMap<JobStateName, number>;
+  /** Those of the scheduled ones that wait. */
+  readonly waiting: number;
   /** Empty without `byKey`. */
   readonly keys: readonly KeyCounts[];
+  /** Empty without `byWait`. */
+  readonly waits: ReadonlyMap<string, number>;
   readonly cursor: string | null;
 }
 
+type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read">;
+
 /** Counts. Rejects with `Fault`. */
-export async function countMatches(
-  system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read">,
-  query: MatchQuery,
-): Promise<MatchCounts> {
-  const { state, queue, failure, ...others } = query.filter;
-  const states = new Map<JobStateName, number>();
-  const keys = new Map<string, KeyCounts>();
-  const counted = (cursor: string | null) => ({ states, keys: [...keys.values()], cursor });
-  const add = (tally: string, count: number, concurrencyKey?: string) => {
-    const of = parseTally(tally);
-    if (of === undefined || !covers(query.within ?? null, of.queue)) return;
-    if ((state ?? of.state) !== of.state || (queue ?? of.queue) !== of.queue) return;
-    states.set(of.state, (states.get(of.state) ?? 0) + count);
-    if (concurrencyKey === undefined) return;
-    const id = `${of.queue} ${concurrencyKey}`;
-    const own = keys.get(id) ?? { queue: of.queue, concurrencyKey, states: new Map() };
-    own.states.set(of.state, (own.states.get(of.state) ?? 0) + count);
-    keys.set(id, own);
-  };
-  const addJob = (index: Indexing) =>
-    add(index.tally, 1, query.byKey ? concurrencyKeyOf(index) : undefined);
+export async function countMatches(system: System, asked: MatchQuery): Promise<MatchCounts> {
+  const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
+  const sums = new Sums(query);
+  const { failure } = query.filter;
   if (query.id !== undefined) {
     const one = isJobId(query.id) ? await system.read(query.id) : undefined;
-    if (one !== undefined && isOfFilter(one, query.filter)) addJob(one.index);
-    return counted(null);
-  }
-  if (query.byKey || Object.keys(others).length > 0) {
-    for (let steps = 1, next = query;; steps++) {
-      const { snapshots, cursor } = await findJobs(system, {
-        ...next,
-        order: "newest",
-        limit: STEP,
-        indexOnly: true,
-      });
-      for (const { index } of snapshots) addJob(index);
-      if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) {
-        return counted(cursor);
-      }
-      next = { ...query, cursor };
-    }
-  }
-  if (failure === undefined) {
-    for (const [tally, count] of await system.tallies(JOB_KIND)) add(tally, count);
+    if (one !== undefined && isOfFilter(one, query.filter)) sums.addJob(one.index);
+  } else if (!isCountedByStore(query)) {
+    return sums.upTo(await addPages(system, query, sums));
+  } else if (failure === undefined) {
+    for (const [tally, count] of await system.tallies(JOB_KIND)) sums.add(tally, count);
+    if (query.byWait) sums.waits = await countTerms(system);
   } else {
     const prefix = label.failure(failure);
     const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: 1 });
-    add(tallyOf(queueOfFailure(failure), "failed"), counts.get(prefix) ?? 0);
+    sums.add(tallyOf(queueOfFailure(failure), "failed"), counts.get(prefix) ?? 0);
   }
-  return counted(null);
+  return sums.upTo(null);
+}
+
+function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolean {
+  const { state = "scheduled", queue, failure, waitingFor = NOTHING, ...others } = filter;
+  if (Object.keys(others).length > 0 || byKey) return false;
+  if (!byWait) return waitingFor === "any" || waitingFor === NOTHING;
+  // The labels of waits are counted over all queues.
+  return waitingFor === "any" && state === "scheduled" &&
+    (queue ?? failure ?? within) === undefined;
+}
+
+/** Returns where to go on. */
+async function addPages(system: System, query: MatchQuery, sums: Sums): Promise<string | null> {
+  for (let steps = 1, next = query;; steps++) {
+    const { snapshots, cursor } = await findJobs(system, {
+      ...next,
+      order: "newest",
+      limit: STEP,
+      indexOnly: true,
+    });
+    for (const { index } of snapshots) sums.addJob(index);
+    if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) return cursor;
+    next = { ...query, cursor };
+  }
+}
+
+/** The counts of one call. What the query excludes by a tally is left out. */
+class Sums {
+  waits = new Map<string, number>();
+  readonly #states = new Map<JobStateName, number>();
+  readonly #keys = new Map<string, KeyCounts>();
+  #waiting = 0;
+
+  constructor(private readonly query: MatchQuery) {}
+
+  /** Returns the tally's meaning if it counts. */
+  add(tally: string, count: number): JobTally | undefined {
+    const { filter: { state, queue, waitingFor }, within = null } = this.query;
+    const of = parseTally(tally);
+    if (of === undefined || !covers(within, of.queue)) return;
+    if ((state ?? of.state) !== of.state || (queue ?? of.queue) !== of.queue) return;
+    if (waitingFor !== undefined && of.waits === (waitingFor === NOTHING)) return;
+    increase(this.#states, of.state, count);
+    if (of.waits) this.#waiting += count;
+    return of;
+  }
+
+  addJob(index: Indexing): void {
+    const { byKey, byWait } = this.query;
+    const of = this.add(index.tally, 1);
+    if (of === undefined) return;
+    if (byWait) { for (const term of termsIn(index)) increase(this.waits, term, 1); }
+    const concurrencyKey = byKey ? concurrencyKeyOf(index) : undefined;
+    if (concurrencyKey === undefined) return;
+    const id = `${of.queue} ${concurrencyKey}`;
+    const own = this.#keys.get(id) ?? { queue: of.queue, concurrencyKey, states: new Map() };
+    increase(own.states, of.state, 1);
+    this.#keys.set(id, own);
+  }
+
+  upTo(cursor: string | null): MatchCounts {
+    const keys = [...this.#keys.values()];
+    return { states: this.#states, waiting: this.#waiting, keys, waits: this.waits, cursor };
+  }
+}
+
+function increase<Key>(counts: Map<Key, number>, key: Key, by: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + by);
 }
