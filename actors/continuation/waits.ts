@@ -171,6 +171,8 @@ export interface WaitSummary {
   readonly seenWithoutEmpty?: number | undefined;
   readonly signals: number;
   readonly rerun?: readonly StepTry[] | undefined;
+  /** The ids of waits that have to begin again. */
+  readonly dropped?: readonly string[] | undefined;
 }
 
 /** The waits of earlier attempts. Positions count steps and outcomes together, from 0, in the order of their delivery. */

@@ -88,6 +88,7 @@ export function readHistory(
     throw new Fault("step.decode", "corrupt", { message });
   }
   const open = new Map(summary.open.map((wait) => [wait.id, wait]));
+  const dropped = new Set(summary.dropped);
   const ended: StoredWaits["ended"][number][] = [];
   const positionAfter = (outcomes: number | undefined) => {
     if (outcomes === undefined) return undefined;
@@ -99,8 +100,12 @@ export function readHistory(
     const outcome = outcomeOf(line.wait);
     const { number } = line.wait;
     if (number > summary.ended) open.delete(outcome.id);
-    // A retry has opened this wait again: the outcome only keeps its place.
-    ended.push(open.has(outcome.id) ? { id: "", position } : { ...outcome, position });
+    // A retry has opened this wait again, or discarded it: the outcome only keeps its place.
+    ended.push(
+      open.has(outcome.id) || dropped.has(outcome.id)
+        ? { id: "", position }
+        : { ...outcome, position },
+    );
   });
   const emptyBelow = positionAfter(summary.seenWithoutEmpty);
   const waits = {

@@ -7,7 +7,7 @@
 import { Fault } from "../../runtime/fault.ts";
 import { itemTexts } from "../../runtime/json/part.ts";
 import { withFields } from "../../runtime/unreadable.ts";
-import type { KeptStep, StepEffects } from "../executor/port.ts";
+import type { ErrorReport, KeptStep, StepEffects } from "../executor/port.ts";
 import type { EndedWait } from "../job/waits/state.ts";
 
 type StoredStep = [
@@ -58,6 +58,20 @@ export function decodeLine(line: string): HistoryLine {
   const text = itemTexts(line)[1]!;
   if (effects != null) return { step: [name, text, turn, effects], atMs };
   return { step: turn === 1 ? [name, text] : [name, text, turn], atMs };
+}
+
+/** The line without what may be large: its result, its submissions, and the texts of its error. */
+export function withoutValues(line: HistoryLine): HistoryLine {
+  const brief = (error: ErrorReport | undefined) =>
+    error && { error: { name: error.name, message: "" } };
+  if ("wait" in line) {
+    return { wait: { ...line.wait, result: undefined, ...brief(line.wait.error) } };
+  }
+  const [name, , turn, effects] = line.step;
+  return {
+    ...line,
+    step: [name, "", turn, effects && { ...effects, submitted: [], ...brief(effects.error) }],
+  };
 }
 
 function parseLine(line: string): StoredStep | EndedWait {

@@ -2,6 +2,7 @@
  * WaitRequests: answers what one running attempt asks about its waits, from its job and from that job's journals.
  * @module
  */
+import { invariant } from "../../runtime/fault.ts";
 import type { JournalLine } from "../../runtime/store/port.ts";
 import { outcomesStream } from "../continuation/child_ids.ts";
 import type { WaitAnswer, WaitOutcome, WaitReport, WaitRequest } from "../continuation/waits.ts";
@@ -47,8 +48,13 @@ export class WaitRequests {
         const line = JSON.stringify(payloads);
         return refusalIn(await ask({ kind: "items", token, batch, page, line })) ?? {};
       }
-      case "undo":
-        return { refusal: { message: "this node can't undo steps", retryable: false } };
+      case "undo": {
+        const { name, turn, try: tries = 1, child } = request;
+        invariant(child !== undefined, "the node reads an undo before it reaches the job");
+        return refusalIn(
+          await ask({ kind: "undoable", token, step: [name, turn, tries], child }),
+        ) ?? {};
+      }
       case "outcomes": {
         const lines = await read(outcomesStream(request.batch, request.page), request.after);
         return { outcomes: lines.map(({ text }) => JSON.parse(text)) };

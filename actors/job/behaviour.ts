@@ -47,6 +47,8 @@ import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { BY_PARENT, withChildNews } from "./waits/outbox.ts";
 import { receiveSignal, withUnreadLogged } from "./waits/signals.ts";
+import { isUndoing } from "./waits/state.ts";
+import { beginUndo, storeUndo } from "./waits/undo.ts";
 import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
 
 /** Options of the job's behaviour. */
@@ -121,10 +123,15 @@ export function jobBehaviour(
   };
 }
 
-/** Adds what follows when the job `before` ends, is retried, or begins another run. */
+/** Adds what follows when the job `before` ends, has undone its steps, is retried, or begins another run. */
 function withAftermath(step: JobStep, before: JobState, context: ReducerContext): JobStep {
   const { finishedAtMs, run } = step.state;
-  if (finishedAtMs === before.finishedAtMs && run === before.run || step.state.purged) return step;
+  if (step.state.purged) return step;
+  if (finishedAtMs === before.finishedAtMs && run === before.run) {
+    return isUndoing(before) && !isUndoing(step.state)
+      ? withChildNews(step, before, context)
+      : step;
+  }
   const told = withChildNews(step, before, context);
   if (finishedAtMs !== null) return withUnreadLogged(told, finishedAtMs);
   return run === before.run ? told : withoutEarlierRun(told, before);
@@ -193,6 +200,10 @@ function receive(
       return reportWaits(job, message, context);
     case "items":
       return storeItems(job, message, context);
+    case "undoable":
+      return storeUndo(job, message, context);
+    case "undo-next":
+      return beginUndo(job, message, context);
     case "children-ended":
       return childrenEnded(job, message, context);
     case "fill":

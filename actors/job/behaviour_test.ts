@@ -2,6 +2,7 @@ import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import type { AttemptOutcome } from "../executor/port.ts";
+import type { Submission } from "../continuation/submission.ts";
 import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob, newJob } from "./codec.ts";
 import { isExpired } from "./deadlines/expiry.ts";
@@ -18,6 +19,7 @@ const behaviour = jobBehaviour();
  * Every state × every message. A cell is `next state · reply · effects`; `=` means the same object. The samples:
  * pending is due, scheduled and retrying are not due yet, running is on this node with TOKEN.
  */
+const UNDO = { id: actorId("other"), job: { payload: "1" } } as Submission;
 const MESSAGES: Record<Kind, JobMessage> = {
   "start": { kind: "start" },
   "overdue": { kind: "overdue" },
@@ -49,6 +51,8 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "children-ended": { kind: "children-ended", ends: [{ jobId: "other", state: "completed" }] },
   "fill": { kind: "fill", base: actorId("other"), created: 0, payloads: ["1"], endsPage: true },
   "drop-journals": { kind: "drop-journals", streams: ["items-a-0"] },
+  "undoable": { kind: "undoable", token: TOKEN, step: ["book", 1, 1], child: UNDO },
+  "undo-next": { kind: "undo-next", run: undefined, line: 1, child: UNDO, history: undefined },
   "signal": { kind: "signal", name: "go", body: "null" },
 };
 const IGNORED = "= · done ·";
@@ -79,6 +83,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "supervise": REFUSED,
     "wait": REFUSED,
     "items": REFUSED,
+    "undoable": REFUSED,
+    "undo-next": IGNORED,
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "scheduled · done ·",
@@ -108,6 +114,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "supervise": REFUSED,
     "wait": REFUSED,
     "items": REFUSED,
+    "undoable": REFUSED,
+    "undo-next": IGNORED,
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "pending · done ·",
@@ -137,6 +145,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "supervise": REFUSED,
     "wait": IGNORED,
     "items": "running · done ·",
+    "undoable": "running · done ·",
+    "undo-next": IGNORED,
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "running · done ·",
@@ -166,6 +176,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "supervise": REFUSED,
     "wait": REFUSED,
     "items": REFUSED,
+    "undoable": REFUSED,
+    "undo-next": IGNORED,
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "retrying · done ·",
@@ -201,6 +213,8 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "supervise": REFUSED,
     "wait": REFUSED,
     "items": REFUSED,
+    "undoable": REFUSED,
+    "undo-next": IGNORED,
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": `${state} · done ·`,

@@ -17,6 +17,7 @@ import {
 import { JOB_STATES } from "./messages.ts";
 import { type JobSpec, TAGS_MAX } from "./spec.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
+import { NO_WAITS } from "./waits/state.ts";
 
 const { id } = contextOf();
 
@@ -135,6 +136,15 @@ Deno.test("encodeJob() lets finished jobs expire after the retention of their en
   const expiry = JOB_STATES.map((state) => encodeJob(jobIn(state, { spec })).index.expireAtMs);
   const end = NOW_MS - 1;
   assert.deepEqual(expiry, [null, null, null, null, end + 10, end + 500, end + 500]);
+});
+
+Deno.test("encodeJob() keeps a job until its steps are undone (waits.U2)", () => {
+  const spec = specOf({ retention: { completedMs: 0, failedMs: 0 } });
+  const expiry = (["ready", "running", "completed", "failed"] as const).map((state) => {
+    const undos = [{ name: "book", turn: 1, try: 1, check: 0, line: 1, state }];
+    return encodeJob(jobIn("cancelled", { spec, waits: { ...NO_WAITS, undos } })).index.expireAtMs;
+  });
+  assert.deepEqual(expiry, [null, null, NOW_MS - 1, NOW_MS - 1]);
 });
 
 Deno.test("parseTally() reads queue, state and size back, whatever the queue is called", () => {

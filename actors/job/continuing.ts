@@ -17,7 +17,7 @@ import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";
 import { mailboxWith } from "./waits/signals.ts";
-import { NO_WAITS } from "./waits/state.ts";
+import { NO_WAITS, undoStream } from "./waits/state.ts";
 
 /** Idempotency keys of signals that a run passes on to the next, the latest ones (job.J25). */
 const KEYS_PASSED_ON_MAX = 1_000;
@@ -67,7 +67,7 @@ export function nextSpec(
 
 /** The journals that belong to one run, apart from those of its fan-outs. */
 export function journalsOfRun(run: number | undefined): readonly string[] {
-  return [stepStream(run)];
+  return [stepStream(run), undoStream(run)];
 }
 
 /** `step`, which begins another run of the job `before`, with the deletion of the earlier run's journals (job.J25). */

@@ -3,13 +3,15 @@
  * @module
  */
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
+import type { Submission } from "../continuation/submission.ts";
 import type { WaitReport } from "../continuation/waits.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../executor/port.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome, StepTry } from "../executor/port.ts";
 import type { OnBehalfOf } from "../ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
 import type { AssignedWorker, JobState } from "./state.ts";
 import type { Vacancy } from "./waits/children.ts";
 import type { ChildEnd } from "./waits/outbox.ts";
+import type { UndoneHistory } from "./waits/state.ts";
 
 /** An instance that runs attempts. */
 export interface ExecutorPlace {
@@ -74,6 +76,21 @@ type JobOrder =
     readonly batch: string;
     readonly page: number;
     readonly line: string;
+  }
+  /** The attempt `token` is about to store a step that the job `child` undoes. */
+  | {
+    readonly kind: "undoable";
+    readonly token: string;
+    readonly step: StepTry;
+    readonly child: Submission;
+  }
+  /** The job in this line of the journal of undos is to begin; `history` comes with the first one. */
+  | {
+    readonly kind: "undo-next";
+    readonly run: number | undefined;
+    readonly line: number;
+    readonly child: Submission;
+    readonly history: UndoneHistory | undefined;
   }
   /** These children have ended. Without any, it only asks whether a fan-out has room. */
   | { readonly kind: "children-ended"; readonly ends: readonly ChildEnd[] }
@@ -153,7 +170,7 @@ export type JobReply =
   /** Done, and committed. */
   | {
     readonly kind: "done";
-    /** To `wait` and `items`: the attempt is current, but asks for more than a job may have. */
+    /** To `wait`, `items` and `undoable`: the attempt is current, but asks for more than a job may have. */
     readonly refusal?: string;
     /** To `wait`. `nextMs`: when the first awaited wait ends by itself. */
     readonly waits?: {
@@ -170,6 +187,8 @@ export type JobReply =
       readonly vacancy: Vacancy | undefined;
       /** Children that the job has cancelled itself, and waits for again. */
       readonly toRetry: readonly string[];
+      /** A step is to be undone next. */
+      readonly undoes?: true;
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
@@ -182,6 +201,8 @@ export type JobReply =
     readonly state: JobStateName;
     readonly why: string;
     readonly reason?: SignalRefusal;
+    /** To `retry`: it would build on an undone step. */
+    readonly isUndone?: true;
   }
   /** It does not belong to those for whom the sender acts. */
   | { readonly kind: "missing" };

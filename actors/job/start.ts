@@ -141,6 +141,7 @@ export function orderOf(
     submitter: submitterOf(job),
     ...(spec.parents !== undefined && { parents: spec.parents }),
     ...(job.run !== undefined && { run: job.run }),
+    ...(job.waits?.undoRounds && { idempotencyKey: `${id}#${roundOf(job)}` }),
     ...(job.waits !== undefined && { waitSummary: summaryOf(job.waits) }),
     ...(parent !== undefined && { trace: { parent, queue: spec.queue } }),
   };
@@ -150,11 +151,16 @@ function isExclusive({ spec }: JobState): boolean {
   return spec.delivery === "at-most-once";
 }
 
+/** The job's run, and how often it was retried in that after its steps were undone. */
+function roundOf({ run = 1, waits }: JobState): string {
+  return waits?.undoRounds === undefined ? `${run}` : `${run}.${waits.undoRounds}`;
+}
+
 /** Another run of the job gets other submission ids; another attempt of the same run gets the same. */
-function submitterOf({ spec, createdAtMs, run = 1 }: JobState): SubmissionScope {
-  const { queue, namespaces, limits } = spec;
+function submitterOf(job: JobState): SubmissionScope {
+  const { queue, namespaces, limits } = job.spec;
   return {
-    series: `${createdAtMs}.${run}`,
+    series: `${job.createdAtMs}.${roundOf(job)}`,
     queue,
     ...(namespaces !== undefined && { namespaces }),
     ...(limits !== undefined && { limits }),

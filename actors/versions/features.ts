@@ -232,7 +232,7 @@ function usesSecondRevision({ head, index }: Snapshot): boolean {
   // A job that has continued as new would try that again.
   const continues = waits.continuedAtMs !== undefined &&
     !index.labels.includes(label.state("completed"));
-  return continues || (waits.rerun ?? waits.checkpointFinal) !== undefined;
+  return continues || (waits.rerun ?? waits.undos ?? waits.checkpointFinal) !== undefined;
 }
 
 function hasDetailFields(snapshot: Snapshot): boolean {

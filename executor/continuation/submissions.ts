@@ -102,7 +102,7 @@ export class Submissions {
     try {
       return checkedRequest(request, this.#readerOf(attempt));
     } catch (error) {
-      return { refusal: refusalOf(error) };
+      return { refusal: refusalOf(error, request.kind === "undo" ? "undo" : "child") };
     }
   }
 
@@ -210,8 +210,8 @@ function noSubmissions(
   };
 }
 
-function refusalOf(error: unknown): NonNullable<WaitAnswer["refusal"]> {
-  const message = cut(`the child job was refused: ${reportOf(error).message}`);
+function refusalOf(error: unknown, job = "child"): NonNullable<WaitAnswer["refusal"]> {
+  const message = cut(`the ${job} job was refused: ${reportOf(error).message}`);
   return { message, retryable: error instanceof SubmissionRefused && error.retryable };
 }
 

@@ -15,6 +15,7 @@ import { withBody } from "./respec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { isUndoing } from "../waits/state.ts";
 
 /** `purge`: removes all data of the job, without any notification. */
 export function purge(job: JobState): JobStep {
@@ -24,6 +25,9 @@ export function purge(job: JobState): JobStep {
       job,
       `only a finished job can be permanently deleted; this one is ${state}: cancel it first`,
     );
+  }
+  if (isUndoing(job)) {
+    return refused(job, "its steps are being undone: delete it when that has ended");
   }
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };
   const gone: JobState = { ...newJob(spec, createdAtMs), state, finishedAtMs, purged: true };

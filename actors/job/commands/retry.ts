@@ -14,9 +14,10 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { undismissed } from "../failure/dismiss.ts";
 import type { JobMessage } from "../messages.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
-import { type JobPatch, type JobStep, refused, transitionTo } from "../step.ts";
+import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
-import { NO_WAITS } from "../waits/state.ts";
+import { isUndoing, NO_WAITS } from "../waits/state.ts";
+import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
 type Wish = Omit<Extract<JobMessage, { readonly kind: "retry" }>, "kind">;
 
@@ -28,6 +29,13 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
     const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
     const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
     return refused(job, why);
+  }
+  if (isUndoing(job)) {
+    return refused(job, "its steps are being undone: retry it when that has ended");
+  }
+  const why = fromStart ? null : whyNoRetry(job.waits);
+  if (why !== null) {
+    return unchanged(job, { kind: "refused", state: job.state, why, isUndone: true });
   }
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
@@ -43,7 +51,7 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
     finishedAtMs: null,
     error: null,
     progress: null,
-    ...(fromStart && freshRun(job)),
+    ...(fromStart ? freshRun(job) : afterUndo(job.waits)),
   }, { nowMs });
   const isOther = payload !== job.spec.payload || parents !== undefined ||
     spec.expiry !== job.spec.expiry;

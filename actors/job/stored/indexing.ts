@@ -13,7 +13,7 @@ import {
 import { failureOf } from "../failure/group.ts";
 import { JOB_STATES, type JobStateName } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { NEVER_MS } from "../waits/state.ts";
+import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 
 /** The prefix of jobs' lanes. */
@@ -213,8 +213,9 @@ function wakeAtMs(job: JobState): number | null {
   return waits && job.waiting !== "key" && !job.turn?.isHeld ? job.runAtMs : null;
 }
 
-function expireAtMs({ state, finishedAtMs, spec }: JobState): number | null {
-  if (finishedAtMs === null) return null;
+function expireAtMs(job: JobState): number | null {
+  const { state, finishedAtMs, spec } = job;
+  if (finishedAtMs === null || isUndoing(job)) return null;
   const { completedMs, failedMs } = spec.retention;
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }

@@ -64,6 +64,8 @@ export class WaitsChange {
     );
     this.set({ open: this.waits.open.filter((one) => one !== wait), ended: number });
     this.hasNews ||= !dormant;
+    const { undos, keptChild = wait.name } = this.waits;
+    if (undos && wait.child && outcome.error === undefined) this.set({ keptChild });
   }
 
   /** Ends the waits whose time or signal has come. `isUpToDate`: the handler had every outcome before this change. */

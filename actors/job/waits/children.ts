@@ -31,6 +31,7 @@ import { decodeBody, encodeBody } from "../stored/body.ts";
 import { WaitsChange } from "./change.ts";
 import { attachedChildrenOf, type ChildEnd, draftOfChildNews } from "./outbox.ts";
 import type { FanOut, OpenWait } from "./state.ts";
+import { nextUndoOf, takeUndoEnd } from "./undo.ts";
 
 /** Characters of outcomes after which a commit takes no further one. */
 const OUTCOME_CHARS_MAX = 512 * 1024;
@@ -87,6 +88,8 @@ export function childrenEnded(
   const isFinished = job.finishedAtMs !== null;
   let chars = 0;
   const left = ends.filter((end) => {
+    const undone = takeUndoEnd(change, end);
+    if (undone !== "unknown") return undone === "later";
     if (end.byParent || end.state === "cancelled" && isFinished) return false; // (waits.W9)
     if (chars > OUTCOME_CHARS_MAX) return true;
     const taken = take(change, end);
@@ -196,7 +199,8 @@ function stepOf(
       change.end(wait, { result: JSON.stringify(result) });
     } else again = change.job.state !== "completed";
   }
-  return change.step({ kind: "done", children: { again, vacancy, toRetry } });
+  const undoes = nextUndoOf({ ...change.job, waits: change.waits }) && { undoes: true as const };
+  return change.step({ kind: "done", children: { again, vacancy, toRetry, ...undoes } });
 }
 
 /** (waits.W8) */

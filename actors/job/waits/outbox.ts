@@ -19,7 +19,7 @@ import { draftOfEntry, type Outbox, outboxBehaviour } from "../../outbox/outbox.
 import { AT_ONCE } from "../../outbox/timing.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
-import type { JobWaits } from "./state.ts";
+import { isUndoing, type JobWaits } from "./state.ts";
 
 export interface ChildEnd extends Omit<ItemOutcome, "index"> {
   /** It was cancelled because its parent had ended. */
@@ -32,7 +32,7 @@ export const BY_PARENT = "(parent job)";
 /** The content of an entry. */
 export interface ChildNews {
   readonly ended?: { readonly parent: ActorId; readonly end: ChildEnd } | undefined;
-  /** A parent whose fan-outs may have room for more children. */
+  /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   readonly retry?: { readonly parent: ActorId; readonly children: readonly ActorId[] } | undefined;
@@ -60,7 +60,7 @@ export function draftOfChildNews(
   return draftOfEntry(CHILD_OUTBOX, { id, content, nowMs });
 }
 
-/** `step`, which finishes the job `before`, runs it again or continues it, with what its parent and children have to hear. */
+/** `step`, which finishes the job `before` or its undos, runs it again or continues it, with what its parent and children have to hear. */
 export function withChildNews(
   step: JobStep,
   before: JobState,
@@ -73,9 +73,11 @@ export function withChildNews(
   let news: ChildNews | undefined;
   if (job.finishedAtMs !== null) {
     waits &&= { ...waits, suspended: undefined };
-    const cancel = attachedChildrenOf(waits);
+    if (waits?.undos && job.state === "completed") waits = { ...waits, undos: undefined };
+    const cancel = before.finishedAtMs === null ? attachedChildrenOf(waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
-    if (parent !== undefined) news = { ...news, ended: { parent, end: endOf(id, job) } }; // (waits.W10)
+    if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
+    else if (parent !== undefined) news = { ...news, ended: { parent, end: endOf(id, job) } }; // (waits.W10)
   } else if (job.run !== before.run) {
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(before.waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)

@@ -1,5 +1,6 @@
 /**
- * ChildNewsDriver: tells parents and children the entries of their outbox, and brings fan-outs their next items.
+ * ChildNewsDriver: tells parents and children the entries of their outbox, and brings fan-outs their next items, and
+ * finished jobs their next undo.
  *
  * An entry counts as told only when its parent has room for no more children, or when a quota is full and the end of
  * another child will bring the next items. So whatever fails in between, the fan-out goes on later.
@@ -24,6 +25,7 @@ import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import type { Vacancy } from "./children.ts";
 import {
+  attachedChildrenOf,
   BY_PARENT,
   cancelledError,
   CHILD_OUTBOX,
@@ -33,7 +35,9 @@ import {
   endOf,
   expiryOf,
 } from "./outbox.ts";
-import { fanOutJournalsOf } from "./state.ts";
+import { fanOutJournalsOf, isUndoing } from "./state.ts";
+import { nextUndoOf } from "./undo.ts";
+import { readUndo } from "./undo_driver.ts";
 
 /** What one job is told. */
 type Item =
@@ -112,7 +116,13 @@ export class ChildNewsDriver {
     if (child !== undefined && staysFinished(child, awaited)) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
     }
-    if (await this.#send(id, { kind: "retry", keepsTime: true }) === undefined) {
+    const reply = await this.#send(id, { kind: "retry", keepsTime: true });
+    if (reply?.kind === "refused" && reply.isUndone) {
+      const message = `the child job ${id} can't be retried: ${reply.why}`;
+      const error = { name: "RetryRefused", message };
+      return await this.#tellParent(parentId, [{ jobId: id, state: "failed", error }]);
+    }
+    if (reply === undefined) {
       const error = cancelledError(id, "deleted");
       return await this.#tellParent(parentId, [{ jobId: id, state: "cancelled", error }]);
     }
@@ -139,6 +149,7 @@ export class ChildNewsDriver {
     let next = await ask({ kind: "children-ended", ends });
     await Promise.all((next?.toRetry ?? []).map((child) => this.#retry(actorId(child), id)));
     while (next?.again) next = await ask({ kind: "children-ended", ends });
+    if (next?.undoes) await this.#undoNext(id);
     while (next?.vacancy) {
       const items = await this.#nextItems(id, next.vacancy);
       if (items === undefined && (mustFill || next.vacancy.isIdle)) {
@@ -146,6 +157,19 @@ export class ChildNewsDriver {
       }
       next = items && await ask(items);
     }
+  }
+
+  /** While a child is still at work, nothing is undone: the news of its end comes here again (waits.U1). */
+  async #undoNext(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    const undo = job && nextUndoOf(job);
+    if (job === undefined || undo === undefined) return;
+    for (const childId of job.waits?.undone ? [] : attachedChildrenOf(job.waits)) {
+      const child = await this.#read(childId);
+      if (child !== undefined && (child.state !== "cancelled" || isUndoing(child))) return;
+    }
+    const message = await readUndo(this.#options.system, { id, job, undo });
+    if (message !== undefined) await this.#send(id, message);
   }
 
   /** Undefined if the quotas allow none. */

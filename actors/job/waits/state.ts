@@ -70,6 +70,30 @@ export interface Signal {
   readonly atMs: number;
 }
 
+/** What undoes one try of a step (undo.ts). */
+export interface StepUndo {
+  readonly name: string;
+  readonly turn: number;
+  readonly try: number;
+  /** A hash of its job's payload. */
+  readonly check: number;
+  /** The line with its job in the journal of undos. */
+  readonly line: number;
+  readonly state: "ready" | "running" | "completed" | "failed";
+  /** Set when it begins. */
+  readonly jobId?: ActorId | undefined;
+}
+
+/** What the history has from the first step on that is undone. */
+export interface UndoneHistory {
+  /** The steps that are undone, those inside them, and those that have failed. */
+  readonly steps: readonly StepTry[];
+  /** The ids of the waits for children that have failed. */
+  readonly waits: readonly string[];
+  /** The first step that has completed, and that nothing undoes. */
+  readonly kept: string | undefined;
+}
+
 export interface JobWaits {
   readonly open: readonly OpenWait[];
   /** How many waits have begun, and how many outcomes are stored. */
@@ -81,6 +105,18 @@ export interface JobWaits {
   readonly seenBeforeRevision?: number | undefined;
   /** The stored steps that its next attempt runs again. */
   readonly rerun?: readonly StepTry[] | undefined;
+  /** In the order of their steps; absent: none. */
+  readonly undos?: readonly StepUndo[] | undefined;
+  /** The lines in its journal of undos, which has those before a retry too. */
+  readonly undoLines?: number | undefined;
+  /** The first wait whose children have completed after a step with an undo. */
+  readonly keptChild?: string | undefined;
+  /** Set when its first undo begins. */
+  readonly undone?: UndoneHistory | undefined;
+  /** How often it was retried after its steps were undone. */
+  readonly undoRounds?: number | undefined;
+  /** The ids of the waits whose outcomes such a retry has discarded, until they begin again. */
+  readonly dropped?: readonly string[] | undefined;
   /** It keeps its checkpoint for good. */
   readonly checkpointFinal?: true | undefined;
   /** Its handler can only wait, and has received every outcome. The next one makes the job due. */
@@ -118,10 +154,32 @@ export function readWaits(stored: unknown): JobWaits {
 }
 
 export function summaryOf(waits: JobWaits): WaitSummary {
-  const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun } = waits;
+  const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
   const refs = open.map((wait) => ({ id: waitId(wait), check: wait.check }));
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
-  return { open: refs, begun, ended, seen, seenWithoutEmpty, signals: mailbox.length, rerun };
+  return {
+    open: refs,
+    begun,
+    ended,
+    seen,
+    seenWithoutEmpty,
+    signals: mailbox.length,
+    rerun,
+    dropped,
+  };
+}
+
+/** The journal with the jobs that undo the steps of a job's `run`th run. */
+export function undoStream(run = 1): string {
+  return `undo-${run}`;
+}
+
+/** Tells whether a job has failed or was cancelled, and not all of its undos have ended. */
+export function isUndoing(
+  { state, waits }: { readonly state: string; readonly waits?: JobWaits | undefined },
+): boolean {
+  return (state === "failed" || state === "cancelled") &&
+    waits?.undos?.some(({ state }) => state === "ready" || state === "running") === true;
 }
 
 /** The journals that the job's fan-outs may have. */

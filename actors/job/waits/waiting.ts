@@ -161,7 +161,12 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     return dormant === wait.dormant ? wait : { ...wait, dormant };
   });
   if (marked.some((wait, at) => wait !== open[at])) change.set({ open: marked });
-  if (added.length > 0) change.set({ begun: begun + added.length, failedCalls: undefined });
+  if (added.length > 0) {
+    const dropped = change.waits.dropped?.filter((id) =>
+      !added.some((wait) => waitId(wait) === id)
+    );
+    change.set({ begun: begun + added.length, failedCalls: undefined, dropped });
+  }
   change.settle(true);
   for (const wait of change.waits.open) {
     if (wait.kind === "each" && wait.fanOut === undefined) {

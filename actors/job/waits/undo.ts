@@ -1,0 +1,150 @@
+/**
+ * Undo: when a job fails for good or is cancelled, runs the jobs that undo its steps, the last one first.
+ *
+ *     ready ──its job is inserted──▶ running ──that job has ended──▶ completed, failed
+ *
+ * Intuition: each is an ordinary child job, so it has retries and alerts, and needs none of the handler's code. They are
+ * stored in a journal of their own when their steps end; the head only lists them.
+ *
+ * Invariants: waits.U1. One runs at a time, after the job's own children have ended, and one that fails doesn't stop the
+ * rest. waits.U2. Until all have ended, the job is kept, can't be retried, and its parent isn't told of its end.
+ * waits.U3. A retry runs every undone step again, and is refused if it would pass over work that came after one.
+ * Not here: reading the journals (undo_driver.ts).
+ * @module
+ */
+import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { fnv1a } from "../../../runtime/ids.ts";
+import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import { itemId } from "../../continuation/child_ids.ts";
+import { specOfSubmission } from "../../continuation/submission_drafts.ts";
+import { waitId } from "../../continuation/waits.ts";
+import { draftsOfJob } from "../../deadline/job_drafts.ts";
+import type { StepTry } from "../../executor/port.ts";
+import type { JobMessage } from "../messages.ts";
+import { type JobState, LOG_STREAM } from "../state.ts";
+import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
+import { WaitsChange } from "./change.ts";
+import type { ChildEnd } from "./outbox.ts";
+import { isUndoing, type JobWaits, type OpenWait, type StepUndo, undoStream } from "./state.ts";
+
+/** `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same job. */
+export function storeUndo(
+  job: JobState,
+  { token, step: [name, turn, tries], child }: Extract<JobMessage, { kind: "undoable" }>,
+  { nowMs }: Pick<ReducerContext, "nowMs">,
+): JobStep {
+  if (job.running?.token !== token) return refused(job, "the attempt is no longer the current one");
+  const change = new WaitsChange(job, nowMs);
+  const { undos = [], undoLines = 0 } = change.waits;
+  const check = fnv1a(child.job.payload);
+  if (undos.some((one) => one.name === name && one.turn === turn && one.check === check)) {
+    return unchanged(job);
+  }
+  if (undoLines >= JOURNAL_LINES_MAX) {
+    const refusal = `a job can have ${JOURNAL_LINES_MAX} steps with undo at most`;
+    return unchanged(job, { kind: "done", refusal });
+  }
+  const line = undoLines + 1;
+  const undo: StepUndo = { name, turn, try: tries, check, line, state: "ready" };
+  change.set({ undos: [...undos, undo], undoLines: line });
+  change.write(undoStream(job.run), JSON.stringify(child));
+  return change.step();
+}
+
+/** The undo that is to begin now (waits.U1). */
+export function nextUndoOf(job: JobState): StepUndo | undefined {
+  const undos = job.waits?.undos ?? [];
+  if (!isUndoing(job) || undos.some(({ state }) => state === "running")) return undefined;
+  return undos.findLast(({ state }) => state === "ready");
+}
+
+/** `undo-next`: inserts the job of the next undo. */
+export function beginUndo(
+  job: JobState,
+  { run, line, child, history }: Extract<JobMessage, { kind: "undo-next" }>,
+  { id, nowMs }: Pick<ReducerContext, "id" | "nowMs">,
+): JobStep {
+  const undo = nextUndoOf(job);
+  if (undo?.line !== line || run !== job.run) return unchanged(job);
+  const change = new WaitsChange(job, nowMs);
+  const jobId = itemId(child.id, line);
+  const spec = specOfSubmission(child, { parent: { id, spec: job.spec }, nowMs });
+  change.inserts.push(...draftsOfJob(spec, { id: jobId, nowMs }));
+  if (history !== undefined) change.set({ undone: history });
+  update(change, undo, { state: "running", jobId }, `is being undone by the job ${jobId}`);
+  return change.step();
+}
+
+/** Takes the end of a job that undoes a step. A user may have retried one that had failed. */
+export function takeUndoEnd(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown" {
+  const undo = change.waits.undos?.find(({ jobId }) => jobId === end.jobId);
+  if (undo === undefined) return "unknown";
+  const state = end.state === "completed" ? "completed" : "failed";
+  if (undo.state === state || undo.state === "completed") return "taken";
+  if (!change.mayWrite(LOG_STREAM)) return "later";
+  const why = end.error?.message.slice(0, 500);
+  const news = state === "completed"
+    ? "was undone"
+    : `could not be undone: ${why}. Retry the job ${end.jobId}`;
+  update(change, undo, { state }, news);
+  return "taken";
+}
+
+function update(change: WaitsChange, undo: StepUndo, patch: Partial<StepUndo>, news: string): void {
+  change.set({
+    undos: change.waits.undos?.map((one) => one === undo ? { ...one, ...patch } : one),
+  });
+  const time = new Date(change.nowMs).toISOString();
+  change.write(LOG_STREAM, `${time} the step ${JSON.stringify(undo.name)} ${news}`);
+}
+
+/** Why a finished job can't be retried other than from the start (waits.U3); null: it can. */
+export function whyNoRetry(waits: JobWaits | undefined): string | null {
+  if (waits?.undos === undefined) return null;
+  const { undos, undone, keptChild, open } = waits;
+  const failed = undos.find(({ state }) => state === "failed");
+  if (failed !== undefined) {
+    return `the step ${
+      JSON.stringify(failed.name)
+    } could not be undone, so nobody knows whether it ` +
+      `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
+  }
+  const kept = undone?.kept ?? keptChild ?? open.find(hasDoneWork)?.name;
+  if (kept === undefined) return null;
+  return `the step ${JSON.stringify(undos[0]!.name)} was undone, but ${
+    JSON.stringify(kept)
+  } came ` +
+    "after it and was not, so a retry would build on an undone step. Retry the job with fromStart: " +
+    "true to run all of it again";
+}
+
+function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
+  if (fanOut === undefined) return detached === true;
+  return fanOut.created > fanOut.active.length + fanOut.failed;
+}
+
+/** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
+export function afterUndo(waits: JobWaits | undefined): JobPatch {
+  if (waits?.undos === undefined) return {};
+  const { undos, undone, rerun = [], dropped = [], failedCalls = [], undoRounds = 0 } = waits;
+  const steps = [
+    ...rerun,
+    ...undone?.steps ?? [],
+    ...undos.map((one): StepTry => [one.name, one.turn, one.try]),
+  ];
+  return {
+    checkpoint: "null",
+    waits: {
+      ...waits,
+      open: waits.open.filter(({ child }) => child === undefined),
+      rerun: [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()],
+      dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...failedCalls.map(waitId)])],
+      undoRounds: undoRounds + 1,
+      undos: undefined,
+      undone: undefined,
+      failedCalls: undefined,
+      checkpointFinal: undefined,
+      seen: undefined,
+    },
+  };
+}
