@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,31 +17,40 @@ const shutdownGraceMax = 2500 * time.Millisecond
 // attempt is one run of a handler, from its start until the node has its end.
 type attempt struct {
 	*assignment
-	worker    *Worker
-	ctx       context.Context         // the handler's
-	stop      context.CancelCauseFunc // ends the handler's context
-	forgotten chan struct{}           // closed when the worker no longer holds the attempt
+	worker          *Worker
+	ctx             context.Context         // the handler's
+	stop            context.CancelCauseFunc // ends the handler's context
+	forgotten       chan struct{}           // closed when the worker no longer holds the attempt
+	grace           time.Duration
+	firstCheckpoint string // the one that the attempt came with
 
 	// Guarded by the worker's mutex.
 	outbox
 	hasSlot bool
 
-	mu          sync.Mutex // guards what follows, and the assignment's Checkpoint
-	steps       stepLedger
+	mu          sync.Mutex  // guards what follows, and the assignment's Checkpoint and CheckpointFinal
+	steps       *stepLedger // nil until it is needed, like the next two
+	waits       *waitLedger
+	checkpoints *checkpointWatch
+	course      course
 	submissions []*submission
-	callsOwn    int   // how many submissions were made outside of steps
-	doomed      error // fails the attempt, whatever the handler returns
+	callsOwn    int         // how many submissions were made outside of steps
+	doomed      error       // fails the attempt, whatever the handler returns
+	halting     *reportBody // the end that follows when the running steps have finished
+	returned    bool        // the handler has returned
 
-	stepsRunning int
-	stepEnded    chan struct{} // nil until the first wait
-	failedSteps  []failedStep
-	newResults   int // how many steps and waits have ended in this attempt
+	stepsRunning    int           // including those in a backoff
+	undoableRunning int           // those of them with an Undo
+	hasStepsBeside  bool          // a step was used in another goroutine than the handler's
+	newResults      int           // how many steps and waits have ended in this attempt
+	stirredAt       time.Time     // when a step or a wait last began or ended
+	changed         chan struct{} // closed at the next change; nil while nobody waits for one
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
 	order      sync.RWMutex
-	ledger     atomic.Pointer[waitLedger] // nil until the first wait
-	resumed    atomic.Bool                // the replay has reached code that hasn't run before
+	haltOnce   sync.Once
+	delivered  atomic.Int64               // one more than the highest position whose result the handler has got
 	suspension atomic.Pointer[reportBody] // the end for which the handler is being unwound
 }
 
@@ -52,7 +62,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(a.TimeoutMs)*time.Millisecond, ErrTimeout)
 		defer cancel()
 	}
-	a.ctx = ctx
+	a.ctx, a.grace, a.firstCheckpoint = ctx, handler.grace, a.Checkpoint
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {
@@ -73,6 +83,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		if value := recover(); value != nil {
 			err = panicError(value, debug.Stack())
 		}
+		a.settle()
 		end := a.end(ctx, result, err)
 		unwatch()
 		a.stop(ErrAttemptEnded)
@@ -84,13 +95,26 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	})
 }
 
-// callHandler also marks the handler's goroutine: waits look for it on their stack.
+// callHandler also marks the handler's goroutine: callerIn looks for it on the stack.
 func (a *attempt) callHandler(ctx context.Context, handler Handler) (string, error) {
 	result, err := handler.run(ctx, a.Payload)
-	if err != nil {
+	if err != nil && asError[*continuation](err) == nil {
 		return "", err
 	}
-	return result, a.createDetachedChildren()
+	return result, cmp.Or(a.createDetachedChildren(), err)
+}
+
+// settle lets no further step begin, now that the handler has returned, and waits for those that matter.
+func (a *attempt) settle() {
+	a.mu.Lock()
+	isHalting := a.halting != nil
+	a.returned = !isHalting
+	a.announceChange()
+	a.mu.Unlock()
+	if isHalting {
+		_ = a.halt(caller{})
+	}
+	a.awaitUndoableSteps()
 }
 
 // end decides how the attempt ends, now that the handler has returned.
@@ -111,15 +135,14 @@ func (a *attempt) end(ctx context.Context, result string, err error) (end report
 	submissions, doomed := a.submissions, a.doomed
 	a.mu.Unlock()
 	calls, refusal := a.acceptedCalls(submissions)
-	switch {
-	case doomed != nil:
-		return endOf(doomed)
-	case refusal != nil:
-		return endOf(refusal)
-	case err != nil:
-		return endOf(err)
+	next := asError[*continuation](err)
+	if next != nil {
+		err = nil
 	}
-	return reportBody{Kind: "completed", Result: result, Submitted: append(a.restoredCalls(), calls...)}
+	if err = cmp.Or(doomed, refusal, err); err != nil {
+		return a.unsuccessfulEnd(err)
+	}
+	return a.successfulEnd(result, next, calls)
 }
 
 func (a *attempt) stoppedEnd(cause error) reportBody {

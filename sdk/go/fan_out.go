@@ -55,7 +55,7 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 		Kind: "each", Name: cmp.Or(o.Name, t.Name), Check: checkOf(t.Name),
 		Request: request, Concurrency: cmp.Or(o.Concurrency, fanOutConcurrency),
 	}, invalid)
-	if s.err == nil && s.wait.unsent != nil {
+	if s.err == nil {
 		a, _ := attemptIn(ctx, "CallEach") // startWait has found it
 		s.err = prepareFanOut(a, s.wait, items)
 	}
@@ -68,27 +68,38 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 	}}
 }
 
-// prepareFanOut stores the items of a new fan-out, which is pending only once they all are.
+// prepareFanOut stores the items of a fan-out if it is new, and then makes it pending.
 func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error {
-	l := a.ledger.Load()
-	l.pending = l.pending[:len(l.pending)-1]
-	if err := sendItems(a, w.unsent, items); err != nil {
+	a.mu.Lock()
+	terms := w.unsent
+	a.mu.Unlock()
+	if terms == nil {
+		return nil
+	}
+	err := sendItems(a, terms, items)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err != nil {
 		// Going on without the fan-out would take a way that no replay repeats.
-		a.mu.Lock()
-		defer a.mu.Unlock()
 		return a.doom(err)
 	}
-	if w.unsent.Total == 0 {
-		w.outcome = &waitOutcome{Position: -1}
-	} else {
-		l.pending = append(l.pending, w)
+	if terms.Payload = orNull(terms.Payload); *terms.Total == 0 && !a.isRevised() {
+		w.unsent, w.outcome = nil, noItems()
 	}
+	a.waits.open(w)
 	return nil
 }
 
+// wasEmpty tells whether a fan-out that isn't stored ran before, when those without items weren't stored.
+func (a *attempt) wasEmpty() bool { return a.Waits != nil && a.isBefore(a.Waits.EmptyBelow) }
+
+// noItems is the outcome of a fan-out without items that the node doesn't store.
+func noItems() *waitOutcome { return &waitOutcome{Position: -1} }
+
 func sendItems[P any](a *attempt, terms *newWait, items iter.Seq2[P, error]) error {
 	var payloads []string
-	page, pageChars, allChars := 0, 0, 0
+	total, page, pageChars, allChars := 0, 0, 0, 0
+	terms.Total = &total
 	send := func() error {
 		if err := context.Cause(a.ctx); err != nil || len(payloads) == 0 {
 			return err
@@ -97,16 +108,19 @@ func sendItems[P any](a *attempt, terms *newWait, items iter.Seq2[P, error]) err
 			Kind: "items", Name: terms.Name, Turn: terms.Turn, Request: terms.Request, Page: pointer(page), Payloads: payloads,
 		})
 		page, pageChars, payloads = page+1, 0, nil
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.stir(theHandler)
 		return err
 	}
 	for item, err := range items {
 		if err != nil {
 			return err
 		}
-		payload, err := childPayload(fmt.Sprintf("item %d", terms.Total), item)
+		payload, err := childPayload(fmt.Sprintf("item %d", total), item)
 		size := chars(payload)
-		terms.Total, pageChars, allChars = terms.Total+1, pageChars+size, allChars+size
-		if terms.Total > fanOutItemsMax || allChars > fanOutCharsMax {
+		total, pageChars, allChars = total+1, pageChars+size, allChars+size
+		if total > fanOutItemsMax || allChars > fanOutCharsMax {
 			err = fmt.Errorf("it takes %d items at most, with %d characters in all", fanOutItemsMax, fanOutCharsMax)
 		}
 		if err != nil {

@@ -14,7 +14,7 @@ type Attempt struct {
 	Name           string
 	Queue          string
 	Number         int       // 1 for the first attempt
-	IdempotencyKey string    // the same in every attempt, for services that deduplicate
+	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
 	ScheduledFor   time.Time // when the job was due
 	Traceparent    string    // the W3C trace context of the attempt's span, if the node traces
@@ -66,51 +66,6 @@ func Progress(ctx context.Context, percent float64) {
 // isMuted tells whether log lines and progress would only repeat what another run of the handler reports.
 func (a *attempt) isMuted(ctx context.Context) bool {
 	return a.suspension.Load() != nil || a.isRepeating(ctx)
-}
-
-// Checkpoint stores a value for later attempts, and returns once it is durable. It still works
-// during the grace period after ctx has ended.
-func Checkpoint(ctx context.Context, value any) error {
-	a, err := attemptIn(ctx, "Checkpoint")
-	if err != nil {
-		return err
-	}
-	text, err := storable("the checkpoint", value)
-	if err != nil {
-		return err
-	}
-	if a.suspension.Load() != nil {
-		return ErrSuspended
-	}
-	if a.isRepeating(ctx) {
-		return nil
-	}
-	if err := a.stored(a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text})); err != nil {
-		return err
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.Checkpoint = text
-	return nil
-}
-
-// LastCheckpoint returns the last value that this attempt or an earlier one stored, and whether there
-// is one.
-func LastCheckpoint[T any](ctx context.Context) (value T, ok bool, err error) {
-	a, err := attemptIn(ctx, "LastCheckpoint")
-	if err != nil {
-		return value, false, err
-	}
-	a.mu.Lock()
-	text := a.Checkpoint
-	a.mu.Unlock()
-	if text == "" {
-		return value, false, nil
-	}
-	if value, err = decode[T]([]byte(text)); err != nil {
-		return value, false, fmt.Errorf("orrery: can't read the checkpoint: %w", err)
-	}
-	return value, true, nil
 }
 
 // Parent is how a job ended that the current job of a flow depends on.

@@ -97,10 +97,15 @@ const (
 	errorChainMax   = 100
 )
 
+// asError returns the first E in err's tree, or its zero value.
+func asError[E error](err error) (found E) {
+	errors.As(err, &found)
+	return found
+}
+
 // endOf returns the report that ends an attempt with err.
 func endOf(err error) reportBody {
-	var postponed *postponement
-	if errors.As(err, &postponed) {
+	if postponed := asError[*postponement](err); postponed != nil {
 		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs}
 	}
 	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax))}

@@ -5,6 +5,9 @@ import "encoding/json"
 // The messages of POST /work, as docs/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
 
+// revision is that of the protocol with tries of steps, undo, continuing, and stored empty fan-outs.
+const revision = 2
+
 type workRequest struct {
 	Poll      *poll             `json:"poll,omitempty"`
 	Heartbeat *heartbeat        `json:"heartbeat,omitempty"`
@@ -34,23 +37,29 @@ type workAnswer struct {
 
 // assignment is an attempt as a node hands it out.
 type assignment struct {
-	Token          string       `json:"token"`
-	JobID          string       `json:"jobId"`
-	Name           string       `json:"name"`
-	Queue          string       `json:"queue"`
-	Payload        string       `json:"payload"`
-	Attempt        int          `json:"attempt"`
-	IdempotencyKey string       `json:"idempotencyKey"`
-	Fence          int64        `json:"fence"`
-	ScheduledForMs int64        `json:"scheduledForMs"`
-	TimeoutMs      int64        `json:"timeoutMs"`
-	Checkpoint     string       `json:"checkpoint"`
-	Steps          []storedStep `json:"steps"`
-	Waits          *storedWaits `json:"waits"`
-	Parents        string       `json:"parents"`
-	Traceparent    string       `json:"traceparent"`
+	Token           string       `json:"token"`
+	JobID           string       `json:"jobId"`
+	Name            string       `json:"name"`
+	Queue           string       `json:"queue"`
+	Payload         string       `json:"payload"`
+	Attempt         int          `json:"attempt"`
+	IdempotencyKey  string       `json:"idempotencyKey"`
+	Fence           int64        `json:"fence"`
+	ScheduledForMs  int64        `json:"scheduledForMs"`
+	TimeoutMs       int64        `json:"timeoutMs"`
+	Checkpoint      string       `json:"checkpoint"`
+	CheckpointFinal bool         `json:"checkpointFinal"`
+	Revision        int          `json:"revision"`
+	Steps           []storedStep `json:"steps"`
+	Waits           *storedWaits `json:"waits"`
+	Parents         string       `json:"parents"`
+	Traceparent     string       `json:"traceparent"`
 }
 
+// isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
+func (a *assignment) isRevised() bool { return a.Revision >= revision }
+
+// storedStep is one try of a step.
 type storedStep struct {
 	Name      string            `json:"name"`
 	Turn      int               `json:"turn"`
@@ -58,14 +67,22 @@ type storedStep struct {
 	Submitted []json.RawMessage `json:"submitted"`
 	Inner     []stepKey         `json:"inner"`
 	Error     *ErrorReport      `json:"error"`
-	position  int
+	Try       int               `json:"try"`
+	Retryable bool              `json:"retryable"`
+	BackoffMs *int64            `json:"backoffMs"`
+	Again     bool              `json:"again"`
+
+	position    int
+	backoffTurn int // the turn of the wait that follows it
+	failures    int // how many tries in a row, up to this one, were followed by a backoff
 }
 
 type storedWaits struct {
-	Ended    []*waitOutcome `json:"ended"`
-	Open     []waitOutcome  `json:"open"` // only ID and Check
-	ResumeAt *int           `json:"resumeAt"`
-	Signals  int            `json:"signals"`
+	Ended      []*waitOutcome `json:"ended"`
+	Open       []waitOutcome  `json:"open"` // only ID and Check
+	ResumeAt   *int           `json:"resumeAt"`
+	EmptyBelow *int           `json:"emptyBelow"`
+	Signals    int            `json:"signals"`
 }
 
 type waitOutcome struct {
@@ -88,7 +105,7 @@ type newWait struct {
 	Request     string `json:"request,omitempty"`
 	Payload     string `json:"payload,omitempty"`
 	Detached    bool   `json:"detached,omitempty"`
-	Total       int    `json:"total,omitempty"`
+	Total       *int   `json:"total,omitempty"`
 	Concurrency int    `json:"concurrency,omitempty"`
 }
 
@@ -120,6 +137,23 @@ func (k *stepKey) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &[]any{&k.name, &k.turn})
 }
 
+// stepTry is one try of a use. In JSON it is [name, turn, try].
+type stepTry struct {
+	stepKey
+	try int
+}
+
+func (t stepTry) MarshalJSON() ([]byte, error) {
+	return encode([]any{t.name, t.turn, t.try})
+}
+
+// takenSignal is a signal that a wait has taken from the mailbox.
+type takenSignal struct {
+	Name     string `json:"name"`
+	Body     string `json:"body"`
+	position int
+}
+
 // call is one SubmitOnCompletion.
 type call struct {
 	Request string `json:"request"`
@@ -130,33 +164,45 @@ type call struct {
 
 // reportBody has the fields of all kinds of reports.
 type reportBody struct {
-	Token        string       `json:"token"`
-	Kind         string       `json:"kind"`
-	Seq          int64        `json:"seq"`
-	Percent      *float64     `json:"percent,omitempty"`
-	Lines        []string     `json:"lines,omitempty"`
-	Value        string       `json:"value,omitempty"`
-	Name         string       `json:"name,omitempty"`
-	Turn         int          `json:"turn,omitempty"`
-	Result       string       `json:"result,omitempty"`
-	Submitted    []any        `json:"submitted,omitempty"`
-	Inner        []stepKey    `json:"inner,omitempty"`
-	Call         *call        `json:"call,omitempty"`
-	Error        *ErrorReport `json:"error,omitempty"`
-	Retryable    *bool        `json:"retryable,omitempty"`
-	RetryAfterMs *int64       `json:"retryAfterMs,omitempty"`
-	DelayMs      *int64       `json:"delayMs,omitempty"`
-	UntilMs      *int64       `json:"untilMs,omitempty"`
-	Begun        *bool        `json:"begun,omitempty"`
-	Position     *int         `json:"position,omitempty"`
-	Known        *int         `json:"known,omitempty"`
-	Begin        []*newWait   `json:"begin,omitzero"`
-	Awaited      []string     `json:"awaited,omitzero"`
-	Request      string       `json:"request,omitempty"`
-	Payloads     []string     `json:"payloads,omitempty"`
-	Batch        string       `json:"batch,omitempty"`
-	Page         *int         `json:"page,omitempty"`
-	After        *int         `json:"after,omitempty"`
+	Token        string        `json:"token"`
+	Kind         string        `json:"kind"`
+	Seq          int64         `json:"seq"`
+	Percent      *float64      `json:"percent,omitempty"`
+	Lines        []string      `json:"lines,omitempty"`
+	Value        string        `json:"value,omitempty"`
+	Name         string        `json:"name,omitempty"`
+	Turn         int           `json:"turn,omitempty"`
+	Result       string        `json:"result,omitempty"`
+	Submitted    []any         `json:"submitted,omitempty"`
+	Inner        []stepKey     `json:"inner,omitempty"`
+	Call         *call         `json:"call,omitempty"`
+	Error        *ErrorReport  `json:"error,omitempty"`
+	Retryable    *bool         `json:"retryable,omitempty"`
+	RetryAfterMs *int64        `json:"retryAfterMs,omitempty"`
+	DelayMs      *int64        `json:"delayMs,omitempty"`
+	UntilMs      *int64        `json:"untilMs,omitempty"`
+	Begun        *bool         `json:"begun,omitempty"`
+	Position     *int          `json:"position,omitempty"`
+	Known        *int          `json:"known,omitempty"`
+	Begin        []*newWait    `json:"begin,omitzero"`
+	Awaited      []string      `json:"awaited,omitzero"`
+	Request      string        `json:"request,omitempty"`
+	Payloads     []string      `json:"payloads,omitempty"`
+	Batch        string        `json:"batch,omitempty"`
+	Page         *int          `json:"page,omitempty"`
+	After        *int          `json:"after,omitempty"`
+	Revision     int           `json:"revision,omitempty"`
+	Try          int           `json:"try,omitempty"`
+	BackoffMs    *int64        `json:"backoffMs,omitempty"`
+	Rerun        []stepTry     `json:"rerun,omitempty"`
+	Final        bool          `json:"final,omitempty"`
+	Payload      string        `json:"payload,omitempty"`
+	Unread       []takenSignal `json:"unread,omitempty"`
+}
+
+// allowsRetry tells whether this is a failed end after which the job may run again.
+func (r reportBody) allowsRetry() bool {
+	return r.Kind == "failed" && (r.Retryable == nil || *r.Retryable)
 }
 
 type verdict struct {

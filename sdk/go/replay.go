@@ -1,19 +1,17 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
-	"runtime"
 	"slices"
-	"strings"
 	"time"
 )
 
-// This file finds the stored outcomes of an attempt's waits, reports new ones, and suspends the job,
-// by the rules in docs/worker-protocol.md. Only the handler's goroutine waits, so results reach it in
-// the same order in every replay.
+// This file finds the stored outcomes of an attempt's waits and reports new ones, by the rules in
+// docs/worker-protocol.md. Only the handler's goroutine gets outcomes, so they reach it in the same order
+// in every replay. Other goroutines wait only for the backoffs of their steps.
 
 const (
 	newWaitsMax      = 40
@@ -21,57 +19,98 @@ const (
 	waitsAskDelayMin = 10 * time.Millisecond
 )
 
-// wait is one use of a wait's name.
+// wait is one use of a wait's name. The attempt's mutex guards it.
 type wait struct {
-	id      string
-	unsent  *newWait // until the node has it
-	outcome *waitOutcome
-	lost    bool // it has lost a race, so it takes no signal and doesn't wake the job
+	id          string
+	unsent      *newWait // until the node has it
+	outcome     *waitOutcome
+	lost        bool // it has lost a race, so it takes no signal and doesn't wake the job
+	hasChildren bool
+	backoff     *time.Duration // if it comes between two tries of a step
 }
 
-// waitLedger has an attempt's waits. Only the handler's goroutine uses it.
+// waitLedger has an attempt's waits. The attempt's mutex guards it.
 type waitLedger struct {
-	ended    map[string]*waitOutcome
-	checks   map[string]string // of the waits that earlier attempts have begun
-	turns    map[string]int
-	pending  []*wait
-	known    int
-	signals  int
-	answered string    // the last report that the node has answered
-	askAt    time.Time // when to ask for outcomes again, while steps are running
+	ended       map[string]*waitOutcome
+	checks      map[string]string // of the waits that earlier attempts have begun
+	undelivered map[string]string // the signals of the waits whose outcomes the handler hasn't got, by id
+	turns       map[string]int
+	pending     []*wait
+	awaiters    []*awaiter
+	revision    int
+	known       int
+	signals     int
+	reporting   int       // how many goroutines are in reportWaits
+	answered    string    // the last report that the node has answered
+	askAt       time.Time // when to ask for outcomes again, while the job isn't suspended
 }
 
-// failedStep is a step outside of others whose error isn't stored yet.
-type failedStep struct {
-	*runningStep
-	err      error
-	position int
-}
-
-// useWait takes the next turn of a name, and ends the attempt if that was stored for something else.
-func (a *attempt) useWait(terms newWait) *wait {
+// useWait takes the next turn of a name, and ends the attempt if that was stored for something else. A
+// new fan-out is pending only once its items are stored.
+func (a *attempt) useWait(terms *newWait) (*wait, error) {
+	a.mu.Lock()
 	l := a.openWaitLedger()
 	name := terms.Kind + ":" + terms.Name
 	l.turns[name]++
 	terms.Turn = l.turns[name]
-	w := &wait{id: fmt.Sprintf("%s:%d:%s", terms.Kind, terms.Turn, terms.Name)}
-	if check, isStored := l.checks[w.id]; !isStored {
-		w.unsent = &terms
-	} else if check != terms.Check {
-		a.suspension.Store(pointer(endOf(replayMismatch(terms))))
-		a.unwind()
+	w, fits := l.find(terms)
+	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty() {
+		w.unsent, w.outcome = nil, noItems()
 	}
-	if w.outcome = l.ended[w.id]; w.outcome == nil {
-		l.pending = append(l.pending, w)
+	a.checkUse(use{kind: terms.Kind, name: terms.Name, isStored: w.unsent == nil})
+	if !fits && a.halting == nil {
+		a.beginFailure(replayMismatch(terms))
 	}
-	return w
+	if w.hasChildren {
+		a.course.noteWait(terms.Name)
+	} else {
+		a.course.noteWait("")
+	}
+	if terms.Kind == "signal" {
+		l.undelivered[w.id] = terms.Signal
+	}
+	err := a.whyNotGoOn(theHandler)
+	a.mu.Unlock()
+	if err == errHalting {
+		return nil, a.halt(theHandler)
+	}
+	if err = cmp.Or(err, a.awaitFinalCheckpoint()); err != nil {
+		return nil, err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if terms.Kind != "each" || w.unsent == nil {
+		l.open(w)
+	}
+	return w, nil
 }
 
-func (a *attempt) openWaitLedger() *waitLedger {
-	if l := a.ledger.Load(); l != nil {
-		return l
+// find returns the wait of these terms, and whether they are those that it was stored with.
+func (l *waitLedger) find(terms *newWait) (w *wait, fits bool) {
+	w = &wait{id: fmt.Sprintf("%s:%d:%s", terms.Kind, terms.Turn, terms.Name), hasChildren: terms.Request != ""}
+	check, isStored := l.checks[w.id]
+	if !isStored {
+		w.unsent = terms
 	}
-	l := &waitLedger{ended: map[string]*waitOutcome{}, checks: map[string]string{}, turns: map[string]int{}}
+	return w, !isStored || check == terms.Check
+}
+
+// open makes a wait pending, unless it has ended.
+func (l *waitLedger) open(w *wait) {
+	if w.outcome = cmp.Or(w.outcome, l.ended[w.id]); w.outcome == nil {
+		l.pending = append(l.pending, w)
+	}
+}
+
+// openWaitLedger reads the stored waits when they are first needed. The caller holds a.mu.
+func (a *attempt) openWaitLedger() *waitLedger {
+	if a.waits != nil {
+		return a.waits
+	}
+	l := &waitLedger{
+		ended: map[string]*waitOutcome{}, checks: map[string]string{}, undelivered: map[string]string{}, turns: map[string]int{},
+		revision: min(a.Revision, revision),
+	}
 	if stored := a.Waits; stored != nil {
 		l.known, l.signals = len(stored.Ended), stored.Signals
 		for _, outcome := range stored.Ended {
@@ -81,49 +120,82 @@ func (a *attempt) openWaitLedger() *waitLedger {
 			l.checks[open.ID] = open.Check
 		}
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.stepEnded = make(chan struct{}, 1)
-	a.ledger.Store(l)
+	a.waits = l
 	return l
 }
 
 // awaitFirst returns the index of the wait with the lowest position, or suspends the job.
-func (a *attempt) awaitFirst(ctx context.Context, waits []*wait) (int, error) {
+func (a *attempt) awaitFirst(ctx context.Context, waits []*wait, from caller) (int, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(a.ctx, func() { cancel(context.Cause(a.ctx)) })()
+	me := &awaiter{ctx: ctx, waits: waits, from: from}
+	a.mu.Lock()
 	l := a.openWaitLedger()
 	for _, w := range waits {
 		w.lost = false
 	}
+	l.awaiters = append(l.awaiters, me)
+	a.stir(from)
+	winner, err := a.awaitOutcome(me)
+	l.awaiters = slices.DeleteFunc(l.awaiters, func(w *awaiter) bool { return w == me })
+	a.stir(from)
+	a.mu.Unlock()
+	if err == ErrSuspended {
+		return -1, leave(from)
+	}
+	return winner, err
+}
+
+// awaitOutcome is called with a.mu, which it releases while it waits or reports.
+func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 	for {
-		if winner := earliest(waits); winner >= 0 {
-			for _, w := range waits {
-				w.lost = true
-			}
-			a.noteDelivery(waits[winner].outcome.Position)
+		if err := a.whyNotGoOn(me.from); err != nil {
+			return -1, err
+		}
+		if winner := earliest(me.waits); winner >= 0 {
+			a.deliver(me.waits, me.waits[winner])
 			return winner, nil
 		}
-		if err := context.Cause(ctx); err != nil {
+		if err := cmp.Or(context.Cause(a.ctx), context.Cause(me.ctx)); err != nil {
 			return -1, err
 		}
-		if err := context.Cause(a.ctx); err != nil {
-			return -1, err
-		}
-		report, isComplete := l.report()
-		if a.suspendIfIdle(l, report, isComplete) {
-			a.unwind()
-		}
-		if delay := time.Until(l.askAt); delay > 0 && len(report.Begin) == 0 && a.hasRunningSteps() {
-			select {
-			case <-a.stepEnded:
-			case <-time.After(delay):
-			case <-ctx.Done():
+		report, isComplete := a.waits.report()
+		calm, isIdle := a.calmNeeded()
+		isReady := isIdle && isComplete && !a.waits.mayEndAtOnce(report) && !a.course.hasErrorsToStore() && !a.mayBeDoomed()
+		now, calmAt, askAt := time.Now(), a.stirredAt.Add(calm), a.waits.askAt
+		switch {
+		case a.waits.reporting > 0:
+			a.awaitChange(me.ctx.Done(), time.Time{})
+		case isReady && !now.Before(calmAt):
+			report.Kind = "waiting"
+			a.suspend(report)
+		case isReady && (calm < calmUnseen || len(report.Begin) == 0 && calmAt.Before(askAt)):
+			a.awaitChange(me.ctx.Done(), calmAt)
+		case isReady == isIdle && len(report.Begin) == 0 && now.Before(askAt):
+			a.awaitChange(me.ctx.Done(), askAt)
+		default:
+			if err := a.reportWaits(); errors.Is(err, ErrAttemptEnded) {
+				return -1, err
+			} else if err != nil {
+				a.beginFailure(err)
 			}
-		} else if err := a.reportWaits(l); errors.Is(err, ErrAttemptEnded) {
-			return -1, err
-		} else if err != nil {
-			a.suspension.Store(pointer(endOf(err)))
-			a.unwind()
 		}
+	}
+}
+
+// deliver notes that the handler gets the outcome of winner, one of waits. The caller holds a.mu.
+func (a *attempt) deliver(waits []*wait, winner *wait) {
+	for _, w := range waits {
+		w.lost = true
+	}
+	delete(a.waits.undelivered, winner.id)
+	a.noteDelivery(winner.outcome.Position)
+	if winner.backoff == nil {
+		a.course.noteWait("")
+	}
+	if winner.hasChildren && winner.outcome.Error == nil {
+		a.course.hasWorked = true
 	}
 }
 
@@ -135,36 +207,6 @@ func earliest(waits []*wait) int {
 		}
 	}
 	return winner
-}
-
-func (a *attempt) hasRunningSteps() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.stepsRunning > 0
-}
-
-// suspendIfIdle decides on the attempt's end if nothing is left but to wait. No step begins after that.
-func (a *attempt) suspendIfIdle(l *waitLedger, report reportBody, isComplete bool) bool {
-	// A signal in the mailbox is worth a request, because that saves a replay.
-	mayHaveSignal := l.signals > 0 && l.answered != summaryOf(report) &&
-		slices.ContainsFunc(report.Awaited, func(id string) bool { return strings.HasPrefix(id, "signal:") })
-	if !isComplete || mayHaveSignal || a.fate() != nil {
-		return false
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.stepsRunning > 0 || len(a.failedSteps) > 0 {
-		return false
-	}
-	report.Kind = "waiting"
-	a.suspension.Store(&report)
-	return true
-}
-
-// unwind ends the handler's goroutine in a way that it can't take for an error, or recover from.
-func (a *attempt) unwind() {
-	a.stop(ErrSuspended)
-	runtime.Goexit()
 }
 
 // fate returns the error with which the attempt is bound to fail, if any.
@@ -179,9 +221,14 @@ func (a *attempt) fate() error {
 	return err
 }
 
+// mayBeDoomed tells whether fate could return an error, without waiting. The caller holds a.mu.
+func (a *attempt) mayBeDoomed() bool {
+	return a.doomed != nil || slices.ContainsFunc(a.submissions, func(s *submission) bool { return !s.isAccepted() })
+}
+
 // report describes the pending waits, and tells whether all new ones fit into it.
 func (l *waitLedger) report() (report reportBody, isComplete bool) {
-	report, isComplete = reportBody{Kind: "wait", Known: pointer(l.known), Begin: []*newWait{}, Awaited: []string{}}, true
+	report, isComplete = reportBody{Kind: "wait", Known: pointer(l.known), Begin: []*newWait{}, Awaited: []string{}, Revision: l.revision}, true
 	size := 0
 	for _, w := range l.pending {
 		if w.unsent != nil {
@@ -201,23 +248,42 @@ func (l *waitLedger) report() (report reportBody, isComplete bool) {
 
 func summaryOf(report reportBody) string { return fmt.Sprint(*report.Known, report.Awaited) }
 
-// reportWaits stores the errors of steps, begins new waits, and gets the next outcomes.
-func (a *attempt) reportWaits(l *waitLedger) error {
+// reportWaits stores the errors of steps, begins new waits, and gets the next outcomes. It is called
+// with a.mu, which it releases meanwhile.
+func (a *attempt) reportWaits() error {
+	a.waits.reporting++
+	a.mu.Unlock()
+	defer func() {
+		a.mu.Lock()
+		a.waits.reporting--
+		a.announceChange()
+	}()
 	if err := a.fate(); err != nil {
 		return err
 	}
 	a.order.Lock()
 	defer a.order.Unlock()
-	if err := a.storeFailedSteps(); err != nil {
-		return err
-	}
-	report, _ := l.report()
-	v, err := a.askForWait(report)
-	if err != nil {
+	if err := a.storeFailedSteps(a.failedSteps()); err != nil {
 		return err
 	}
 	a.mu.Lock()
+	report, _ := a.waits.report()
+	returned := a.returned
+	a.mu.Unlock()
+	if returned {
+		return ErrAttemptEnded
+	}
+	v, err := a.askForWait(report)
+	if err == nil {
+		a.takeOutcomes(report, v)
+	}
+	return err
+}
+
+func (a *attempt) takeOutcomes(report reportBody, v verdict) {
+	a.mu.Lock()
 	defer a.mu.Unlock()
+	l := a.waits
 	for _, outcome := range v.Ended {
 		outcome.Position = a.nextPosition()
 		l.ended[outcome.ID], l.checks[outcome.ID] = outcome, outcome.Check
@@ -233,36 +299,17 @@ func (a *attempt) reportWaits(l *waitLedger) error {
 	if l.askAt = time.Now(); len(v.Ended) == 0 {
 		l.askAt = l.askAt.Add(max(waitsAskDelayMin, time.Duration(v.AskInMs)*time.Millisecond))
 	}
-	return nil
-}
-
-// storeFailedSteps makes replays take the way that the handler took after these errors.
-func (a *attempt) storeFailedSteps() error {
-	a.mu.Lock()
-	failed := a.failedSteps
-	a.failedSteps = nil
-	a.newResults += len(failed)
-	a.mu.Unlock()
-	for earlier, step := range failed {
-		body, err := a.stepReport(step.runningStep, "null")
-		if err != nil {
-			return err
-		}
-		body.Error, body.Position = reportOf(step.err, pointer(errorReportsMax)), pointer(step.position+earlier)
-		if _, err := a.askForWait(body); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // beginStartedWaits tells the node of the new waits, so that they run while the handler does other work.
-func (a *attempt) beginStartedWaits(l *waitLedger) error {
-	for slices.ContainsFunc(l.pending, func(w *wait) bool { return w.unsent != nil }) {
+func (a *attempt) beginStartedWaits() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for a.waits != nil && slices.ContainsFunc(a.waits.pending, func(w *wait) bool { return w.unsent != nil }) {
 		if err := context.Cause(a.ctx); err != nil {
 			return err
 		}
-		if err := a.reportWaits(l); err != nil {
+		if err := a.reportWaits(); err != nil {
 			return err
 		}
 	}
@@ -271,12 +318,12 @@ func (a *attempt) beginStartedWaits(l *waitLedger) error {
 
 // createDetachedChildren is called when the handler has returned.
 func (a *attempt) createDetachedChildren() error {
-	l := a.ledger.Load()
-	if l == nil {
-		return nil
+	a.mu.Lock()
+	if l := a.waits; l != nil {
+		l.pending = slices.DeleteFunc(l.pending, func(w *wait) bool { return w.backoff == nil && (w.unsent == nil || !w.unsent.Detached) })
 	}
-	l.pending = slices.DeleteFunc(l.pending, func(w *wait) bool { return w.unsent == nil || !w.unsent.Detached })
-	return a.beginStartedWaits(l)
+	a.mu.Unlock()
+	return a.beginStartedWaits()
 }
 
 // askForWait sends a report whose refusal fails the attempt.
@@ -311,38 +358,23 @@ func (a *attempt) nextPosition() int {
 	return a.length() - 1
 }
 
+// noteDelivery is called with a.mu.
 func (a *attempt) noteDelivery(position int) {
-	if a.Waits != nil && a.Waits.ResumeAt != nil && position >= *a.Waits.ResumeAt {
-		a.resumed.Store(true)
-	}
+	a.delivered.Store(max(a.delivered.Load(), int64(position)+1))
 }
 
-// isRepeating tells whether ctx belongs to code outside of steps that ran before the job was suspended.
-func (a *attempt) isRepeating(ctx context.Context) bool {
-	return a.Waits != nil && a.Waits.ResumeAt != nil && !a.resumed.Load() && stepIn(ctx) == nil
+// isBefore tells whether the handler has yet to get the result at this position, if any, or a later one.
+func (a *attempt) isBefore(position *int) bool {
+	return position != nil && a.delivered.Load() <= int64(*position)
 }
 
-// callersOfWait tells whether a handler's call, and a step's, are on the stack of this goroutine.
-func callersOfWait() (onHandler, inStep bool) {
-	stack := make([]uintptr, 64)
-	n := runtime.Callers(0, stack)
-	for ; n == len(stack); n = runtime.Callers(0, stack) {
-		stack = make([]uintptr, 2*n)
-	}
-	handler, step := nameOfFunction((*attempt).callHandler), nameOfFunction(callStep)
-	for frames, more := runtime.CallersFrames(stack[:n]), true; more; {
-		var frame runtime.Frame
-		frame, more = frames.Next()
-		onHandler, inStep = onHandler || frame.Function == handler, inStep || frame.Function == step
-	}
-	return onHandler, inStep
-}
+// isReplaying tells whether the handler is in code that ran before the job was suspended.
+func (a *attempt) isReplaying() bool { return a.Waits != nil && a.isBefore(a.Waits.ResumeAt) }
 
-func nameOfFunction(function any) string {
-	return runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
-}
+// isRepeating is like isReplaying, for code outside of steps.
+func (a *attempt) isRepeating(ctx context.Context) bool { return a.isReplaying() && stepIn(ctx) == nil }
 
-func replayMismatch(w newWait) error {
+func replayMismatch(w *newWait) error {
 	kind, other := w.Kind, "another handler or payload"
 	switch kind {
 	case "signal":

@@ -1,7 +1,9 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"unicode/utf8"
@@ -10,24 +12,44 @@ import (
 const stepNameMax = 200
 
 // Step calls run once and stores its result: later attempts of the job get the stored result instead.
-// It returns when the result is durable. A step that fails stores nothing, unless the handler goes on
-// to wait: then replays get a copy of its error; see [ErrorName].
+// It returns when the result is durable. If the handler goes on after the step's error, replays get a
+// copy of that; see [ErrorName]. If the error fails the attempt, the next one runs the step again.
 //
 // Pass the context that run gets to the steps and submissions inside it. The nth use of a name is the
-// same step in every attempt, so steps that run concurrently need different names.
+// same step in every attempt, so steps that run concurrently need different names, and a loop over a
+// map must sort its keys.
 func Step[T any](ctx context.Context, name string, run func(ctx context.Context) (T, error)) (T, error) {
-	var none T
+	return StepWith(ctx, name, run, nil)
+}
+
+// StepOptions are the options of [StepWith], for a step whose result is a T.
+type StepOptions[T any] struct {
+	// Retry tries the step again by itself, with the defaults of a job's retries. The handler gets only
+	// the last error, and fails without further attempts if it returns that. Between the tries, the job
+	// is suspended as in [Sleep].
+	Retry *Retry
+
+	// Undo is the job that undoes the finished step if this job fails for good or is cancelled.
+	Undo *Undo[T]
+}
+
+// StepWith is a [Step] with options, which a step inside another one can't have. options may be nil.
+func StepWith[T any](ctx context.Context, name string, run func(ctx context.Context) (T, error), options *StepOptions[T]) (T, error) {
+	var none, returned T
 	a, err := attemptIn(ctx, "Step")
 	if err != nil {
 		return none, err
 	}
-	text, err := a.step(ctx, name, func(ctx context.Context) (string, error) {
-		result, err := run(ctx)
-		if err != nil {
+	plan := stepPlan{name: name, run: func(ctx context.Context) (text string, err error) {
+		if returned, err = run(ctx); err != nil {
 			return "", err
 		}
-		return storable(fmt.Sprintf("the result of step %q", name), result)
-	})
+		return storable(fmt.Sprintf("the result of step %q", name), returned)
+	}}
+	if options != nil {
+		plan.retry, plan.undo = options.Retry, options.Undo.of(&returned)
+	}
+	text, err := a.step(ctx, plan)
 	if err != nil {
 		return none, err
 	}
@@ -39,14 +61,39 @@ func Step[T any](ctx context.Context, name string, run func(ctx context.Context)
 	return result, nil
 }
 
-// runningStep is a step whose function has been called. The attempt's mutex guards it.
+// stepPlan is what the handler asks of a step.
+type stepPlan struct {
+	name  string
+	run   func(context.Context) (string, error)
+	retry *Retry
+	undo  *undoPlan
+}
+
+func (p stepPlan) hasOptions() bool { return p.retry != nil || p.undo != nil }
+
+func (p stepPlan) check(from caller) error {
+	if p.hasOptions() && from.inStep {
+		return errors.New("a step inside another step can't have Retry or Undo; give them to the outer step")
+	}
+	return cmp.Or(p.retry.check(), p.undo.check())
+}
+
+// runningStep is a use of a step that has no stored end. The attempt's mutex guards it.
 type runningStep struct {
-	stepKey
+	stepPlan
+	turn        int
+	from        caller
 	outer       *runningStep
+	number      int // among the steps and waits that the attempt has used
+	try         int
+	failures    int      // how many tries directly before this one were followed by a backoff
+	backoff     *newWait // comes before this try
 	inner       []stepKey
 	submissions []*submission
 	callsOwn    int
 }
+
+func (s *runningStep) key() stepKey { return stepKey{s.name, s.turn} }
 
 type runningStepKey struct{}
 
@@ -56,190 +103,196 @@ func stepIn(ctx context.Context) *runningStep {
 	return step
 }
 
-func (a *attempt) step(ctx context.Context, name string, run func(context.Context) (string, error)) (result string, err error) {
-	step, result, err := a.beginStep(ctx, name)
-	if step == nil {
-		return result, err
+func (a *attempt) step(ctx context.Context, plan stepPlan) (string, error) {
+	from := callerIn(ctx)
+	step, result, err := a.beginStep(ctx, plan, from)
+	if step != nil {
+		result, err = a.runStep(ctx, step)
+	} else if !from.inStep {
+		err = cmp.Or(a.awaitFinalCheckpoint(), err)
 	}
-	stored := false
-	defer func() { a.endStep(step, stored, err) }()
-	if l := a.ledger.Load(); l != nil {
-		if onHandler, _ := callersOfWait(); onHandler {
-			if err := a.beginStartedWaits(l); err != nil {
-				return "", err
-			}
-		}
+	if err == errHalting {
+		return "", a.halt(from)
 	}
-	if result, err = callStep(context.WithValue(ctx, runningStepKey{}, step), run); err != nil {
-		return "", err
-	}
-	body, err := a.stepReport(step, result)
-	if err == nil {
-		err = a.storeStep(body)
-	}
-	stored = err == nil
 	return result, err
 }
 
-// callStep marks the goroutine as inside a step: waits look for it on their stack.
+// beginStep returns either a step to run, or a stored result, or an error.
+func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*runningStep, string, error) {
+	name := plan.name
+	if name == "" || !utf8.ValidString(name) || utf8.RuneCountInString(name) > stepNameMax {
+		return nil, "", stepRefused(name, "its name must have 1 to 200 characters of UTF-8")
+	}
+	invalid := plan.check(from)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err := a.whyNotGoOn(from); err != nil {
+		return nil, "", err
+	}
+	if invalid != nil {
+		return nil, "", a.doom(stepRefused(name, invalid.Error()))
+	}
+	uses := a.openStepLedger().usesOf(name)
+	if uses.running {
+		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names"))
+	}
+	step := &runningStep{stepPlan: plan, turn: uses.nextTurn(), from: from, outer: stepIn(ctx), try: 1}
+	for outer := step.outer; outer != nil; outer = outer.outer {
+		outer.inner = append(outer.inner, step.key())
+	}
+	stored, err := uses.lastTryOf(step.key())
+	hasEnd := stored != nil && stored.isFinal()
+	if !from.inStep {
+		step.number = a.course.noteUse(from)
+		a.stir(from)
+		a.checkUse(use{kind: "step", name: name, isStored: hasEnd})
+		err = cmp.Or(a.whyNotGoOn(from), err)
+	}
+	switch {
+	case err != nil:
+		return nil, "", err
+	case hasEnd:
+		result, err := a.serveStep(step, stored)
+		return nil, result, err
+	case stored != nil:
+		a.continueTries(step, stored)
+	}
+	// A step whose own context has ended fails like any other, so that replays take the same way.
+	if err := context.Cause(ctx); err != nil && (a.isOver() || !a.isRevised()) {
+		return nil, "", err
+	}
+	if !a.isRevised() && !from.inStep && (plan.hasOptions() || stored != nil) {
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, with Retry or Undo,", name)))
+		return nil, "", errHalting
+	}
+	uses.running = true
+	a.stepsRunning++
+	if plan.undo != nil {
+		a.undoableRunning++
+	}
+	return step, "", nil
+}
+
+// serveStep gives a use the end that an earlier attempt has stored. The caller holds a.mu.
+func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, error) {
+	a.noteDelivery(stored.position)
+	if stored.Error == nil {
+		a.course.noteCompletion(step)
+		return stored.Result, nil
+	}
+	err := stepError(stored.Error, stored.Retryable)
+	if step.outer == nil {
+		step.turn, step.try = stored.Turn, stored.Try
+		a.course.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
+	}
+	return "", err
+}
+
+func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string, err error) {
+	isStored := false
+	defer func() { a.endStep(step, isStored) }()
+	if result, err = a.tryStep(ctx, step); err == nil && step.undo != nil {
+		err = a.storeUndo(step)
+	}
+	if err == nil {
+		err = a.storeTry(step, reportBody{Result: result})
+	}
+	if err != nil {
+		return "", a.failStep(step, err)
+	}
+	isStored = true
+	return result, nil
+}
+
+// callOnce calls the step's function, when all that the handler did before is known to the node.
+func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, error) {
+	if err := context.Cause(ctx); err != nil {
+		return "", err
+	}
+	if !step.from.inStep {
+		if err := a.storeErrorsOfSteps(); err != nil {
+			return "", err
+		}
+	}
+	if step.from.onHandler {
+		if err := a.beginStartedWaits(); err != nil {
+			return "", err
+		}
+	}
+	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
+	if asError[*continuation](err) != nil {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return "", a.doom(stepRefused(step.name, "it returned ContinueAsNew, but only the handler can: return that after the step"))
+	}
+	return result, err
+}
+
+// callStep marks the goroutine as inside a step: callerIn looks for it on the stack.
 func callStep(ctx context.Context, run func(context.Context) (string, error)) (string, error) {
 	return run(ctx)
 }
 
-// stepReport waits for the verdicts on the step's submissions.
-func (a *attempt) stepReport(step *runningStep, result string) (reportBody, error) {
+// stepReport completes the report of a try, when the step's submissions have their verdicts.
+func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, err error) {
 	a.mu.Lock()
-	submissions, inner := step.submissions, slices.Clone(step.inner)
+	submissions := step.submissions
+	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, a.reportedTry(step), slices.Clone(step.inner)
 	a.mu.Unlock()
-	calls, err := a.acceptedCalls(submissions)
-	return reportBody{Kind: "step", Name: step.name, Turn: step.turn, Result: result, Submitted: calls, Inner: inner}, err
+	body.Submitted, err = a.acceptedCalls(submissions)
+	return body, err
 }
 
-func (a *attempt) storeStep(body reportBody) error {
+func (a *attempt) reportedTry(step *runningStep) int {
+	if step.try == 1 || !a.isRevised() {
+		return 0
+	}
+	return step.try
+}
+
+// storeTry stores how a try has ended, at the next position.
+func (a *attempt) storeTry(step *runningStep, body reportBody) error {
+	body, err := a.stepReport(step, body)
+	if err != nil {
+		return err
+	}
 	a.order.RLock()
 	defer a.order.RUnlock()
 	a.mu.Lock()
-	if position := a.nextPosition(); a.Waits != nil || a.ledger.Load() != nil {
+	if position := a.nextPosition(); a.Waits != nil || a.waits != nil {
 		body.Position = &position
 	}
 	report := a.worker.queueAwaited(a, body)
 	a.mu.Unlock()
-	err := a.stored(report)
+	err = a.stored(report)
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if err != nil {
-		a.mu.Lock()
-		defer a.mu.Unlock()
 		a.newResults--
+	} else {
+		a.steps.noteStored(step.key())
 	}
 	return err
 }
 
-// beginStep returns either a step to run, or a stored result, or an error.
-func (a *attempt) beginStep(ctx context.Context, name string) (*runningStep, string, error) {
-	if name == "" || !utf8.ValidString(name) || utf8.RuneCountInString(name) > stepNameMax {
-		return nil, "", stepRefused(name, "its name must have 1 to 200 characters of UTF-8")
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.suspension.Load() != nil {
-		return nil, "", ErrSuspended
-	}
-	if a.steps == nil {
-		a.steps = newStepLedger(a.Steps, a.Waits)
-	}
-	uses := a.steps.usesOf(name)
-	if uses.running {
-		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names"))
-	}
-	key := stepKey{name: name, turn: uses.nextTurn()}
-	for outer := stepIn(ctx); outer != nil; outer = outer.outer {
-		outer.inner = append(outer.inner, key)
-	}
-	if stored, err := uses.resultOf(key); err != nil {
-		return nil, "", err
-	} else if stored != nil {
-		a.noteDelivery(stored.position)
-		if stored.Error != nil {
-			return nil, "", stepError(stored.Error)
-		}
-		return nil, stored.Result, nil
-	}
-	if err := context.Cause(ctx); err != nil {
-		return nil, "", err
-	}
-	uses.running = true
-	a.stepsRunning++
-	return &runningStep{stepKey: key, outer: stepIn(ctx)}, "", nil
-}
-
-func (a *attempt) endStep(step *runningStep, stored bool, err error) {
+func (a *attempt) endStep(step *runningStep, isStored bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
-	if !stored && step.outer != nil {
+	if isStored {
+		a.course.noteCompletion(step)
+	} else if step.outer != nil {
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
-	}
-	if err != nil && step.outer == nil {
-		a.failedSteps = append(a.failedSteps, failedStep{step, err, a.length()})
 	}
 	a.noteDelivery(a.length())
 	a.stepsRunning--
-	select {
-	case a.stepEnded <- struct{}{}:
-	default:
+	if step.undo != nil {
+		a.undoableRunning--
 	}
+	a.stir(step.from)
 }
 
 func stepRefused(name, why string) error {
 	return Permanent(Named("StepRefusedError", fmt.Errorf("step %q can't run: %s", name, why)))
-}
-
-// stepLedger matches an attempt's steps with those that earlier attempts stored, by name.
-type stepLedger map[string]*stepUses
-
-// stepUses has what is known about the uses of one name.
-type stepUses struct {
-	results    map[int]*storedStep // stored results, by turn
-	lastStored int                 // the highest turn in results
-	skipped    map[int]bool        // turns inside a stored step, which won't run again
-	turn       int
-	running    bool
-	shifted    bool // the first use took the result of a later turn
-}
-
-func newStepLedger(stored []storedStep, waits *storedWaits) stepLedger {
-	taken := map[int]bool{} // steps have the positions that the outcomes of waits leave free
-	if waits != nil {
-		for _, outcome := range waits.Ended {
-			taken[outcome.Position] = true
-		}
-	}
-	ledger := stepLedger{}
-	for _, step := range stored {
-		for _, inner := range step.Inner {
-			ledger.usesOf(inner.name).skipped[inner.turn] = true
-		}
-	}
-	position := 0
-	for _, step := range stored {
-		for taken[position] {
-			position++
-		}
-		step.position = position
-		position++
-		if uses := ledger.usesOf(step.Name); !uses.skipped[step.Turn] {
-			uses.results[step.Turn] = &step
-			uses.lastStored = max(uses.lastStored, step.Turn)
-		}
-	}
-	return ledger
-}
-
-func (l stepLedger) usesOf(name string) *stepUses {
-	if l[name] == nil {
-		l[name] = &stepUses{results: map[int]*storedStep{}, skipped: map[int]bool{}}
-	}
-	return l[name]
-}
-
-func (u *stepUses) nextTurn() int {
-	u.turn++
-	for u.skipped[u.turn] {
-		u.turn++
-	}
-	return u.turn
-}
-
-// resultOf returns the stored result of a use, or nil if the step has to run.
-func (u *stepUses) resultOf(key stepKey) (*storedStep, error) {
-	if !u.shifted {
-		if result, ok := u.results[key.turn]; ok || key.turn > u.lastStored {
-			return result, nil
-		}
-		if key.turn == 1 && len(u.results) == 1 { // the handler retried the step by itself
-			u.shifted = true
-			return u.results[u.lastStored], nil
-		}
-	}
-	return nil, stepRefused(key.name, "an earlier attempt used this name again after it had failed, "+
-		"so its stored results can't be matched; give each use its own name")
 }

@@ -38,8 +38,8 @@ func ErrorName(err error) string { return nameOf(err) }
 // storedError is the copy of a step's error that a replay gets.
 type storedError struct{ report *ErrorReport }
 
-func stepError(report *ErrorReport) error {
-	return Permanent(Named(report.Name, storedError{report}))
+func stepError(report *ErrorReport, retryable bool) error {
+	return &markedError{error: storedError{report}, name: report.Name, permanent: !retryable}
 }
 
 func (e storedError) Error() string { return e.report.Message }

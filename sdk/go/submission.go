@@ -9,6 +9,16 @@ type submission struct {
 	report *report
 }
 
+// isAccepted doesn't wait for the verdict.
+func (s *submission) isAccepted() bool {
+	select {
+	case <-s.report.decided:
+		return s.report.verdict.Verdict == verdictOK
+	default:
+		return false
+	}
+}
+
 func (a *attempt) submit(step *runningStep, job JobRequest) (string, error) {
 	s, err := a.addSubmission(step, job)
 	if err != nil {
@@ -76,7 +86,12 @@ func (a *attempt) acceptedCalls(submissions []*submission) (calls []any, err err
 
 // restoredCalls returns the submissions that earlier attempts stored with their steps.
 func (a *attempt) restoredCalls() (calls []any) {
-	for _, step := range a.Steps {
+	if len(a.Steps) == 0 {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, step := range a.openStepLedger().valid {
 		for _, call := range step.Submitted {
 			calls = append(calls, call)
 		}

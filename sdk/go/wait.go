@@ -191,7 +191,11 @@ func first(ctx context.Context, function string, futures ...AnyFuture) (int, err
 	if err != nil {
 		return -1, err
 	}
-	return a.awaitFirst(ctx, waits)
+	winner, err := a.awaitFirst(ctx, waits, theHandler)
+	if err == errHalting {
+		return -1, a.halt(theHandler)
+	}
+	return winner, err
 }
 
 func startWait(ctx context.Context, function string, terms newWait, invalid error) started {
@@ -202,7 +206,8 @@ func startWait(ctx context.Context, function string, terms newWait, invalid erro
 	if err != nil {
 		return started{err: err}
 	}
-	return started{wait: a.useWait(terms)}
+	w, err := a.useWait(&terms)
+	return started{w, err}
 }
 
 // attemptThatMayWait dooms the attempt if the caller must not wait, or its arguments are invalid.
@@ -214,12 +219,12 @@ func attemptThatMayWait(ctx context.Context, function string, invalid error) (*a
 	if a.suspension.Load() != nil {
 		return nil, ErrSuspended
 	}
-	switch onHandler, inStep := callersOfWait(); {
+	switch from := callerIn(ctx); {
 	case stepIn(ctx) != nil:
 		invalid = fmt.Errorf("it was called inside the step %q, but a step can't wait: call it before or after the step", stepIn(ctx).name)
-	case inStep: // with the context from outside of the step
+	case from.inStep: // with the context from outside of the step
 		invalid = errors.New("it was called inside a step, but a step can't wait: call it before or after the step")
-	case !onHandler:
+	case !from.onHandler:
 		invalid = errors.New("only the handler's own goroutine can wait: to wait for several things at once, " +
 			"use StartCall and the other Start functions")
 	}

@@ -111,5 +111,5 @@ func TestLargeItemsAreSentInSeveralPages(t *testing.T) {
 	})
 	equal(t, len(node.expect("items").Payloads), 2)
 	equal(t, *node.expect("items").Page, 1)
-	equal(t, node.expect("waiting").Begin[0].Total, 3)
+	equal(t, *node.expect("waiting").Begin[0].Total, 3)
 }

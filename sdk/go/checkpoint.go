@@ -1,0 +1,148 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// Checkpoint stores a value for later attempts, and returns once it is durable. It still works
+// during the grace period after ctx has ended.
+//
+// A loop that goes on from its checkpoint would skip uses of steps and waits, which are known by their
+// order. So a job with such a loop keeps an earlier checkpoint, and later attempts replay from there.
+func Checkpoint(ctx context.Context, value any) error {
+	a, err := attemptIn(ctx, "Checkpoint")
+	if err != nil {
+		return err
+	}
+	text, err := storable("the checkpoint", value)
+	if err != nil {
+		return err
+	}
+	if a.suspension.Load() != nil {
+		return ErrSuspended
+	}
+	a.mu.Lock()
+	var r *report
+	if !a.CheckpointFinal && !a.isRepeating(ctx) {
+		r = a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text})
+	}
+	a.mu.Unlock()
+	if r != nil {
+		if err := a.stored(r); err != nil {
+			return err
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if c := a.checkpoints; c != nil && text != orNull(a.Checkpoint) {
+		c.changes++
+		c.workedInRound, c.workedInLastRound = false, c.workedInRound
+	}
+	a.Checkpoint = text
+	return nil
+}
+
+// LastCheckpoint returns the last value that this attempt or an earlier one stored, and whether there
+// is one.
+func LastCheckpoint[T any](ctx context.Context) (value T, ok bool, err error) {
+	a, err := attemptIn(ctx, "LastCheckpoint")
+	if err != nil {
+		return value, false, err
+	}
+	a.mu.Lock()
+	text := a.Checkpoint
+	// What a step reads can't make the handler skip a step or a wait.
+	if a.checkpoints == nil && stepIn(ctx) == nil {
+		a.checkpoints = &checkpointWatch{firstUses: map[[2]string]int{}}
+	}
+	a.mu.Unlock()
+	if text == "" {
+		return value, false, nil
+	}
+	if value, err = decode[T]([]byte(text)); err != nil {
+		return value, false, fmt.Errorf("orrery: can't read the checkpoint: %w", err)
+	}
+	return value, true, nil
+}
+
+// checkpointWatch follows the steps and waits of a handler that has read its checkpoint, by the rules
+// in docs/worker-protocol.md. A round is the time between two changes of the checkpoint. The attempt's
+// mutex guards it.
+type checkpointWatch struct {
+	changes   int
+	firstUses map[[2]string]int // by kind and name: how many changes came before
+	base      string            // the checkpoint at the first use
+	served    bool              // a use was stored
+	final     *report           // stores the checkpoint that the job keeps
+
+	worked, workedInRound, workedInLastRound bool // a use was no sleep
+}
+
+// use is one use of a step outside of others, or of a wait.
+type use struct {
+	kind, name string
+	isStored   bool
+}
+
+// checkUse makes a checkpoint final if going on from a later one would skip uses. It may halt the
+// attempt. The caller holds a.mu, and then calls awaitFinalCheckpoint.
+func (a *attempt) checkUse(u use) {
+	c := a.checkpoints
+	if c == nil || a.CheckpointFinal {
+		return
+	}
+	start, inForce, key := orNull(a.firstCheckpoint), orNull(a.Checkpoint), [2]string{u.kind, u.name}
+	if len(c.firstUses) == 0 {
+		c.base = inForce
+	}
+	if _, isUsed := c.firstUses[key]; !isUsed {
+		c.firstUses[key] = c.changes
+	}
+	c.served = c.served || u.isStored
+	if u.kind != "sleep" {
+		c.worked, c.workedInRound = true, true
+	}
+	repeatsName := c.worked && c.firstUses[key] < c.changes
+	endsRound := u.kind != "step" && c.workedInLastRound
+	hasSkipped := u.isStored && start != "null" && inForce != start
+	switch {
+	case hasSkipped && !c.worked:
+		a.beginFailure(Permanent(Named("ReplayMismatchError", errors.New(
+			"a checkpoint has skipped a sleep that the replay needs: in a handler that waits, do the work of each round in a step"))))
+	case !repeatsName && !endsRound && !hasSkipped:
+	case start != "null" && c.served:
+		a.keepCheckpoint("null")
+		a.beginHalt(restart())
+	default:
+		a.keepCheckpoint(c.base)
+	}
+}
+
+func (a *attempt) keepCheckpoint(text string) {
+	a.CheckpointFinal = true
+	a.checkpoints.final = a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text, Final: a.isRevised()})
+}
+
+// awaitFinalCheckpoint holds steps and waits back until the checkpoint that the job keeps is durable.
+func (a *attempt) awaitFinalCheckpoint() error {
+	a.mu.Lock()
+	var final *report
+	if a.checkpoints != nil {
+		final = a.checkpoints.final
+	}
+	a.mu.Unlock()
+	if final == nil {
+		return nil
+	}
+	return a.stored(final)
+}
+
+// orNull returns the JSON text of a checkpoint that may be missing.
+func orNull(text string) string {
+	if text == "" {
+		return "null"
+	}
+	return text
+}

@@ -1,0 +1,59 @@
+package orrery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+type continuation struct{ payload string }
+
+func (*continuation) Error() string { return "orrery: the job continues as new" }
+
+// ContinueAsNew returns the error with which a handler has its job start anew under the same id: with
+// this payload and the unread signals, but without its steps, waits and checkpoint. That lets a loop go
+// on for ever. Otherwise the run ends as if it had completed, and the handler's result is ignored.
+func ContinueAsNew(payload any) error {
+	text, err := childPayload("the payload of ContinueAsNew", payload)
+	if err != nil {
+		return Permanent(err)
+	}
+	return &continuation{payload: text}
+}
+
+// successfulEnd completes the job, or continues it if next isn't nil.
+func (a *attempt) successfulEnd(result string, next *continuation, calls []any) reportBody {
+	calls = append(a.restoredCalls(), calls...)
+	unread := a.unreadSignals()
+	if next != nil && !a.isRevised() {
+		return a.postponeForUpgrade("ContinueAsNew")
+	} else if next != nil {
+		return reportBody{Kind: "continued", Payload: next.payload, Submitted: calls, Unread: unread}
+	}
+	if len(unread) > 0 {
+		names := make([]string, len(unread))
+		for i, signal := range unread {
+			names[i] = fmt.Sprintf("%q", signal.Name)
+		}
+		a.worker.queueLogLine(a, "the job ends with unread signals, whose waits it started but never awaited: "+strings.Join(names, ", "))
+	}
+	return reportBody{Kind: "completed", Result: result, Submitted: calls}
+}
+
+// unreadSignals returns the signals that waits have taken, but that the handler never got, oldest first.
+func (a *attempt) unreadSignals() (unread []takenSignal) {
+	a.order.Lock() // a report under way may bring one more
+	defer a.order.Unlock()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.waits == nil {
+		return nil
+	}
+	for id, signal := range a.waits.undelivered {
+		if outcome := a.waits.ended[id]; outcome != nil && outcome.Result != "" {
+			unread = append(unread, takenSignal{Name: signal, Body: outcome.Result, position: outcome.Position})
+		}
+	}
+	slices.SortFunc(unread, func(one, other takenSignal) int { return one.position - other.position })
+	return unread
+}

@@ -1,0 +1,288 @@
+package orrery
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// This file stores the errors of steps, so that replays take the way that the handler took after them,
+// and decides which of these steps a retry runs again, by the rules in docs/worker-protocol.md.
+
+// course is what the handler has done in this attempt, outside of steps. The attempt's mutex guards it.
+type course struct {
+	uses        int  // of steps and waits
+	handlerUses int  // those on the handler's goroutine
+	hasWorked   bool // a step or a child has completed
+	failed      []*failedStep
+}
+
+// failedStep is a step outside of others that has returned an error, and what the handler did next.
+type failedStep struct {
+	*runningStep
+	err      error
+	position int
+	isStored bool
+	isCopy   bool // an earlier attempt has stored it
+
+	uses, handlerUses int    // as in course, when it failed
+	hadWorked         bool   // likewise
+	reaction          string // the first step or child since
+	handlerReaction   string // the first of those on the handler's goroutine
+	waited            bool
+	superseded        bool // a later use of its name has completed
+}
+
+// noteUse returns the number of a step or wait that begins.
+func (c *course) noteUse(from caller) int {
+	if from.onHandler {
+		c.handlerUses++
+	}
+	c.uses++
+	return c.uses
+}
+
+func (c *course) noteError(f *failedStep) {
+	f.uses, f.handlerUses, f.hadWorked = c.uses, c.handlerUses, c.hasWorked
+	c.failed = append(c.failed, f)
+}
+
+func (c *course) noteCompletion(step *runningStep) {
+	if step.from.inStep {
+		return
+	}
+	c.hasWorked = true
+	for _, f := range c.failed {
+		if step.number > f.uses { // one that was already running is no reaction
+			f.noteReaction(step.name, step.from)
+			f.superseded = f.superseded || step.name == f.name
+		}
+	}
+}
+
+// noteWait is called when the handler starts or awaits a wait. child is the name of one that has children.
+func (c *course) noteWait(child string) {
+	c.noteUse(theHandler)
+	for _, f := range c.failed {
+		f.waited = true
+		f.noteReaction(child, theHandler)
+	}
+}
+
+func (f *failedStep) noteReaction(name string, from caller) {
+	f.reaction = cmp.Or(f.reaction, name)
+	if from.onHandler {
+		f.handlerReaction = cmp.Or(f.handlerReaction, name)
+	}
+}
+
+func (c *course) hasErrorsToStore() bool {
+	return slices.ContainsFunc(c.failed, func(f *failedStep) bool { return !f.isStored })
+}
+
+// failStep notes the error with which a step ends, and returns what the handler gets.
+func (a *attempt) failStep(step *runningStep, err error) error {
+	if err == errHalting || step.outer != nil || asError[*postponement](err) != nil {
+		return err
+	}
+	a.mu.Lock()
+	isOver := a.isOver()
+	if !isOver {
+		a.course.noteError(&failedStep{runningStep: step, err: err, position: a.length()})
+	}
+	a.mu.Unlock()
+	if step.retry == nil || isOver {
+		return err
+	}
+	return cmp.Or(a.storeErrorsOfSteps(), err)
+}
+
+// storeErrorsOfSteps stores the noted errors without a wait, which older nodes couldn't take back.
+func (a *attempt) storeErrorsOfSteps() error {
+	a.mu.Lock()
+	isDue := a.isRevised() && a.course.hasErrorsToStore()
+	a.mu.Unlock()
+	if !isDue || a.fate() != nil {
+		return nil
+	}
+	a.order.Lock()
+	defer a.order.Unlock()
+	return a.storeFailedSteps(a.failedSteps())
+}
+
+func (a *attempt) failedSteps() []*failedStep {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.course.failed)
+}
+
+// storeFailedSteps stores each error at the position at which the handler got it. The caller holds a.order.
+func (a *attempt) storeFailedSteps(failed []*failedStep) error {
+	earlier := 0
+	for _, f := range failed {
+		if f.isStored {
+			continue
+		}
+		failure := endOf(f.err)
+		body := reportBody{Result: "null", Error: failure.Error, Position: pointer(f.position + earlier)}
+		if a.isRevised() && f.retry == nil && failure.allowsRetry() {
+			body.Retryable = pointer(true)
+		}
+		body, err := a.stepReport(f.runningStep, body)
+		if err != nil {
+			return err
+		}
+		if _, err := a.askForWait(body); err != nil {
+			return err
+		}
+		earlier++
+		a.mu.Lock()
+		f.isStored = true
+		a.newResults++
+		a.steps.noteStored(f.key())
+		a.mu.Unlock()
+	}
+	return nil
+}
+
+// unsuccessfulEnd returns the end of an attempt whose handler has returned err, or is bound to fail with it.
+func (a *attempt) unsuccessfulEnd(err error) reportBody {
+	end := endOf(err)
+	if !a.isRevised() || end.Kind != "failed" {
+		return end
+	}
+	a.order.Lock()
+	defer a.order.Unlock()
+	escaped := escapedAmong(a.failedSteps(), err)
+	a.mu.Lock()
+	d := decideRerun(a.course.failed, escaped, a.isReplaying())
+	a.mu.Unlock()
+	if a.fate() == nil {
+		// If that fails, the retry runs these steps again, as it does after a worker's death.
+		_ = a.storeFailedSteps(d.staying)
+	}
+	a.mu.Lock()
+	end.Rerun = append(d.rerun, a.openStepLedger().again...)
+	a.mu.Unlock()
+	if d.forbidsRetry {
+		end.Retryable = pointer(false)
+	}
+	if line := cmp.Or(d.whyNoRetry, d.warning); line != "" {
+		a.worker.queueLogLine(a, line)
+	}
+	if d.mayHaveUndone {
+		end.Error.Message += " (not retried: see the job's log)"
+	}
+	return end
+}
+
+// rerunDecision says what becomes of the errors of an attempt's steps when it fails.
+type rerunDecision struct {
+	rerun         []stepTry // only stored ones: the others run again anyway
+	staying       []*failedStep
+	forbidsRetry  bool
+	mayHaveUndone bool
+	whyNoRetry    string
+	warning       string
+}
+
+// decideRerun takes the steps that have failed, and those whose errors the handler has returned.
+//
+// Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
+// that it returns is only worth a warning, but one that it doesn't return may well have been handled.
+func decideRerun(failed, escaped []*failedStep, isReplaying bool) (d rerunDecision) {
+	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
+	for _, f := range failed {
+		hasEscaped, stays := slices.Contains(escaped, f), false
+		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
+		switch {
+		case hasEscaped && f.isCopy && isReplaying:
+			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
+		case f.isUnanswered() || !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
+		case hasEscaped && f.from.onHandler && f.waited && f.mayHaveBeenCompensated():
+			d.forbidsRetry, d.mayHaveUndone, d.whyNoRetry = true, true, f.notRetriedMessage()
+		case !hasEscaped && (f.waited || f.superseded || isDirect):
+			stays = true
+		case f.mayHaveBeenCompensated():
+			d.warning = cmp.Or(d.warning, f.warningMessage())
+		}
+		if stays {
+			d.staying = append(d.staying, f)
+		} else if f.isStored {
+			d.rerun = append(d.rerun, stepTry{f.key(), f.try})
+		}
+	}
+	return d
+}
+
+func (f *failedStep) isUnanswered() bool { return f.reaction == "" && !f.waited }
+
+func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.handlerReaction != "" }
+
+// failedTogetherWith finds the other steps of an errgroup, which returns only the first of their errors.
+func (f *failedStep) failedTogetherWith(other *failedStep) bool {
+	return !f.from.onHandler && !other.from.onHandler && f.handlerUses == other.handlerUses && !f.superseded
+}
+
+func (f *failedStep) warningMessage() string {
+	return fmt.Sprintf("the step %[1]q failed, and the handler then ran %[2]q. A retry runs %[1]q again, but not the steps before it. "+
+		"If %[2]q undoes one of them, that gives a wrong result: use StepWith and its options Undo and Retry instead", f.name, f.handlerReaction)
+}
+
+func (f *failedStep) notRetriedMessage() string {
+	return fmt.Sprintf("the step %q failed, and the handler then ran %q, which may have undone earlier steps. So the job is not retried, "+
+		"unless you retry it by hand. Use StepWith and its option Retry, which tries the step again before the handler gets its error",
+		f.name, f.handlerReaction)
+}
+
+func (f *failedStep) otherWayMessage() string {
+	return fmt.Sprintf("the handler went on after the error of the step %q, but returned it in a replay, so the job is not retried. "+
+		"A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==", f.name)
+}
+
+// escapedAmong returns the steps whose errors are in err. Of several with the same error, such as
+// io.EOF, that is the last one.
+func escapedAmong(failed []*failedStep, err error) (escaped []*failedStep) {
+	for _, f := range slices.Backward(failed) {
+		isTaken := slices.ContainsFunc(escaped, func(later *failedStep) bool { return isSameError(later.err, f.err) })
+		if !isTaken && wraps(err, f.err, pointer(errorChainMax)) {
+			escaped = append(escaped, f)
+		}
+	}
+	if len(escaped) > 0 {
+		return escaped
+	}
+	// The verb %v keeps only the text, and the error of another goroutine would then count as handled.
+	for _, f := range slices.Backward(failed) {
+		if !f.from.onHandler && strings.Contains(fmt.Sprint(err), fmt.Sprint(f.err)) {
+			return []*failedStep{f}
+		}
+	}
+	return nil
+}
+
+// wraps is errors.Is without the methods Is, by which a stored copy equals all errors with its text.
+func wraps(err, target error, budget *int) bool {
+	if *budget--; err == nil || *budget < 0 {
+		return false
+	}
+	if isSameError(err, target) {
+		return true
+	}
+	switch wrapper := err.(type) {
+	case interface{ Unwrap() error }:
+		return wraps(wrapper.Unwrap(), target, budget)
+	case interface{ Unwrap() []error }:
+		return slices.ContainsFunc(wrapper.Unwrap(), func(part error) bool { return wraps(part, target, pointer(*budget)) })
+	}
+	return false
+}
+
+func isSameError(one, other error) bool {
+	if reflect.ValueOf(one).Comparable() {
+		return one == other
+	}
+	return reflect.DeepEqual(one, other)
+}

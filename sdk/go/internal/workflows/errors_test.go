@@ -1,0 +1,199 @@
+package workflows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"testing"
+
+	"orrery"
+)
+
+func TestErrorThatPassesADeferredCallIsRetried(t *testing.T) {
+	s := newScene(t)
+	unlock := s.child("unlock")
+	s.start(func(ctx context.Context) (string, error) {
+		defer unlock.Call(ctx, "", nil)
+		return orrery.Step(ctx, "x", s.failing("x", 1))
+	})
+	s.completes("x, unlock, x")
+}
+
+func TestErrorOfAGoroutineThatIsJoinedAfterAWaitIsRetried(t *testing.T) {
+	for _, verb := range []string{"%w", "%v"} {
+		t.Run(verb, func(t *testing.T) {
+			s := newScene(t)
+			y := s.handle("y", func(context.Context, string) (string, error) { return "", nil })
+			s.start(func(ctx context.Context) (string, error) {
+				s.step(ctx, "before")
+				done := make(chan error, 1)
+				go func() {
+					_, err := orrery.Step(ctx, "x", s.failing("x", 3))
+					done <- err
+				}()
+				must(y.Call(ctx, "", nil))
+				check(nap(ctx))
+				if err := <-done; err != nil {
+					return "", fmt.Errorf("fetching: "+verb, err)
+				}
+				return "", nil
+			})
+			s.fails("before, x, x, x")
+			must(s.job.Retry(t.Context()))
+			s.completes("before, x, x, x, x")
+		})
+	}
+}
+
+func TestStepsOfAGroupThatFailedTogetherAreRetriedTogether(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		defer nap(ctx)
+		g, groupCtx := newGroup(ctx)
+		g.start(func() (string, error) { return orrery.Step(groupCtx, "pay", s.failing("pay", 1)) })
+		for _, name := range []string{"a", "b", "c"} {
+			g.start(func() (string, error) {
+				return orrery.Step(groupCtx, name, func(ctx context.Context) (string, error) {
+					if orrery.AttemptOf(ctx).Number == 1 {
+						<-ctx.Done()
+					}
+					return "", ctx.Err()
+				})
+			})
+		}
+		return "", g.join()
+	})
+	equal(t, s.completes("pay, pay").Attempt, 2)
+}
+
+func TestHandledErrorStaysWhenALaterStepFails(t *testing.T) {
+	for _, where := range []string{"handler", "goroutine"} {
+		t.Run(where, func(t *testing.T) {
+			s := newScene(t)
+			s.start(func(ctx context.Context) (_ string, err error) {
+				reserve := func() (string, error) { return orrery.Step(ctx, "reserve", s.failing("reserve", 1)) }
+				if g, _ := newGroup(ctx); where == "goroutine" {
+					g.start(reserve)
+					err = g.join()
+				} else {
+					_, err = reserve()
+				}
+				if errors.Is(err, errDeclined) {
+					s.step(ctx, "refund")
+				} else {
+					s.step(ctx, "ship")
+				}
+				return orrery.Step(ctx, "mail", s.failing("mail", 1)) // with the same error
+			})
+			s.completes("reserve, refund, mail, mail")
+		})
+	}
+}
+
+func TestHandledErrorOutlastsItsWorker(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		if _, err := orrery.Step(ctx, "pay", s.failing("pay", 1)); err == nil {
+			return "paid", nil
+		}
+		return orrery.Step(ctx, "unbook", func(ctx context.Context) (string, error) {
+			if s.note("unbook") == 1 {
+				<-ctx.Done()
+			}
+			return "unbooked", ctx.Err()
+		})
+	})
+	s.eventually("the step", func() bool { return s.count("unbook") == 1 })
+	s.replaceWorker()
+	s.completes("pay, unbook, unbook")
+}
+
+func TestStepThatWasTooLateForItsContextStaysFailed(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		limited, cancel := context.WithCancel(ctx)
+		defer cancel()
+		if s.count("fallback") == 0 {
+			cancel()
+		}
+		if _, err := orrery.Step(limited, "quote", s.effect("quote")); errors.Is(err, context.Canceled) {
+			s.step(ctx, "fallback")
+		}
+		return "", nap(ctx)
+	})
+	s.completes("fallback")
+}
+
+func TestRetryAfterACompensatingStepWarns(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		s.step(ctx, "book")
+		_, err := orrery.Step(ctx, "pay", s.failing("pay", 1))
+		if err != nil {
+			s.step(ctx, "unbook")
+		}
+		return "", err
+	})
+	s.completes("book, pay, unbook, pay")
+	contains(t, s.log(), `the step "pay" failed, and the handler then ran "unbook". A retry runs "pay" again`)
+}
+
+func TestJobIsRetriedOnlyByHandAfterACompensatingChild(t *testing.T) {
+	s := newScene(t)
+	unbook := s.child("unbook")
+	s.start(func(ctx context.Context) (string, error) {
+		s.step(ctx, "book")
+		_, err := orrery.Step(ctx, "pay", s.failing("pay", 1))
+		if err != nil {
+			must(unbook.Call(ctx, "", &orrery.CallOptions{Name: "unbook"}))
+		}
+		return "", err
+	})
+	equal(t, s.fails("book, pay, unbook").Error.Message, "declined (not retried: see the job's log)")
+	contains(t, s.log(), `then ran "unbook", which may have undone earlier steps`)
+	must(s.job.Retry(t.Context()))
+	s.completes("book, pay, unbook, pay")
+}
+
+func TestReplayThatReturnsAHandledErrorFailsWithAHint(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		_, err := orrery.Step(ctx, "read", func(context.Context) (int, error) {
+			return s.note("read"), &fs.PathError{Op: "open", Path: "x", Err: fs.ErrNotExist}
+		})
+		if missing := (*fs.PathError)(nil); !errors.As(err, &missing) {
+			return "", err
+		}
+		return "", nap(ctx)
+	})
+	equal(t, s.fails("read").Attempt, 1)
+	contains(t, s.log(), "test it with orrery.ErrorName")
+}
+
+func TestStepThatTheHandlerRepeatsRunsAgainInARetry(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (_ string, err error) {
+		for range 2 {
+			if _, err = orrery.Step(ctx, "pay", s.failing("pay", 3)); err == nil {
+				return "", nap(ctx)
+			}
+		}
+		return "", err
+	})
+	equal(t, s.completes("pay, pay, pay, pay").Attempt, 2)
+}
+
+func TestStepThatPostponesTheJobRunsAgain(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		defer s.step(ctx, "unlock")
+		return orrery.Step(ctx, "poll", func(context.Context) (string, error) {
+			if s.note("poll") == 1 {
+				return "", orrery.Postpone(0)
+			}
+			return "", nil
+		})
+	})
+	s.completes("poll, unlock, poll")
+}

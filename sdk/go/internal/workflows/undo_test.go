@@ -1,0 +1,74 @@
+package workflows
+
+import (
+	"context"
+	"strconv"
+	"testing"
+
+	"orrery"
+)
+
+func TestFailureUndoesStepsLastFirstAndARetryRunsThemAgain(t *testing.T) {
+	s := newScene(t)
+	undo := s.child("undo")
+	s.start(func(ctx context.Context) (string, error) {
+		must(orrery.StepWith(ctx, "hotel", func(ctx context.Context) (string, error) {
+			return orrery.Step(ctx, "room", s.effect("room"))
+		}, &options{Undo: undo.Undo(nil)}))
+		must(orrery.StepWith(ctx, "flight", func(context.Context) (int, error) {
+			return s.note("flight"), nil
+		}, &orrery.StepOptions[int]{Undo: orrery.UndoWith(undo, strconv.Itoa, nil)}))
+		return orrery.StepWith(ctx, "pay", s.failing("pay", 2), &options{Retry: quickly(2), Undo: undo.Undo(nil)})
+	})
+	const first = "room, flight, pay, pay, undo 1, undo room"
+	s.fails(first)
+	s.eventually("the retry", func() bool {
+		_, err := s.job.Retry(t.Context())
+		return err == nil
+	})
+	s.completes(first + ", room, flight, pay")
+}
+
+func TestCancellingAWaitingJobUndoesItsSteps(t *testing.T) {
+	s := newScene(t)
+	undo := s.child("undo")
+	s.start(func(ctx context.Context) (string, error) {
+		must(orrery.StepWith(ctx, "book", s.effect("book"), &options{Undo: undo.Undo(nil)}))
+		return orrery.WaitFor[string](ctx, "paid", nil)
+	})
+	s.awaitSuspension("paid", 1)
+	must(s.job.Cancel(t.Context()))
+	s.ends(orrery.StateCancelled, "book, undo book")
+}
+
+func TestStepThatFinishesAfterTheCancellationIsUndone(t *testing.T) {
+	s := newScene(t)
+	undo := s.child("undo")
+	s.start(func(ctx context.Context) (string, error) {
+		return orrery.StepWith(ctx, "book", func(ctx context.Context) (string, error) {
+			s.note("book")
+			<-ctx.Done()
+			return "late", nil
+		}, &options{Undo: undo.Undo(nil)})
+	})
+	s.eventually("the step", func() bool { return s.count("book") == 1 })
+	must(s.job.Cancel(t.Context()))
+	s.ends(orrery.StateCancelled, "book, undo late")
+}
+
+func TestStepThatOutlivesItsFailedHandlerIsUndone(t *testing.T) {
+	s := newScene(t)
+	undo := s.child("undo")
+	s.start(func(ctx context.Context) (string, error) {
+		begun := make(chan struct{})
+		go orrery.StepWith(ctx, "book", func(context.Context) (string, error) {
+			close(begun)
+			s.eventually("the handler's end", func() bool { return s.count("returned") == 1 })
+			return s.effect("book")(ctx)
+		}, &options{Undo: undo.Undo(nil)})
+		<-begun
+		defer s.note("returned")
+		return "", orrery.Permanent(errDeclined)
+	})
+	s.fails("returned, book, undo book")
+}

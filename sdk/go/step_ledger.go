@@ -1,0 +1,161 @@
+package orrery
+
+import "slices"
+
+// stepLedger matches an attempt's steps with those that earlier attempts stored, by name.
+type stepLedger struct {
+	names map[string]*stepUses
+	valid []*storedStep // the tries whose inner steps and submissions count, in order
+	again []stepTry     // those that the node wants run again, until their next try is stored
+
+	backingOff int // uses that were left in a backoff, and that the handler hasn't come to yet
+}
+
+// stepUses has what is known about the uses of one name.
+type stepUses struct {
+	lastTries  map[int]*storedStep // by turn
+	lastStored int                 // the highest turn in lastTries
+	skipped    map[int]bool        // turns inside a stored step, which won't run again
+	backoffs   int                 // how many stored tries were followed by a backoff
+	turn       int
+	running    bool
+	shifted    bool // the first use took the result of a later turn
+}
+
+// openStepLedger reads the stored steps when they are first needed. The caller holds a.mu.
+func (a *attempt) openStepLedger() *stepLedger {
+	if a.steps == nil {
+		a.steps = newStepLedger(a.Steps, a.Waits)
+	}
+	return a.steps
+}
+
+func newStepLedger(stored []storedStep, waits *storedWaits) *stepLedger {
+	l := &stepLedger{names: map[string]*stepUses{}}
+	placeSteps(stored, waits)
+	last := l.findLastTries(stored)
+	for i := range stored {
+		if step := &stored[i]; last[step.key()] == step && step.Again {
+			l.again = append(l.again, stepTry{step.key(), step.Try})
+		}
+	}
+	reopenInnerSteps(stored, last)
+	for i := range stored {
+		if step := &stored[i]; last[step.key()] == step && step.isFinal() {
+			l.valid = append(l.valid, step)
+			for _, inner := range step.Inner {
+				l.usesOf(inner.name).skipped[inner.turn] = true
+			}
+		}
+	}
+	for key, step := range last {
+		if uses := l.usesOf(key.name); !uses.skipped[key.turn] {
+			uses.lastTries[key.turn] = step
+			uses.lastStored = max(uses.lastStored, key.turn)
+			if step.BackoffMs != nil {
+				l.backingOff++
+			}
+		}
+	}
+	return l
+}
+
+// placeSteps gives the steps the positions that the outcomes of waits leave free.
+func placeSteps(stored []storedStep, waits *storedWaits) {
+	taken := map[int]bool{}
+	if waits != nil {
+		for _, outcome := range waits.Ended {
+			taken[outcome.Position] = true
+		}
+	}
+	position := 0
+	for i := range stored {
+		for taken[position] {
+			position++
+		}
+		stored[i].position = position
+		position++
+	}
+}
+
+// findLastTries returns the highest try of each use, and counts the backoffs on the way.
+func (l *stepLedger) findLastTries(stored []storedStep) map[stepKey]*storedStep {
+	last := map[stepKey]*storedStep{}
+	for i := range stored {
+		step := &stored[i]
+		step.Try = max(1, step.Try)
+		before := last[step.key()]
+		if step.BackoffMs != nil {
+			uses := l.usesOf(step.Name)
+			uses.backoffs++
+			step.backoffTurn, step.failures = uses.backoffs, 1
+			if before != nil {
+				step.failures += before.failures
+			}
+		}
+		if before == nil || before.Try <= step.Try {
+			last[step.key()] = step
+		}
+	}
+	return last
+}
+
+// reopenInnerSteps lets the steps inside an undone step run again: their work was undone with it.
+func reopenInnerSteps(stored []storedStep, last map[stepKey]*storedStep) {
+	for _, step := range stored {
+		if isUndone := step.Error == nil && (step.Again || last[step.key()].Try > step.Try); !isUndone {
+			continue
+		}
+		for _, key := range step.Inner {
+			if inner := last[key]; inner != nil && inner.position < step.position {
+				inner.Again = true
+			}
+		}
+	}
+}
+
+func (s *storedStep) key() stepKey { return stepKey{s.Name, s.Turn} }
+
+// isFinal tells whether no further try follows this one.
+func (s *storedStep) isFinal() bool { return !s.Again && s.BackoffMs == nil }
+
+func (l *stepLedger) usesOf(name string) *stepUses {
+	if l.names[name] == nil {
+		l.names[name] = &stepUses{lastTries: map[int]*storedStep{}, skipped: map[int]bool{}}
+	}
+	return l.names[name]
+}
+
+func (l *stepLedger) noteStored(key stepKey) {
+	l.again = slices.DeleteFunc(l.again, func(try stepTry) bool { return try.stepKey == key })
+}
+
+func (u *stepUses) nextTurn() int {
+	u.turn++
+	for u.skipped[u.turn] {
+		u.turn++
+	}
+	return u.turn
+}
+
+// lastTryOf returns the last stored try of a use, or nil if it has none.
+func (u *stepUses) lastTryOf(key stepKey) (*storedStep, error) {
+	step := u.lastTries[key.turn]
+	if step != nil && !step.isFinal() {
+		return step, nil
+	}
+	if !u.shifted {
+		if step != nil || key.turn > u.lastStored {
+			return step, nil
+		}
+		if key.turn == 1 && len(u.lastTries) == 1 { // the handler retried the step by itself
+			if step = u.lastTries[u.lastStored]; !step.isFinal() {
+				return nil, nil
+			}
+			u.shifted = true
+			return step, nil
+		}
+	}
+	return nil, stepRefused(key.name, "an earlier attempt used this name again after it had failed, "+
+		"so its stored results can't be matched; give each use its own name")
+}

@@ -1,0 +1,136 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// The defaults and limits are those of a job's retries.
+const (
+	retryAttempts    = 3
+	retryAttemptsMax = 100
+	retryBase        = time.Second
+	retryFactor      = 2
+	retryFactorMax   = 100
+	retryMax         = time.Hour
+	retryJitter      = 0.2
+	retryAskedMax    = 7 * 24 * time.Hour
+)
+
+// tryStep calls the step's function until it succeeds or no try is left.
+func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error) {
+	if !step.from.inStep {
+		if err := a.awaitFinalCheckpoint(); err != nil {
+			return "", err
+		}
+	}
+	for {
+		if err := a.backOff(ctx, step); err != nil {
+			return "", err
+		}
+		result, err := a.callOnce(ctx, step)
+		if err == nil || step.retry == nil || ctx.Err() != nil || a.fate() != nil {
+			return result, err
+		}
+		failure := endOf(err)
+		delayMs, follows := step.retry.delayAfter(failure, step.failures+1, rand.Float64())
+		a.mu.Lock()
+		isOver := a.isOver()
+		a.mu.Unlock()
+		if !follows || isOver {
+			return "", err
+		}
+		if err := a.storeTry(step, reportBody{Result: "null", Error: failure.Error, Retryable: pointer(true), BackoffMs: &delayMs}); err != nil {
+			return "", err
+		}
+		a.mu.Lock()
+		uses := a.steps.usesOf(step.name)
+		uses.backoffs++
+		step.try, step.failures, step.backoff = step.try+1, step.failures+1, backoffWait(step.name, uses.backoffs, delayMs)
+		a.mu.Unlock()
+	}
+}
+
+// continueTries prepares the try that follows a stored one. The caller holds a.mu.
+func (a *attempt) continueTries(step *runningStep, last *storedStep) {
+	step.try = last.Try + 1
+	if last.BackoffMs == nil {
+		return
+	}
+	a.steps.backingOff--
+	if !step.from.inStep {
+		step.failures, step.backoff = last.failures, backoffWait(step.name, last.backoffTurn, *last.BackoffMs)
+	}
+}
+
+func backoffWait(step string, turn int, delayMs int64) *newWait {
+	return &newWait{Kind: "sleep", Name: step + " (retry)", Turn: turn, DelayMs: &delayMs}
+}
+
+// backOff waits until the step's next try is due.
+func (a *attempt) backOff(ctx context.Context, step *runningStep) error {
+	if step.backoff == nil {
+		return nil
+	}
+	a.mu.Lock()
+	w, _ := a.openWaitLedger().find(step.backoff)
+	w.backoff = pointer(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
+	a.waits.open(w)
+	a.mu.Unlock()
+	_, err := a.awaitFirst(ctx, []*wait{w}, step.from)
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	w.lost = true
+	if err == nil && len(step.inner)+len(step.submissions) > 0 {
+		// Only a new attempt forgets the turns and submissions of the failed try.
+		a.beginHalt(restart())
+		return errHalting
+	}
+	return err
+}
+
+// check says what is wrong with the retries of a step, which may be nil.
+func (r *Retry) check() error {
+	switch {
+	case r == nil:
+	case r.Attempts < 0 || r.Attempts > retryAttemptsMax:
+		return fmt.Errorf("its Retry.Attempts must be from 1 to %d, but is %d", retryAttemptsMax, r.Attempts)
+	case r.Backoff != "" && r.Backoff != "exponential" && r.Backoff != "fixed":
+		return fmt.Errorf(`its Retry.Backoff must be "exponential" or "fixed", but is %q`, r.Backoff)
+	case min(r.Base, r.Max) < 0 || max(r.Base, r.Max) > waitDelayMax:
+		return fmt.Errorf("its Retry.Base and Retry.Max must be from 0 to %d days", waitDelayMax/(24*time.Hour))
+	case r.Factor != 0 && !(r.Factor >= 1 && r.Factor <= retryFactorMax):
+		return fmt.Errorf("its Retry.Factor must be from 1 to %d, but is %v", retryFactorMax, r.Factor)
+	case r.Jitter != nil && !(*r.Jitter >= 0 && *r.Jitter <= 1):
+		return errors.New("its Retry.Jitter must be from 0 to 1")
+	}
+	return nil
+}
+
+// delayAfter tells whether another try follows so many failures in a row, and when. chance, from 0 to
+// 1, determines the jitter.
+func (r *Retry) delayAfter(failure reportBody, failures int, chance float64) (delayMs int64, follows bool) {
+	if !failure.allowsRetry() || failures >= cmp.Or(r.Attempts, retryAttempts) ||
+		slices.Contains(r.NotOn, failure.Error.Name) || len(r.On) > 0 && !slices.Contains(r.On, failure.Error.Name) {
+		return 0, false
+	}
+	if failure.RetryAfterMs != nil {
+		return min(*failure.RetryAfterMs, millis(retryAskedMax)), true
+	}
+	limit := float64(millis(cmp.Or(r.Max, max(retryMax, r.Base))))
+	nominal := float64(millis(cmp.Or(r.Base, retryBase)))
+	if r.Backoff != "fixed" {
+		nominal *= math.Pow(cmp.Or(r.Factor, retryFactor), float64(failures-1))
+	}
+	nominal = min(nominal, limit)
+	jitter := *cmp.Or(r.Jitter, pointer(retryJitter))
+	shortest, longest := nominal*(1-jitter), min(nominal*(1+jitter), limit)
+	return int64(math.Round(shortest + chance*(longest-shortest))), true
+}

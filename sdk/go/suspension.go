@@ -1,0 +1,178 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file ends attempts whose handlers haven't returned: when they can only wait, and when they are
+// halted, to fail or to start again.
+
+// Orrery sees a goroutine only while it is in a step or a wait. So a job is suspended only after none
+// has begun or ended for a moment.
+const (
+	calmAlone  = time.Millisecond      // a goroutine that has just been started may be about to begin a step
+	calmBeside = 50 * time.Millisecond // one that has used a step may be about to begin the next
+	calmUnseen = time.Second           // the handler itself isn't waiting, or a step has yet to come back to its backoff
+
+	// longBackoff is worth a suspension although the handler isn't waiting, which gives it an error.
+	longBackoff = 5 * time.Second
+
+	upgradeDelayMs = 10_000
+)
+
+// errHalting leads from a step or a wait to [attempt.halt]. Handlers never get it.
+var errHalting = errors.New("orrery: the attempt is being halted")
+
+// awaiter is a goroutine in awaitFirst: the handler's, or that of a step in its backoff.
+type awaiter struct {
+	ctx   context.Context
+	waits []*wait
+	from  caller
+}
+
+// stir notes that a step or a wait has begun or ended. The caller holds a.mu.
+func (a *attempt) stir(from caller) {
+	a.stirredAt, a.hasStepsBeside = time.Now(), a.hasStepsBeside || !from.onHandler && !from.inStep
+	a.announceChange()
+}
+
+// announceChange wakes all goroutines in awaitChange. The caller holds a.mu.
+func (a *attempt) announceChange() {
+	if a.changed != nil {
+		close(a.changed)
+		a.changed = nil
+	}
+}
+
+// awaitChange releases a.mu until a change is announced, done is closed, or the limit, if any, has come.
+func (a *attempt) awaitChange(done <-chan struct{}, limit time.Time) {
+	if a.changed == nil {
+		a.changed = make(chan struct{})
+	}
+	changed := a.changed
+	a.mu.Unlock()
+	defer a.mu.Lock()
+	var late <-chan time.Time
+	if !limit.IsZero() {
+		late = time.After(time.Until(limit))
+	}
+	select {
+	case <-changed:
+	case <-done:
+	case <-late:
+	}
+}
+
+// calmNeeded tells whether nothing is left but to wait, and for how long that must last. The caller
+// holds a.mu.
+func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
+	handlerWaits, backoffs, shortest := false, 0, longBackoff
+	for _, w := range a.waits.awaiters {
+		if earliest(w.waits) >= 0 || w.ctx.Err() != nil {
+			return 0, false
+		}
+		handlerWaits = handlerWaits || w.from.onHandler
+		if first := w.waits[0]; first.backoff != nil {
+			backoffs, shortest = backoffs+1, min(shortest, *first.backoff)
+		}
+	}
+	switch {
+	case a.stepsRunning > backoffs || !handlerWaits && shortest < longBackoff:
+		return 0, false
+	case !handlerWaits || a.openStepLedger().backingOff > 0:
+		return calmUnseen, true
+	case a.hasStepsBeside:
+		return calmBeside, true
+	}
+	return calmAlone, true
+}
+
+// mayEndAtOnce tells whether a report is worth a request before the suspension, to save a replay.
+func (l *waitLedger) mayEndAtOnce(report reportBody) bool {
+	return slices.ContainsFunc(report.Begin, func(w *newWait) bool { return w.Total != nil && *w.Total == 0 }) ||
+		l.signals > 0 && l.answered != summaryOf(report) &&
+			slices.ContainsFunc(report.Awaited, func(id string) bool { return strings.HasPrefix(id, "signal:") })
+}
+
+// suspend decides on the attempt's end. No step begins after that. The caller holds a.mu.
+func (a *attempt) suspend(end reportBody) {
+	if a.suspension.CompareAndSwap(nil, &end) {
+		a.stop(ErrSuspended)
+		a.announceChange()
+	}
+}
+
+// leave ends the handler's goroutine in a way that it can't take for an error, or recover from. Other
+// goroutines get an error, because the handler may be waiting for what they send.
+func leave(from caller) error {
+	if from.onHandler {
+		runtime.Goexit()
+	}
+	return ErrSuspended
+}
+
+// whyNotGoOn says why no step or wait may begin, if so. The caller holds a.mu.
+func (a *attempt) whyNotGoOn(from caller) error {
+	switch {
+	case a.suspension.Load() != nil:
+		return ErrSuspended
+	case from.inStep:
+		return nil
+	case a.returned:
+		return ErrAttemptEnded
+	case a.halting != nil:
+		return errHalting
+	}
+	return nil
+}
+
+// isOver tells whether the attempt was told to stop, or its handler has returned. The caller holds a.mu.
+func (a *attempt) isOver() bool { return a.returned || a.ctx.Err() != nil }
+
+// restart is the end after which the next attempt replays this one.
+func restart() reportBody { return reportBody{Kind: "postponed", DelayMs: pointer[int64](0)} }
+
+func (a *attempt) postponeForUpgrade(what string) reportBody {
+	a.worker.queueLogLine(a, what+" needs all nodes to be 0.4.0 or later, so the job is postponed until they are")
+	return reportBody{Kind: "postponed", DelayMs: pointer[int64](upgradeDelayMs)}
+}
+
+// beginHalt lets no further step or wait begin outside of the running steps. The caller holds a.mu.
+func (a *attempt) beginHalt(end reportBody) {
+	if a.halting == nil {
+		a.halting = &end
+		a.announceChange()
+	}
+}
+
+// beginFailure halts the attempt, so that the handler never gets err. The caller holds a.mu.
+func (a *attempt) beginFailure(err error) { a.beginHalt(endOf(a.doom(err))) }
+
+// halt ends an attempt that is being halted, once its running steps have finished.
+func (a *attempt) halt(from caller) error {
+	a.haltOnce.Do(func() {
+		var limit time.Time
+		if a.fate() != nil {
+			limit = time.Now().Add(a.grace)
+		}
+		a.mu.Lock()
+		for a.stepsRunning > 0 && a.ctx.Err() == nil && (limit.IsZero() || time.Now().Before(limit)) {
+			a.awaitChange(a.ctx.Done(), limit)
+		}
+		end := *a.halting
+		a.mu.Unlock()
+		if err := cmp.Or(a.awaitFinalCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {
+			end = a.unsuccessfulEnd(err)
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.suspend(end)
+	})
+	return leave(from)
+}
