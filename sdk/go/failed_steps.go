@@ -11,6 +11,8 @@ import (
 // This file stores the errors of steps, so that replays take the way that the handler took after them,
 // and decides which of these steps a retry runs again, by the rules in docs/worker-protocol.md.
 
+const rerunMax = 1000 // a job has no more steps
+
 // course is what the handler has done in this attempt, outside of steps. The attempt's mutex guards it.
 type course struct {
 	uses        int  // of steps and waits
@@ -84,7 +86,7 @@ func (c *course) hasErrorsToStore() bool {
 
 // failStep notes the error with which a step ends, and returns what the handler gets.
 func (a *attempt) failStep(step *runningStep, err error) error {
-	if err == errHalting || step.outer != nil || asError[*postponement](err) != nil {
+	if err == errHalting || step.outer != nil || asError[*postponement](err) != nil || a.fate() != nil {
 		return err
 	}
 	a.mu.Lock()
@@ -147,10 +149,11 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 	return nil
 }
 
-// unsuccessfulEnd returns the end of an attempt whose handler has returned err, or is bound to fail with it.
+// unsuccessfulEnd returns the failure or postponement of an attempt whose handler has returned err, or
+// is bound to fail with it.
 func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	end := endOf(err)
-	if !a.isRevised() || end.Kind != "failed" {
+	if !a.isRevised() {
 		return end
 	}
 	a.order.Lock()
@@ -166,19 +169,20 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	a.mu.Lock()
 	end.Rerun = append(d.rerun, a.openStepLedger().again...)
 	a.mu.Unlock()
-	if d.forbidsRetry {
+	end.Rerun = end.Rerun[:min(len(end.Rerun), rerunMax)]
+	if end.Kind == "failed" && d.forbidsRetry {
 		end.Retryable = pointer(false)
 	}
 	if line := cmp.Or(d.whyNoRetry, d.warning); line != "" {
 		a.worker.queueLogLine(a, line)
 	}
-	if d.mayHaveUndone {
+	if end.Kind == "failed" && d.mayHaveUndone {
 		end.Error.Message += " (not retried: see the job's log)"
 	}
 	return end
 }
 
-// rerunDecision says what becomes of the errors of an attempt's steps when it fails.
+// rerunDecision says what becomes of the errors of an attempt's steps at its end.
 type rerunDecision struct {
 	rerun         []stepTry // only stored ones: the others run again anyway
 	staying       []*failedStep

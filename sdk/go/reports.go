@@ -298,7 +298,7 @@ func (w *Worker) decide(r *report, v verdict) {
 	case v.Verdict == verdictRefused && r.isEnd && !a.endReplaced:
 		a.endReplaced, a.ended = true, false
 		if failed := w.queue(a, endOf(Permanent(errors.New(v.Message)))); failed != nil {
-			failed.isEnd, failed.body.Rerun = true, r.body.Rerun
+			failed.isEnd = true
 		}
 		a.ended = true
 	case v.Verdict == verdictRefused && r.decided == nil:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"testing"
+	"time"
 )
 
 func returning(value int) func(context.Context) (int, error) {
@@ -92,4 +93,33 @@ func TestRefusedSubmissionFailsTheAttemptEvenIfIgnored(t *testing.T) {
 func TestStepOutsideAHandlerIsAnError(t *testing.T) {
 	_, err := Step(t.Context(), "a", returning(1))
 	contains(t, err.Error(), "needs the context of a handler")
+}
+
+func TestDelayBeforeTheNextTry(t *testing.T) {
+	const none = -1
+	for name, c := range map[string]struct {
+		retry    Retry
+		err      error
+		failures int
+		chance   float64
+		wantMs   int64
+	}{
+		"default":        {Retry{}, io.EOF, 2, 0, 1600},
+		"spent":          {Retry{}, io.EOF, 3, 0, none},
+		"near the limit": {Retry{Attempts: 100, Factor: 100, Max: time.Minute}, io.EOF, 99, 0.5, 54_000},
+		"fixed":          {Retry{Backoff: "fixed", Base: 2 * time.Hour, Jitter: pointer(0.0)}, io.EOF, 2, 0, 7_200_000},
+		"asked for":      {Retry{}, RetryAfter(io.EOF, 30*24*time.Hour), 1, 0, 7 * 86_400_000},
+		"listed":         {Retry{On: []string{"Busy"}}, Named("Busy", io.EOF), 1, 0.5, 1000},
+		"not listed":     {Retry{On: []string{"Busy"}}, io.EOF, 1, 0, none},
+		"excluded":       {Retry{NotOn: []string{"Busy"}}, Named("Busy", io.EOF), 1, 0, none},
+		"postponed":      {Retry{}, Postpone(0), 1, 0, none},
+	} {
+		gotMs, follows := c.retry.delayAfter(endOf(c.err), c.failures, c.chance)
+		if !follows {
+			gotMs = none
+		}
+		if gotMs != c.wantMs {
+			t.Errorf("%s: got %d ms, want %d", name, gotMs, c.wantMs)
+		}
+	}
 }

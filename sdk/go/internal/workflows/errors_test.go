@@ -184,6 +184,18 @@ func TestStepThatTheHandlerRepeatsRunsAgainInARetry(t *testing.T) {
 	equal(t, s.completes("pay, pay, pay, pay").Attempt, 2)
 }
 
+func TestStepWhoseErrorPostponesTheJobRunsAgain(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		if _, err := orrery.Step(ctx, "check", s.failing("check", 1)); err != nil {
+			s.step(ctx, "note")
+			return "", orrery.Postpone(0)
+		}
+		return "", nil
+	})
+	s.completes("check, note, check")
+}
+
 func TestStepThatPostponesTheJobRunsAgain(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {

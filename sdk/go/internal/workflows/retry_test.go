@@ -109,10 +109,10 @@ func TestBackoffInAGoroutineGoesOnWhileTheHandlerWaits(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		g, _ := newGroup(ctx)
-		begun := make(chan struct{})
+		begun := make(chan struct{}, 1)
 		g.start(func() (string, error) {
 			return orrery.StepWith(ctx, "ask", func(ctx context.Context) (string, error) {
-				close(begun)
+				begun <- struct{}{}
 				return s.failing("ask", 1)(ctx)
 			}, hourly)
 		})

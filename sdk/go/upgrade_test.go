@@ -1,0 +1,81 @@
+package orrery
+
+import (
+	"context"
+	"io"
+	"testing"
+	"time"
+)
+
+// These tests are about nodes of 0.3.0, whose attempts have no revision, and the jobs that they left.
+
+func TestNewFeaturesPostponeTheJobWhileANodeIsOld(t *testing.T) {
+	for name, use := range map[string]func(context.Context) error{
+		"retry": func(ctx context.Context) error {
+			_, err := StepWith(ctx, "a", returning(1), &StepOptions[int]{Retry: &Retry{}})
+			_, _ = Step(ctx, "clean up", returning(1))
+			return err
+		},
+		"undo": func(ctx context.Context) error {
+			_, err := StepWith(ctx, "a", returning(1), &StepOptions[int]{Undo: JobType[int, int]{Name: "undo"}.Undo(nil)})
+			return err
+		},
+		"continue": func(context.Context) error { return ContinueAsNew(1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := newFakeNode(t)
+			node.run(assignment{}, func(ctx context.Context) (any, error) { return nil, use(ctx) })
+			contains(t, node.expect("log").Lines[0], "needs all nodes to be 0.4.0")
+			equal(t, *node.expect("postponed").DelayMs, 10_000)
+		})
+	}
+}
+
+func TestOldNodeGetsNoNewFields(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		_, _, _ = LastCheckpoint[int](ctx)
+		_, _ = Step(ctx, "a", func(context.Context) (int, error) { return 0, io.EOF })
+		must(Step(ctx, "b", returning(1)))
+		must(testJob.CallEach(ctx, Items[any](nil), nil))
+		_ = Checkpoint(ctx, 1)
+		return nil, Sleep(ctx, "", time.Hour)
+	})
+	equal(t, node.expect("step").Name, "b")
+	node.expect("checkpoint")
+	kept := node.expect("checkpoint")
+	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",false]`)
+	equal(t, node.expect("step").Retryable, nil)
+	report := node.expect("wait")
+	equal(t, jsonOf([]any{report.Revision, report.Awaited}), `[0,["sleep:1:sleep"]]`)
+}
+
+// afterOneSleep has the waits of a job that was suspended in a sleep, which has ended.
+func afterOneSleep(position int) *storedWaits {
+	return &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep", Position: position}}, ResumeAt: &position, EmptyBelow: &position}
+}
+
+func TestFanOutThatAnOldLibraryDidNotStoreWasEmpty(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{Revision: revision, Waits: afterOneSleep(0)}, func(ctx context.Context) (any, error) {
+		equal(t, must(testJob.CallEach(ctx, Items([]any{1}), nil)).Total, 0)
+		_ = Sleep(ctx, "", time.Hour)
+		return testJob.CallEach(ctx, Items([]any{1}), nil)
+	})
+	equal(t, node.expect("items").Turn, 2)
+}
+
+func TestLoopThatAnOldLibraryLeftAtACheckpointStartsAgainWithout(t *testing.T) {
+	node := newFakeNode(t)
+	left := assignment{Revision: revision, Checkpoint: "1", Steps: []storedStep{{Name: "send", Turn: 1, Result: "0"}}, Waits: afterOneSleep(1)}
+	node.run(left, func(ctx context.Context) (any, error) {
+		for i, _, _ := LastCheckpoint[int](ctx); ; i++ {
+			must(Step(ctx, "send", returning(i)))
+			_ = Checkpoint(ctx, i+1)
+			_ = Sleep(ctx, "", time.Hour)
+		}
+	})
+	kept := node.expect("checkpoint")
+	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",true]`)
+	equal(t, *node.expect("postponed").DelayMs, 0)
+}
