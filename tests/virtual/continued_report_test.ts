@@ -95,7 +95,7 @@ Deno.test("nothing of earlier runs stays in the store, and a copy asks for no jo
     sizes.push((await stored()).head.length);
   }
   assert.deepEqual(await kept([...streams]), []);
-  assert.deepEqual(journalsOf(await stored()), ["log", "step-5"]);
+  assert.deepEqual(journalsOf(await stored()), ["log", "step-5", "undo-5"]);
   assert.ok(sizes.at(-1)! < sizes[0]! + 20, `the head grows: ${sizes}`);
 
   await report(STEP, { kind: "completed" });
