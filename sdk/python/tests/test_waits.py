@@ -27,12 +27,13 @@ class Job:
         self._open: dict[str, dict[str, Any]] = {}
         self._end: Future[dict[str, Any]] = Future()
 
-    def run(self) -> dict[str, Any]:
-        """Runs one attempt, and returns its end once no task of it is left."""
+    def run(self, empty_below: int | None = None, **fields: object) -> dict[str, Any]:
+        """Runs one attempt with these further fields. Returns its end once no task is left."""
         steps = [line for line in self.history if "id" not in line]
         ended = [{**one, "position": at} for at, one in enumerate(self.history) if "id" in one]
-        data = {"token": "t", "jobId": "j", "payload": "null", "steps": steps}
-        waits = {"waits": {"ended": ended, "open": list(self._open.values()), "signals": 0}}
+        data = {"token": "t", "jobId": "j", "payload": "null", "steps": steps, **fields}
+        opened = list(self._open.values())
+        waits = {"waits": {"ended": ended, "open": opened, "signals": 0, "emptyBelow": empty_below}}
         session: Any = self
         attempt = Attempt(session, self._handler, data | (waits if ended or self._open else {}))
         self._end = Future()
@@ -203,3 +204,56 @@ def test_a_step_that_lost_a_race_and_was_cancelled_is_not_run_again() -> None:
     assert job.run()["awaited"] == ["sleep:1:sleep"]
     job.finish("sleep:1:sleep")
     assert (job.run()["result"], runs) == ('"fast"', ["slow", "fast"])
+
+
+def test_an_error_does_not_overtake_a_result_that_is_being_stored() -> None:
+    class SlowJob(Job):
+        def report(self, report: Report) -> None:
+            if report.fields.get("name") == "first":
+                asyncio.get_running_loop().call_later(0.02, super().report, report)
+            else:
+                super().report(report)
+
+    async def run(ctx: orrery.AsyncContext, payload: None) -> object:
+        steps = [ctx.step("first", int, "1"), ctx.step("second", int, "not a number")]
+        tasks = [asyncio.create_task(step) for step in steps]
+        (winner,), _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.gather(*tasks, return_exceptions=True)
+        return winner.result()
+
+    assert SlowJob(run).run()["result"] == "1"
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_what_older_nodes_lack_postpones_the_job_before_any_work(is_async: bool) -> None:
+    runs: list[str] = []
+
+    def in_def(ctx: orrery.Context, payload: None) -> None:
+        with suppress(BaseException):
+            ctx.step("book", runs.append, "book", undo="unbook")
+        ctx.step("next", runs.append, "next")
+
+    async def with_asyncio(ctx: orrery.AsyncContext, payload: None) -> None:
+        with suppress(BaseException):
+            await ctx.step("book", runs.append, "book", retry={})
+        await ctx.step("next", runs.append, "next")
+
+    postponed = {"kind": "postponed", "delayMs": 10_000}
+    assert (Job(with_asyncio if is_async else in_def).run(), runs) == (postponed, [])
+    assert Job(lambda ctx, _: ctx.continue_as_new(1)).run() == postponed
+
+
+def test_a_fan_out_that_an_older_library_found_empty_stays_empty() -> None:
+    rows: list[int] = []
+
+    def run(ctx: orrery.Context, payload: None) -> None:
+        for _ in range(2):
+            ctx.call_each("child", rows)
+            ctx.sleep("1d")
+
+    job = Job(run)
+    end = job.run()
+    assert (end["awaited"], "revision" in end) == (["sleep:1:sleep"], False)
+    job.finish("sleep:1:sleep")
+    rows.append(1)
+    assert job.run(empty_below=0, revision=2)["awaited"] == ["each:2:child"]

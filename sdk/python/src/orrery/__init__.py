@@ -8,6 +8,7 @@ from ._context import JobLogHandler, Parent
 from ._durations import Duration
 from ._errors import (
     ChildError,
+    ContinueRefusedError,
     InvalidPayloadError,
     JobError,
     JobNotCompletedError,
@@ -26,6 +27,8 @@ from ._fan_out import AsyncFanOut, Child, FanOut
 from ._handler import Handler, handler
 from ._job import Job, JobState
 from ._options import NewJob, Retry, SubmitOptions
+from ._step_options import Undo
+from ._step_types import Json, from_json
 from ._sync_context import Context, Pending
 from ._transaction import submit_in, submit_in_async
 from ._version import __version__
@@ -40,6 +43,7 @@ __all__ = [
     "ChildError",
     "Client",
     "Context",
+    "ContinueRefusedError",
     "Duration",
     "FanOut",
     "Handler",
@@ -50,6 +54,7 @@ __all__ = [
     "JobLogHandler",
     "JobNotCompletedError",
     "JobState",
+    "Json",
     "NewJob",
     "OrreryError",
     "Outcome",
@@ -63,11 +68,13 @@ __all__ = [
     "Stopped",
     "SubmitOptions",
     "Suspended",
+    "Undo",
     "UnreachableError",
     "UnsendableError",
     "WaitRefusedError",
     "Worker",
     "__version__",
+    "from_json",
     "handler",
     "submit_in",
     "submit_in_async",

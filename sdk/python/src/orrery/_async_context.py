@@ -1,5 +1,8 @@
 """The `ctx` of a handler that is written with `async def`."""
 
+# Of the overloads of `step`, the first one that fits is meant.
+# mypy: disable-error-code="overload-overlap"
+
 from __future__ import annotations
 
 import asyncio
@@ -7,24 +10,28 @@ import inspect
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import Future
 from datetime import datetime
+from enum import Enum
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
 from . import _wait_calls as calls
 from ._attempt import Attempt
 from ._context import BaseContext, HandlerSubmitOptions
 from ._durations import Duration
-from ._failure import is_cancellation
 from ._fan_out import AsyncFanOut, Items, call_each
 from ._handler import Handler
 from ._options import job_request
 from ._outbox import Verdict
+from ._step_options import StepOptions
+from ._step_types import Json, P, Record
 from ._steps import Step
 from ._timeline import Timeline
 from ._wait_calls import ChildOptions, WaitCall
 from ._waits import Wait
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing_extensions import TypeVarTuple, Unpack
+
+    Args = TypeVarTuple("Args")
 
 A = ParamSpec("A")
 T = TypeVar("T")
@@ -41,32 +48,103 @@ class AsyncContext(BaseContext):
 
     @overload
     async def step(
-        self, name: str, function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs
-    ) -> T: ...
+        self,
+        name: str,
+        function: Callable[A, Awaitable[Enum] | Enum],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> Json: ...
     @overload
     async def step(
-        self, name: str, function: Callable[A, T], /, *args: A.args, **kwargs: A.kwargs
-    ) -> T: ...
+        self,
+        name: str,
+        function: Callable[A, Awaitable[P] | P],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> P: ...
+    @overload
     async def step(
+        self,
+        name: str,
+        function: Callable[A, Awaitable[Record] | Record],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> dict[str, Any]: ...
+    @overload
+    async def step(
+        self, name: str, function: Callable[A, object], /, *args: A.args, **kwargs: A.kwargs
+    ) -> Json: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[Enum] | Enum],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[P] | P],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> P: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[Record] | Record],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> dict[str, Any]: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], object],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    async def step(  # type: ignore[misc]
         self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
     ) -> Any:
         """Calls `function` once, awaits it if needed, and stores its result for later attempts.
 
-        Returns the result as parsed from its JSON, so that every attempt sees the same.
+        Returns the result as parsed from its JSON, so that every attempt sees the same. The option
+        `retry` tries the function again before its error is raised. `undo` names a handler that
+        gets the result if the job fails for good or is cancelled.
         """
-        with self._attempt.step(name) as step:
-            if step.stored is None:
-                await self._run_step(step, lambda: function(*args, **kwargs))
-            else:
-                if step.error is not None and is_cancellation(step.error):
-                    step.position = None  # It never ended: the handler will cancel it again.
-                await self._timeline.turn_of(step)
-        return step.value()
+        steps, timeline = self._attempt.steps, self._timeline
+        with steps.use(name, function, kwargs) as step:
+            while True:
+                if (backoff := step.backoff) is not None:
+                    await timeline.turn_of(backoff)
+                    steps.end_backoff(step, backoff)
+                if step.stored is not None or steps.must_leave(step):
+                    await timeline.turn_of(step)
+                    return step.value()
+                try:
+                    await self._try(step, lambda: function(*args, **kwargs))
+                except Exception:
+                    if step.backoff is None:
+                        await timeline.turn_of_new(step)
+                        raise
+                else:
+                    await timeline.turn_of_new(step)
+                    return step.value()
 
     async def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
-        if not self._attempt.is_repeating:
-            await self._wait(self._attempt.ask(self._checkpoint(value)))
+        if (verdict := self._attempt.checkpoints.write(value)) is not None:
+            await self._wait(verdict)
 
     @overload
     async def submit(
@@ -177,7 +255,7 @@ class AsyncContext(BaseContext):
         )
 
         async def fan_out() -> Any:
-            if wait.is_new:
+            if wait.is_new and self._attempt.leaving is None:
                 with self._timeline.request(), Items(self._attempt, wait, call) as pages:
                     async for item in _each_of(items):
                         for report in pages.add(item):
@@ -203,21 +281,16 @@ class AsyncContext(BaseContext):
         if self._started_timeline is not None:
             self._started_timeline.close()
 
-    async def _run_step(self, step: Step, function: Callable[[], Any]) -> None:
-        timeline = self._timeline
-        try:
+    async def _try(self, step: Step, function: Callable[[], Any]) -> None:
+        steps = self._attempt.steps
+        with steps.running(step) as before:
+            for verdict in before:
+                await self._wait(verdict)
             result = function()
             if inspect.isawaitable(result):
                 result = await result
-            for verdict in step.verdicts:
-                await self._wait(verdict)
-            await self._wait(self._attempt.store_step(step, result))
-        except Exception:
-            step.failed_at = self._attempt.waits.length
-            step.position = step.failed_at - 0.5
-            await timeline.turn_of_new(step)
-            raise
-        await timeline.turn_of_new(step)
+            with self._timeline.storing(step):
+                await self._wait(steps.store(step, result))
 
     async def _value_of(self, wait: Wait, call: WaitCall) -> Any:
         self._check_may_wait("a wait")
@@ -226,7 +299,8 @@ class AsyncContext(BaseContext):
             await self._timeline.turn_of(wait)
         finally:
             wait.is_awaited = False
-        self._attempt.note_delivery(wait.position)
+        with self._attempt.lock:
+            self._attempt.waits.note_delivery(wait)
         return call.value_of(wait.outcome or {})
 
     async def _ask(self, report: dict[str, Any]) -> Verdict:

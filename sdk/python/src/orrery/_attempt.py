@@ -8,26 +8,28 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
+from ._checkpoints import Checkpoints
 from ._errors import (
+    ContinueRefusedError,
     InvalidPayloadError,
     JobError,
     ReportRefusedError,
-    StepRefusedError,
     Stopped,
     Suspended,
     WaitRefusedError,
 )
 from ._failure import failure_report
 from ._json import to_text
-from ._outbox import Report, Verdict
-from ._steps import Step, Steps
-from ._waits import Waits
+from ._outbox import Report, Verdict, after, pending_verdict
+from ._sets import in_stable_order, keep_hash_order
+from ._step_runs import StepRuns, current_step
+from ._wait_calls import payload_text
+from ._waits import REVISION, Waits
 
 if TYPE_CHECKING:
     from ._handler import Handler
@@ -36,9 +38,9 @@ if TYPE_CHECKING:
 logger = logging.getLogger("orrery")
 
 current_attempt: ContextVar[Attempt | None] = ContextVar("orrery_attempt", default=None)
-_current_step: ContextVar[Step | None] = ContextVar("orrery_step", default=None)
 
 SHUTDOWN_GRACE_SECONDS_MAX = 2.5
+_UPGRADE_DELAY_MS = 10_000
 
 
 class Attempt:
@@ -54,15 +56,27 @@ class Attempt:
         self.on_stop: Callable[[], object] | None = None
         self.is_suspended = False
         """Its handler is being unwound, and nothing that it still does is reported."""
-        self._resume_at: int | None = data["waits"].get("resumeAt") if "waits" in data else None
-        """The handler repeats itself until it gets the result at this position."""
+        self.leaving: dict[str, Any] | None = None
+        """It is suspended with this end as soon as its running steps have ended."""
+        self.has_failed = False
+        """Its handler has raised."""
+        self.is_revised: bool = data.get("revision", 1) >= REVISION
+        """All nodes know the protocol's second revision."""
+        self._reached = -math.inf
+        """The highest position that the handler has got."""
+        self._checkpoints: Checkpoints | None = None
         self._waits: Waits | None = None
         self._session = session
         self.lock = session.lock
         self._begun = False
         self._ended = False
+        self._is_judged = False
         self._stop_event: threading.Event | None = None
-        self._steps: Steps | None = None
+        self._steps: StepRuns | None = None
+        self._next_payload: str | None = None
+        """The job continues as new with it."""
+        self._held_end: dict[str, Any] | None = None
+        """Its end, while that waits for steps with `undo`."""
         self._calls: list[dict[str, Any]] = []
         self._calls_outside_steps = 0
         self._call_verdicts: list[Future[Verdict]] = []
@@ -77,17 +91,41 @@ class Attempt:
             return self._waits
 
     @property
-    def current_step(self) -> Step | None:
-        return _current_step.get()
+    def steps(self) -> StepRuns:
+        with self.lock:
+            self._steps = self._steps or StepRuns(self)
+            return self._steps
+
+    @property
+    def checkpoints(self) -> Checkpoints:
+        with self.lock:
+            self._checkpoints = self._checkpoints or Checkpoints(self)
+            return self._checkpoints
+
+    @property
+    def is_replaying(self) -> bool:
+        """True until the handler has come as far as before the job was suspended."""
+        return self.is_before("resumeAt")
 
     @property
     def is_repeating(self) -> bool:
         """True in code outside of steps that ran before the job was suspended."""
-        return self._resume_at is not None and _current_step.get() is None
+        return self.is_replaying and current_step.get() is None
+
+    @property
+    def is_over(self) -> bool:
+        """Nothing awaits a step that another thread still runs."""
+        return self.has_failed or self._ended
+
+    def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
+        """Whether the stored waits have this position, and the handler has not yet got there."""
+        position: int | None = self.data["waits"].get(mark) if "waits" in self.data else None
+        # A step's new error lies half a position before the next result.
+        return position is not None and self._reached < position - 0.5
 
     def note_delivery(self, position: float | None) -> None:
-        if position is not None and position >= (self._resume_at or 0) - 0.5:
-            self._resume_at = None
+        if position is not None:
+            self._reached = max(self._reached, position)
 
     def begin(self) -> Any:
         """Returns the payload for the handler."""
@@ -95,21 +133,30 @@ class Attempt:
             self.raise_if_stopped()
             self._begun = True
         current_attempt.set(self)
+        if not self.is_revised or self.is_before("emptyBelow"):
+            keep_hash_order()
+        parsed = json.loads(self.data["payload"])
         try:
-            return self.handler.read_payload(json.loads(self.data["payload"]))
+            payload = self.handler.read_payload(parsed)
         except ValueError as error:
             raise InvalidPayloadError(str(error), retryable=False) from None
+        return payload if payload is parsed else in_stable_order(payload)
 
     def returned(self, result: object) -> None:
         try:
             report = {"kind": "completed", "result": to_text(result, "the result")}
         except Exception as error:
-            self.raised(JobError(str(error), name=type(error).__name__, retryable=False))
-        else:
-            if self._waits is None:
-                return self._end_after_calls(report)
-            with self.lock:
-                self._waits.finish(lambda: self._end_after_calls(report))
+            return self.raised(JobError(str(error), name=type(error).__name__, retryable=False))
+        if self._next_payload is not None:
+            report = {"kind": "continued", "payload": self._next_payload}
+            if result is not None:
+                self._refuse_to_continue("the handler then returned a result: return only the call")
+            elif not self.is_revised:
+                self.postpone_until_upgrade("ctx.continue_as_new")
+        if self._waits is None:
+            return self._end_after_calls(report)
+        with self.lock:
+            self._waits.finish(lambda: self._end_after_calls(report))
 
     def raised(self, error: BaseException) -> None:
         if self.is_suspended:
@@ -118,7 +165,47 @@ class Attempt:
         if self.stop_report is None:
             name, job_id = self.handler.name, self.data["jobId"]
             logger.info("The handler %s failed for job %s", name, job_id, exc_info=error)
+        with self.lock:
+            self.has_failed = True
+            if self.stop_report is None and self.leaving is None:
+                self._judge(error, report)
         self._end_after_calls(report)
+
+    def continue_as_new(self, payload: object) -> None:
+        try:
+            if (step := current_step.get()) is not None:
+                raise ValueError(
+                    f'it was called inside the step "{step.name}": return it from the handler'
+                )
+            if self._next_payload is not None:
+                raise ValueError("it was called twice: call it once, and return at once")
+            self._next_payload = payload_text(payload, "the payload")
+        except ValueError as error:
+            raise self._refuse_to_continue(str(error)) from None
+
+    def postpone(self, due: dict[str, int]) -> None:
+        with self.lock:
+            report = {"kind": "postponed", **due}
+            if self.stop_report is None and self.leaving is None:
+                self._judge(None, report)
+            self.stop(report)
+
+    def leave(self, report: dict[str, Any]) -> None:
+        """Like `suspend`, but running steps may finish. No other step or wait goes on."""
+        with self.lock:
+            self.leaving = self.leaving or report
+            self.waits.in_use = True
+            self.waits.on_change()
+
+    def restart(self) -> None:
+        self.leave({"kind": "postponed", "delayMs": 0})
+
+    def postpone_until_upgrade(self, what: str) -> None:
+        if self.leaving is None:
+            self.explain(
+                f"{what} needs version 0.4.0 on all nodes, so the job waits for their upgrade"
+            )
+        self.leave({"kind": "postponed", "delayMs": _UPGRADE_DELAY_MS})
 
     def suspend(self, report: dict[str, Any]) -> None:
         """Unwinds the handler without an error that it could handle, and ends with `report`."""
@@ -139,15 +226,15 @@ class Attempt:
             self._session.set_deadline(self, time.monotonic() + grace)
             if self._stop_event is not None:
                 self._stop_event.set()
-            if self.on_stop is not None and report["kind"] != "postponed":
+            if self.on_stop is not None and (self.is_suspended or report["kind"] != "postponed"):
                 self.on_stop()
 
     def reach_deadline(self) -> None:
         self.deadline = math.inf
-        if self.stop_report is None:
+        if (report := self.stop_report or self._held_end) is None:
             self.stop({"kind": "timeout"})
         else:
-            self._end(self.stop_report)
+            self._end_now(report)
 
     def stop_event(self) -> threading.Event:
         with self.lock:
@@ -172,6 +259,12 @@ class Attempt:
             if not (self._ended or self.is_suspended or self.is_repeating):
                 self._session.report(Report(self.token, fields))
 
+    def explain(self, line: str) -> None:
+        """Writes a line of the library's own to the job's log, also during a replay."""
+        with self.lock:
+            if not self._ended:
+                self._session.report(Report(self.token, {"kind": "log", "lines": [line]}))
+
     def ask(self, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a report for the handler. Pass its verdict to `check`."""
         with self.lock:
@@ -182,8 +275,7 @@ class Attempt:
 
     def send(self, fields: dict[str, Any]) -> Future[Verdict]:
         """Like `ask`, but never raises. The caller holds the lock."""
-        verdict: Future[Verdict] = Future()
-        verdict.set_running_or_notify_cancel()  # A cancelled task can't take the report back.
+        verdict = pending_verdict()
         if self._ended:
             verdict.set_result({"verdict": "stale"})
         else:
@@ -206,7 +298,7 @@ class Attempt:
         except ValueError as error:
             self._refuse_call({"message": str(error)})
             raise
-        step = _current_step.get()
+        step = current_step.get()
         with self.lock:
             if step is None:
                 self._calls_outside_steps += 1
@@ -222,55 +314,9 @@ class Attempt:
                 step.verdicts.append(verdict)
         return verdict
 
-    @contextmanager
-    def step(self, name: str) -> Iterator[Step]:
-        """Encloses a step's function and the storing of its result, unless it is `stored`."""
-        with self.lock:
-            self.raise_if_suspended()
-            waits = self.waits
-            steps = self._steps = self._steps or Steps(
-                self.data.get("steps", ()), self.data.get("waits", {}).get("ended", ())
-            )
-            if name in steps.under_way:
-                self._refusal = self._refusal or StepRefusedError(
-                    f'two steps named "{name}" run at once. Give each a name of its own',
-                    retryable=False,
-                )
-                raise self._refusal
-            step = steps.use(name, _current_step.get())
-            if runs := step.stored is None:
-                self.raise_if_stopped()
-                waits.working += 1
-            steps.under_way.add(name)
-        previous = _current_step.set(step)
-        try:
-            yield step
-        except BaseException as error:
-            # A task that is cancelled after the function has returned still stores the result.
-            is_cancelled = isinstance(error, asyncio.CancelledError) and step.stored is None
-            with self.lock:
-                if step.outer is not None:
-                    step.outer.calls += step.calls
-                    step.outer.verdicts += step.verdicts
-                elif runs and (isinstance(error, Exception) or is_cancelled):
-                    waits.note_failure(step, error)
-                    if not is_cancelled:
-                        self.note_delivery(waits.length)
-            raise
-        else:
-            self.note_delivery(step.position)
-        finally:
-            with self.lock:
-                steps.under_way.discard(name)
-                waits.working -= runs
-                if runs and waits.in_use:
-                    waits.on_change()
-            _current_step.reset(previous)
-
-    def store_step(self, step: Step, result: object) -> Future[Verdict]:
-        text = step.stored = to_text(result, f'the result of the step "{step.name}"')
-        with self.lock:
-            return self.waits.store_step(step, step.report(text))
+    def take_back(self, calls: list[dict[str, Any]]) -> None:
+        """Drops the submissions of a step's try that another one follows."""
+        self._calls = [call for call in self._calls if call not in calls]
 
     def refusal(self) -> Exception | None:
         """The error with which the attempt is bound to fail, as far as that is known."""
@@ -291,22 +337,60 @@ class Attempt:
         retryable = verdict.get("retryable") is True
         self.refuse(JobError(verdict["message"], name="SubmissionRefused", retryable=retryable))
 
+    def _judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
+        if self.is_revised and not self._is_judged and self._steps is not None:
+            self._is_judged = True
+            self._steps.judge(thrown, report)
+
+    def _refuse_to_continue(self, reason: str) -> Exception:
+        return self.refuse(ContinueRefusedError(f"ctx.continue_as_new: {reason}", retryable=False))
+
     def _end_after_calls(self, report: dict[str, Any]) -> None:
-        for verdict in self._call_verdicts:
-            if not verdict.done():
-                verdict.add_done_callback(lambda _: self._end_after_calls(report))
-                return
+        with self.lock:
+            stores = [] if self._waits is None else self._waits.unsettled()
+            after(self._call_verdicts + stores, lambda _: self._end(self._completed(report)))
+
+    def _completed(self, report: dict[str, Any]) -> dict[str, Any]:
+        """Adds to the end of a handler that has returned, or replaces it with a refusal."""
         if (refusal := self.refusal()) is not None:
-            report = failure_report(refusal)
-        elif report["kind"] == "completed" and (self._calls or "steps" in self.data):
-            steps = self.data.get("steps", ())
-            restored = [call for step in steps for call in step.get("submitted", ())]
-            report["submitted"] = restored + self._calls
-        self._end(report)
+            return failure_report(refusal)
+        if report["kind"] == "failed" or self.stop_report or self.leaving:
+            return report
+        if self._calls or "steps" in self.data:
+            report["submitted"] = self.steps.stored.submitted + self._calls
+        if "waits" in self.data or self._waits is not None:
+            unread = self.waits.unread_signals()
+            if unread and report["kind"] == "continued":
+                report["unread"] = unread
+            elif unread:
+                names = ", ".join(dict.fromkeys(f'"{signal["name"]}"' for signal in unread))
+                self.explain(
+                    "the job ends with unread signals, which a wait_for took that nobody awaited:"
+                    f" {names}"
+                )
+        return report
 
     def _end(self, report: dict[str, Any]) -> None:
+        """A job that may fail or be cancelled must first know what undoes its running steps."""
+        with self.lock:
+            kind = (self.stop_report or self.leaving or report)["kind"]
+            if kind == "failed":
+                self._judge(None, report)  # It was bound to fail, whatever its handler did.
+            undoable = [] if self._steps is None else list(self._steps.undoable.values())
+            if not undoable or kind in ("completed", "continued", "stale"):
+                return self._end_now(report)
+            self._held_end = report
+            if self.stop_report is None:
+                self._session.set_deadline(self, time.monotonic() + self.handler.grace_seconds)
+            after(undoable, lambda _: self._end_now(report))
+
+    def _end_now(self, report: dict[str, Any]) -> None:
         with self.lock:
             if not self._ended:
                 self._ended = True
                 self.deadline = math.inf
-                self._session.end(self, self.stop_report or report)
+                report = self.stop_report or self.leaving or report
+                has_steps = "steps" in self.data or self._steps is not None
+                if report["kind"] in ("failed", "postponed") and has_steps and self.steps.rerun:
+                    report = report | {"rerun": self.steps.rerun}
+                self._session.end(self, report)

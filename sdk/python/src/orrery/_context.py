@@ -7,16 +7,18 @@ import logging
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from typing import Any, NoReturn
+from typing import Any, NoReturn, TypeVar, cast
 
 from ._attempt import Attempt, current_attempt
 from ._durations import Duration, milliseconds, with_time_zone
 from ._errors import Stopped
-from ._json import to_text
 from ._options import JobOptions
 from ._outbox import Verdict
+from ._step_runs import current_step
 from ._wait_calls import WaitCall
 from ._waits import Wait
+
+R = TypeVar("R")
 
 _LINE_MAX = 4_096
 
@@ -70,7 +72,7 @@ class BaseContext:
     @property
     def last_checkpoint(self) -> Any:
         """The last checkpoint of earlier attempts, or `None`."""
-        return json.loads(self._data.get("checkpoint", "null"))
+        return json.loads(self._attempt.checkpoints.read())
 
     @property
     def parents(self) -> dict[str, Parent]:
@@ -117,11 +119,16 @@ class BaseContext:
             due = {"untilMs": round(with_time_zone(when, "the time").timestamp() * 1000)}
         else:
             due = {"delayMs": max(0, milliseconds(when, "the delay"))}
-        self._attempt.stop({"kind": "postponed", **due})
+        self._attempt.postpone(due)
         raise Stopped("postponed")
 
-    def _checkpoint(self, value: object) -> dict[str, Any]:
-        return {"kind": "checkpoint", "value": to_text(value, "the checkpoint")}
+    def continue_as_new(self, payload: object = None) -> R:  # type: ignore[type-var]
+        """Return this, and the job begins again with this payload and without steps and waits.
+
+        It keeps its id and its unread signals. For type checkers, it is the handler's result.
+        """
+        self._attempt.continue_as_new(payload)
+        return cast(R, None)
 
     def _begin_wait(self, title: str, describe: Callable[[], WaitCall]) -> tuple[Wait, WaitCall]:
         """Gives a wait its turn. The items of a new fan-out have yet to be sent."""
@@ -133,14 +140,15 @@ class BaseContext:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:
             wait = attempt.waits.use(call.kind, call.name, call.check)
-            attempt.raise_if_suspended()
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
+            elif wait.is_new and attempt.is_before("emptyBelow"):
+                attempt.waits.prepare(wait, None)  # An older library stored no empty fan-out.
         return wait, call
 
     def _check_may_wait(self, title: str) -> None:
         self._attempt.raise_if_stopped()
-        if (step := self._attempt.current_step) is not None:
+        if (step := current_step.get()) is not None:
             raise self._attempt.refuse_wait(
                 f'{title}: it was called inside the step "{step.name}", but a step can\'t wait:'
                 " call it before or after the step"

@@ -80,7 +80,7 @@ class InvalidPayloadError(JobError):
 
 
 class StepRefusedError(JobError):
-    """A step can't be matched with those of earlier attempts, or its name is in use."""
+    """A step doesn't match those of earlier attempts, its name is in use, or an option is wrong."""
 
 
 class ReportRefusedError(JobError):
@@ -89,6 +89,10 @@ class ReportRefusedError(JobError):
 
 class WaitRefusedError(JobError):
     """A wait is inside a step, or has a wrong argument. The job fails even if this is caught."""
+
+
+class ContinueRefusedError(JobError):
+    """`ctx.continue_as_new` was used wrongly. The job fails even if this is caught."""
 
 
 class SignalTimeoutError(JobError, TimeoutError):

@@ -51,7 +51,7 @@ def step_error_report(error: BaseException) -> dict[str, Any]:
     return described
 
 
-def copy_of_step_error(report: Mapping[str, Any]) -> Exception:
+def copy_of_step_error(report: Mapping[str, Any], is_retryable: bool) -> Exception:
     """An exception that the same `except` clauses catch as the stored one, if its class exists."""
     message, details = report["message"], dict(report.get("details", {}))
     path = details.pop(_CLASS, None)
@@ -64,7 +64,7 @@ def copy_of_step_error(report: Mapping[str, Any]) -> Exception:
             error = copy.__new__(copy)
             error.args = (message,)
     code = {"code": report["code"]} if "code" in report else {}
-    for key, value in (details | code | {"retryable": False}).items():
+    for key, value in (details | code | {"retryable": is_retryable}).items():
         with contextlib.suppress(Exception):
             setattr(error, key, value)
     return error
@@ -73,6 +73,14 @@ def copy_of_step_error(report: Mapping[str, Any]) -> Exception:
 def is_cancellation(report: Mapping[str, Any]) -> bool:
     """Whether a step's stored error says that its task was cancelled."""
     return bool(report.get("details", {}).get(_CLASS) == _path_of(asyncio.CancelledError))
+
+
+def grouped_errors(error: BaseException) -> tuple[BaseException, ...]:
+    """The members of an exception group, also of the backport for Python 3.10."""
+    group = _attribute(error, "exceptions")
+    if isinstance(group, tuple) and all(isinstance(one, BaseException) for one in group):
+        return group
+    return ()
 
 
 def _path_of(kind: type) -> str:
@@ -114,8 +122,7 @@ def _describe(error: BaseException, depth: int) -> dict[str, Any]:
         cause = error.__cause__ or (None if error.__suppress_context__ else error.__context__)
         if cause is not None:
             described["cause"] = _describe(cause, depth + 1)
-        group = _attribute(error, "exceptions")
-        if isinstance(group, tuple) and all(isinstance(one, BaseException) for one in group):
+        if group := grouped_errors(error):
             described["errors"] = [_describe(one, _DEPTH_MAX) for one in group[:10]]
     return described
 

@@ -17,11 +17,12 @@ from dataclasses import dataclass
 from typing import Any, Generic, Literal, TypeVar
 
 from ._attempt import Attempt
+from ._checks import Check, chars, hash_of
 from ._errors import ChildError, JobError
 from ._handler import Handler
 from ._outbox import Verdict
-from ._wait_calls import ChildOptions, WaitCall, check_of, child_request, payload_text, read_result
-from ._waits import PAYLOAD_CHARS_MAX, Wait, chars
+from ._wait_calls import ChildOptions, WaitCall, child_request, payload_text, read_result
+from ._waits import PAYLOAD_CHARS_MAX, Wait
 
 R = TypeVar("R")
 
@@ -138,7 +139,8 @@ def call_each(
         raise ValueError(_TOO_MANY)
     handler, request = child_request(job, options)
     terms = {"request": request, "concurrency": concurrency}
-    return WaitCall("each", handler if name is None else name, check_of(handler), terms, value_of)
+    check = Check(hash_of(handler))
+    return WaitCall("each", handler if name is None else name, check, terms, value_of)
 
 
 class Items:
@@ -157,9 +159,9 @@ class Items:
     def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
         with self._attempt.lock:
             if error is None:
-                self._attempt.waits.prepare(
-                    self._wait, self._terms if self._terms["total"] else None
-                )
+                is_stored = self._terms["total"] > 0 or self._attempt.is_revised
+                terms = {"payload": "null"} | self._terms if is_stored else None
+                self._attempt.waits.prepare(self._wait, terms)
             elif isinstance(error, Exception):
                 # Going on without the fan-out would take a way that no replay repeats.
                 self._attempt.refuse(error)

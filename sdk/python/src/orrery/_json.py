@@ -15,7 +15,8 @@ from uuid import UUID
 from ._errors import UnsendableError
 
 
-def _plain(value: Any) -> object:
+def plain(value: Any) -> object:
+    """What JSON has for a value that it doesn't know."""
     if isinstance(value, date):
         return value.isoformat()
     if isinstance(value, UUID | Decimal):
@@ -34,7 +35,7 @@ def _plain(value: Any) -> object:
 
 
 _ENCODER = json.JSONEncoder(
-    ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_plain
+    ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=plain
 )
 
 

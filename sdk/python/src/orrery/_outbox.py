@@ -1,6 +1,7 @@
 """The reports that wait to be sent, in order for each attempt."""
 
 import itertools
+from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
@@ -13,6 +14,20 @@ _LOG_LINES_MAX = 50
 _LOG_REPORTS_MAX = 40
 
 Verdict = dict[str, Any]
+
+
+def pending_verdict() -> Future[Verdict]:
+    verdict: Future[Verdict] = Future()
+    verdict.set_running_or_notify_cancel()  # A cancelled task can't take the report back.
+    return verdict
+
+
+def after(verdicts: list[Future[Verdict]], then: Callable[[list[Verdict]], object]) -> None:
+    """Calls `then` with the verdicts when all have come."""
+    for verdict in reversed(verdicts):
+        if not verdict.done():
+            return verdict.add_done_callback(lambda _: after(verdicts, then))
+    then([verdict.result() for verdict in verdicts])
 
 
 class Report:

@@ -4,44 +4,77 @@ from __future__ import annotations
 
 import itertools
 import json
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._errors import StepRefusedError
 from ._failure import copy_of_step_error
 from ._outbox import Verdict
 
+if TYPE_CHECKING:
+    from ._step_options import RetryPolicy, UndoCall
+    from ._waits import Wait
 
-@dataclass
+
+@dataclass(eq=False)
 class Step:
     """One use of a step's name."""
 
     name: str
     turn: int
     outer: Step | None
+    line: Mapping[str, Any] | None = None
+    """The last try that an earlier attempt has stored."""
     stored: str | None = None
-    """The JSON text of its result, if an earlier attempt has run it."""
-    error: Mapping[str, Any] | None = None
-    """Its stored error, if an earlier attempt caught that and then waited."""
+    """The JSON text of its result, unless its function has yet to run."""
     position: float | None = None
     """Its place among the results of the job's steps and waits."""
-    failed_at: int | None = None
-    """How many results there were when its function raised."""
+    try_number: int = 1
+    failures: int = 0
+    """How many tries have failed in a row, each with a backoff."""
+    backoff: Wait | None = None
+    """The sleep before its next try."""
+    retry: RetryPolicy | None = None
+    undo: UndoCall | None = None
+    has_returned: bool = False
+    """Its function has, in this attempt."""
     own_calls: int = 0
     calls: list[dict[str, Any]] = field(default_factory=list)
     verdicts: list[Future[Verdict]] = field(default_factory=list)
     inner: list[tuple[str, int]] = field(default_factory=list)
 
+    @property
+    def key(self) -> dict[str, Any]:
+        """What tells this try from all others in a report."""
+        key = {"name": self.name, "turn": self.turn}
+        return key if self.try_number == 1 else key | {"try": self.try_number}
+
+    @property
+    def stored_try(self) -> tuple[str, int, int]:
+        """The name, turn and try of its error. A shifted name has it under another turn."""
+        return self.name, self.turn if self.line is None else self.line["turn"], self.try_number
+
+    @property
+    def error(self) -> Mapping[str, Any] | None:
+        """The stored error that it raises instead of running."""
+        return None if self.line is None or _is_due(self.line) else self.line.get("error")
+
+    @property
+    def is_retryable(self) -> bool:
+        """Whether its stored error allows a retry."""
+        return self.line is not None and self.line.get("retryable") is True
+
     def report(self, result: str) -> dict[str, Any]:
-        fields = {"kind": "step", "name": self.name, "turn": self.turn, "result": result}
+        fields = {"kind": "step", **self.key, "result": result}
         lists: dict[str, list[Any]] = {"submitted": self.calls, "inner": self.inner}
         return fields | {name: list(items) for name, items in lists.items() if items}
 
     def value(self) -> Any:
         if self.error is not None:
-            raise copy_of_step_error(self.error)
+            raise copy_of_step_error(self.error, self.is_retryable)
         return json.loads(self.stored or "null")
 
 
@@ -51,21 +84,34 @@ class Steps:
     def __init__(
         self, stored: Iterable[Mapping[str, Any]], outcomes: Iterable[Mapping[str, Any]] = ()
     ) -> None:
+        self.backoffs: Counter[str] = Counter()
+        """How many tries with a backoff are stored for each name."""
+        self._last_tries = self._read(stored, {outcome["position"] for outcome in outcomes})
+        self._ended = [line for line in self._last_tries.values() if not _is_due(line)]
+        self._skipped = {
+            (name, turn) for line in self._ended for name, turn in line.get("inner", ())
+        }
         self._results: dict[str, dict[int, Mapping[str, Any]]] = {}
-        self._skipped: set[tuple[str, int]] = set()
+        for line in self._ended:
+            if (line["name"], line["turn"]) not in self._skipped:
+                self._results.setdefault(line["name"], {})[line["turn"]] = line
         self._turns: dict[str, int] = {}
         self._shifted: set[str] = set()
-        self.under_way: set[str] = set()
-        taken = {outcome["position"] for outcome in outcomes}
-        positions = (position for position in itertools.count() if position not in taken)
-        for step, position in zip(stored, positions, strict=False):
-            self._results.setdefault(step["name"], {})[step["turn"]] = {
-                **step,
-                "position": position,
-            }
-            self._skipped.update((name, turn) for name, turn in step.get("inner", ()))
-        for name, turn in self._skipped:
-            self._results.get(name, {}).pop(turn, None)
+
+    @property
+    def submitted(self) -> list[dict[str, Any]]:
+        """The calls of the stored steps that don't run again."""
+        return [call for line in self._ended for call in line.get("submitted", ())]
+
+    @property
+    def again(self) -> list[tuple[str, int, int]]:
+        """The stored tries that are to run again."""
+        lines = self._last_tries.items()
+        return [(*use, line["try"]) for use, line in lines if line.get("again")]
+
+    def has_unused_results(self, name: str) -> bool:
+        """Whether an earlier attempt has used the name more often than this one so far."""
+        return any(turn > self._turns.get(name, 0) for turn in self._results.get(name, ()))
 
     def use(self, name: str, outer: Step | None) -> Step:
         turn = self._turns.get(name, 0) + 1
@@ -76,9 +122,31 @@ class Steps:
         while around is not None:
             around.inner.append((name, turn))
             around = around.outer
-        if (stored := self._stored(name, turn)) is None:
+        if (last := self._last_tries.get((name, turn))) is not None and _is_due(last):
+            return Step(
+                name, turn, outer, last, try_number=last["try"] + 1, failures=last["failures"]
+            )
+        if (line := self._stored(name, turn)) is None:
             return Step(name, turn, outer)
-        return Step(name, turn, outer, stored["result"], stored.get("error"), stored["position"])
+        return Step(name, turn, outer, line, line["result"], line["position"], line["try"])
+
+    def _read(
+        self, stored: Iterable[Mapping[str, Any]], taken: set[int]
+    ) -> dict[tuple[str, int], dict[str, Any]]:
+        """The last try of each use, with its position, `failures` and `backoffTurn`."""
+        positions = (position for position in itertools.count() if position not in taken)
+        last_tries: dict[tuple[str, int], dict[str, Any]] = {}
+        for step, position in zip(stored, positions, strict=False):
+            use = step["name"], step["turn"]
+            before = last_tries.get(use, {"try": 0, "failures": 0})
+            line = {"try": 1, **step, "position": position, "failures": 0}
+            if "backoffMs" in step:
+                self.backoffs[step["name"]] += 1
+                line["backoffTurn"] = self.backoffs[step["name"]]
+                line["failures"] = before["failures"] + 1
+            if line["try"] > before["try"]:
+                last_tries[use] = line
+        return last_tries
 
     def _stored(self, name: str, turn: int) -> Mapping[str, Any] | None:
         results = self._results.get(name, {})
@@ -93,3 +161,8 @@ class Steps:
             " its stored results can't be matched. Give each use a name of its own",
             retryable=False,
         )
+
+
+def _is_due(line: Mapping[str, Any]) -> bool:
+    """Whether another try follows this stored one."""
+    return bool(line.get("again")) or "backoffMs" in line

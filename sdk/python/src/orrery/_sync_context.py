@@ -1,5 +1,8 @@
 """The `ctx` of a handler that is written with `def`."""
 
+# Of the overloads of `step`, the first one that fits is meant.
+# mypy: disable-error-code="overload-overlap"
+
 from __future__ import annotations
 
 import threading
@@ -7,21 +10,27 @@ import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from datetime import datetime
+from enum import Enum
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
 
 from . import _wait_calls as calls
 from ._attempt import Attempt
 from ._context import BaseContext, HandlerSubmitOptions
 from ._durations import Duration
+from ._errors import Stopped
 from ._fan_out import FanOut, Items, call_each
 from ._handler import Handler
 from ._options import job_request
 from ._outbox import Verdict
+from ._step_options import StepOptions
+from ._step_types import Json, P, Record
 from ._wait_calls import ChildOptions, WaitCall
 from ._waits import Wait
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing_extensions import TypeVarTuple, Unpack
+
+    Args = TypeVarTuple("Args")
 
 A = ParamSpec("A")
 T = TypeVar("T")
@@ -52,24 +61,93 @@ class Context(BaseContext):
         self._thread = threading.get_ident()
         self._changed: threading.Condition | None = None
 
-    def step(self, name: str, function: Callable[A, T], /, *args: A.args, **kwargs: A.kwargs) -> T:
+    @overload
+    def step(
+        self, name: str, function: Callable[A, Enum], /, *args: A.args, **kwargs: A.kwargs
+    ) -> Json: ...
+    @overload
+    def step(
+        self, name: str, function: Callable[A, P], /, *args: A.args, **kwargs: A.kwargs
+    ) -> P: ...
+    @overload
+    def step(
+        self, name: str, function: Callable[A, Record], /, *args: A.args, **kwargs: A.kwargs
+    ) -> dict[str, Any]: ...
+    @overload
+    def step(
+        self, name: str, function: Callable[A, object], /, *args: A.args, **kwargs: A.kwargs
+    ) -> Json: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Enum],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], P],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> P: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Record],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> dict[str, Any]: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], object],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    def step(  # type: ignore[misc]
+        self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
+    ) -> Any:
         """Calls `function` once and stores its result for later attempts.
 
-        Returns the result as parsed from its JSON, so that every attempt sees the same.
+        Returns the result as parsed from its JSON, so that every attempt sees the same. The option
+        `retry` tries the function again before its error is raised. `undo` names a handler that
+        gets the result if the job fails for good or is cancelled.
         """
-        with self._attempt.step(name) as step:
-            if step.stored is None:
-                self._report_started_waits()
-                result = function(*args, **kwargs)
-                for verdict in step.verdicts:
-                    self._wait(verdict)
-                self._wait(self._attempt.store_step(step, result))
-        return cast(T, step.value())
+        steps = self._attempt.steps
+        with steps.use(name, function, kwargs) as step:
+            while True:
+                if (backoff := step.backoff) is not None:
+                    self._block([backoff])
+                    steps.end_backoff(step, backoff)
+                if steps.must_leave(step):
+                    self._block([])
+                if step.stored is not None:
+                    return step.value()
+                try:
+                    with steps.running(step) as before:
+                        for verdict in before:
+                            self._wait(verdict)
+                        self._report_started_waits()
+                        self._wait(steps.store(step, function(*args, **kwargs)))
+                except Exception:
+                    if step.backoff is None:
+                        raise
+                else:
+                    return step.value()
 
     def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
-        if not self._attempt.is_repeating:
-            self._wait(self._attempt.ask(self._checkpoint(value)))
+        if (verdict := self._attempt.checkpoints.write(value)) is not None:
+            self._wait(verdict)
 
     @overload
     def submit(
@@ -272,12 +350,19 @@ class Context(BaseContext):
 
     def _start(self, title: str, describe: Callable[[], WaitCall]) -> Pending[Any]:
         wait, call = self._begin_wait(title, describe)
-        with self._attempt.lock:
+        with self._changes():
             wait.is_awaited = True
+            if self._attempt.leaving is not None:
+                self._block([])
+        return Pending(self, wait, call)
+
+    def _changes(self) -> threading.Condition:
+        """Notified when a wait may have ended. Created when it is first needed."""
+        with self._attempt.lock:
             if self._changed is None:
                 self._changed = threading.Condition(self._attempt.lock)
                 self._attempt.on_stop = self._attempt.waits.on_change = self._changed.notify_all
-        return Pending(self, wait, call)
+            return self._changed
 
     def _check_may_wait(self, title: str) -> None:
         super()._check_may_wait(title)
@@ -289,24 +374,37 @@ class Context(BaseContext):
 
     def _await_first(self, title: str, waits: list[Wait]) -> int:
         """Returns the index of the one with the lowest position, or unwinds the handler."""
-        attempt = self._attempt
         self._check_may_wait(title)
-        assert self._changed is not None
-        with self._changed:
+        with self._attempt.lock:
             for wait in waits:
                 wait.is_awaited = True
-            while not (
-                ended := {at: p for at, w in enumerate(waits) if (p := w.position) is not None}
-            ):
-                attempt.waits.advance(is_blocked=True)
-                attempt.raise_if_stopped()
-                seconds = attempt.waits.ask_at - time.monotonic()
-                self._changed.wait(max(seconds, _WAKE_SECONDS_MIN))
+            winner = self._block(waits)
             for wait in waits:
                 wait.is_awaited = False
-            winner = min(ended, key=ended.__getitem__)
-            attempt.note_delivery(ended[winner])
+            self._attempt.waits.note_delivery(waits[winner])
             return winner
+
+    def _block(self, waits: list[Wait]) -> int:
+        """Like `_await_first`, in any thread. While the attempt is leaving, no wait ends.
+
+        Only the handler's own thread suspends the job: another doesn't know what that one does.
+        """
+        attempt = self._attempt
+        is_own_thread = threading.get_ident() == self._thread
+        changed = self._changes()
+        with changed:
+            while attempt.leaving is not None or not (
+                ended := {at: p for at, w in enumerate(waits) if (p := w.position) is not None}
+            ):
+                if attempt.is_over:
+                    raise Stopped("the handler has ended")
+                if not is_own_thread and (refusal := attempt.refusal()) is not None:
+                    raise Stopped(str(refusal))
+                attempt.waits.advance(is_blocked=is_own_thread)
+                attempt.raise_if_stopped()
+                seconds = attempt.waits.ask_at - time.monotonic()
+                changed.wait(max(seconds, _WAKE_SECONDS_MIN))
+            return min(ended, key=ended.__getitem__)
 
     def _report_started_waits(self) -> None:
         """Started children and timers run while the step does."""

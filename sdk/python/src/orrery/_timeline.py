@@ -29,6 +29,7 @@ class Timeline:
         self._asked: dict[asyncio.Future[None], Step | Wait] = {}
         self._stored_length = self._waits.length
         self._requests = 0
+        self._storing: set[Step] = set()
         self._rounds_left = 0
         self._timer: asyncio.TimerHandle | None = None
         self._closed = False
@@ -49,8 +50,8 @@ class Timeline:
 
     async def turn_of_new(self, step: Step) -> None:
         """A step that nothing can race with needs no turn."""
-        waits = self._waits
-        is_alone = not (waits.in_use or waits.working > 1 or self._asked or self._rounds_left)
+        has_rivals = self._waits.in_use or len(self._attempt.steps.under_way) > 1
+        is_alone = not (has_rivals or self._asked or self._rounds_left)
         if not is_alone and not self._closed:
             await self.turn_of(step)
 
@@ -64,6 +65,15 @@ class Timeline:
             self._requests -= 1
             if self._asked or self._waits.in_use:
                 self.schedule()
+
+    @contextlib.contextmanager
+    def storing(self, step: Step) -> Iterator[None]:
+        """Encloses the storing of a step's result. Later results wait for it, as in a replay."""
+        self._storing.add(step)
+        try:
+            yield
+        finally:
+            self._storing.discard(step)
 
     def schedule(self) -> None:
         """Looks at the handler again when it has run as far as it can."""
@@ -93,21 +103,25 @@ class Timeline:
                 self._deliver_next()
 
     def _deliver_next(self) -> None:
+        is_leaving = self._attempt.leaving is not None
         ready = {
             turn: position
             for turn, result in self._asked.items()
             if (position := result.position) is not None and not turn.done()
+            if not is_leaving or (isinstance(result, Step) and result.outer is not None)
         }
         if not ready:
             return self._advance()
         turn = min(ready, key=ready.__getitem__)
+        if any(one.position is not None and one.position < ready[turn] for one in self._storing):
+            return
         # Stored results wait for requests to the node, as they did the first time.
         if not (self._requests and ready[turn] < self._stored_length):
             turn.set_result(None)
 
     def _advance(self) -> None:
         if not any(isinstance(result, Wait) for result in self._asked.values()):
-            if self._waits.has_unsent:
+            if self._waits.has_unsent or self._attempt.leaving is not None:
                 self._waits.advance(is_blocked=False)
             return
         if self._attempt.stop_report is not None:

@@ -9,16 +9,19 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal
 
+from ._checks import Check, PayloadCheck, chars, hash_of
 from ._durations import Duration, milliseconds, with_time_zone
 from ._errors import ChildError, SignalTimeoutError
 from ._handler import Handler
 from ._json import to_text
 from ._options import JobSettings, Retention, Sla, job_request
-from ._waits import PAYLOAD_CHARS_MAX, chars, units
+from ._sets import in_stable_order
+from ._waits import PAYLOAD_CHARS_MAX
 
 _NAME_MAX = 200
 _SIGNAL_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}")
 _DELAY_DAYS_MAX = 3_653
+DELAY_MS_MAX = _DELAY_DAYS_MAX * 86_400_000
 _YEAR_END = 2200
 
 
@@ -34,7 +37,7 @@ class WaitCall:
 
     kind: str
     name: str
-    check: str | None
+    check: Check | None
     """What a stored wait must have to be this one."""
     terms: dict[str, Any]
     value_of: Callable[[Mapping[str, Any]], Any]
@@ -61,7 +64,7 @@ def wait_for(signal: str, timeout: Duration | datetime | None, name: str | None)
             " and begin with a letter or digit"
         )
     terms = {"signal": signal} | ({} if timeout is None else _time(timeout, "timeout"))
-    return WaitCall("signal", signal if name is None else name, signal, terms, body)
+    return WaitCall("signal", signal if name is None else name, Check(signal), terms, body)
 
 
 def call(
@@ -81,8 +84,8 @@ def call(
     terms = {"request": request, "payload": text, "detached": bool(detached)}
     if name is None:
         # Only its payload tells it from another call that new code has put before it.
-        return WaitCall("call", handler, check_of(text), terms, result)
-    return WaitCall("call", name, check_of(handler), terms, result)
+        return WaitCall("call", handler, PayloadCheck(payload, text), terms, result)
+    return WaitCall("call", name, Check(hash_of(handler)), terms, result)
 
 
 def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[str, str]:
@@ -101,20 +104,7 @@ def payload_text(payload: object, what: str) -> str:
 
 def read_result(job: Handler[Any, Any] | str, text: str) -> Any:
     value = json.loads(text)
-    return value if isinstance(job, str) else job.read_result(value)
-
-
-def check_of(text: str) -> str:
-    """The length and the FNV-1a hash, as in the other languages' libraries."""
-    hashed = 0x811C9DC5
-    for unit in memoryview(units(text)).cast("H"):
-        hashed = (hashed ^ unit) * 0x01000193 & 0xFFFFFFFF
-    return f"{_base36(chars(text))}.{_base36(hashed)}"
-
-
-def _base36(number: int) -> str:
-    rest, digit = divmod(number, 36)
-    return (_base36(rest) if rest else "") + "0123456789abcdefghijklmnopqrstuvwxyz"[digit]
+    return value if isinstance(job, str) else in_stable_order(job.read_result(value))
 
 
 def _time(when: Duration | datetime, what: str) -> dict[str, int]:
@@ -123,6 +113,6 @@ def _time(when: Duration | datetime, what: str) -> dict[str, int]:
             raise ValueError(f"{what} must be before the year {_YEAR_END}")
         return {"untilMs": max(0, round(when.timestamp() * 1000))}
     delay = max(0, milliseconds(when, what))
-    if delay > _DELAY_DAYS_MAX * 86_400_000:
+    if delay > DELAY_MS_MAX:
         raise ValueError(f"{what} can be {_DELAY_DAYS_MAX} days at most")
     return {"delayMs": delay}

@@ -8,12 +8,13 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from ._checks import Check, chars
 from ._errors import JobError
-from ._failure import failure_report, step_error_report
-from ._outbox import Verdict
+from ._failure import failure_report
+from ._outbox import Verdict, pending_verdict
 from ._steps import Step
 
 if TYPE_CHECKING:
@@ -22,15 +23,8 @@ if TYPE_CHECKING:
 PAYLOAD_CHARS_MAX = 262_144
 """A report takes no further payload after the one that reaches this."""
 _NEW_WAITS_MAX = 40
-
-
-def units(text: str) -> bytes:
-    """The text in UTF-16, whose units are what the node counts as characters."""
-    return text.encode("utf-16-le", "surrogatepass")
-
-
-def chars(text: str) -> int:
-    return len(text) if text.isascii() else len(units(text)) // 2
+REVISION = 2
+"""The revision of the protocol that has tries of steps, undo, continuing and empty fan-outs."""
 
 
 @dataclass(eq=False)
@@ -50,6 +44,15 @@ class Wait:
     @property
     def position(self) -> float | None:
         return None if self.outcome is None else self.outcome["position"]
+
+
+@dataclass(eq=False)
+class _StepReport:
+    step: Step
+    fields: dict[str, Any]
+    failed_at: int | None = None
+    """The position of an error that is stored later than it came."""
+    verdict: Future[Verdict] = field(default_factory=pending_verdict)
 
 
 class Waits:
@@ -78,8 +81,11 @@ class Waits:
         self._signals: int = stored.get("signals", 0)
         self._pending: dict[str, Wait] = {}
         self._turns: dict[tuple[str, str], int] = {}
-        self._failed: list[tuple[Step, BaseException, int]] = []
-        self._held_steps: list[tuple[Step, dict[str, Any], Future[Verdict]]] = []
+        self._delivered: set[str] = set()
+        self._backoffs: set[Wait] = set()
+        self._failed: list[_StepReport] = []
+        self._held_steps: list[_StepReport] = []
+        self._unsettled: list[Future[Verdict]] = []
         self._storing = 0
         self._reporting = False
         self._answered: object = None
@@ -90,47 +96,106 @@ class Waits:
         return (
             any(wait.unsent for wait in self._pending.values())
             and self._attempt.stop_report is None
+            and self._attempt.leaving is None
             and self._attempt.refusal() is None
         )
 
-    def use(self, kind: str, name: str, check: str | None) -> Wait:
+    def use(self, kind: str, name: str, check: Check | None) -> Wait:
         """The next use of a name. Ends the attempt if it was stored for something else."""
-        self.in_use = True
+        attempt = self._attempt
         turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
-        wait_id = f"{kind}:{turn}:{name}"
-        outcome = self._ended.get(wait_id)
-        stored = outcome or self._open.get(wait_id)
-        if stored is not None and stored.get("check") != check:
-            self._attempt.suspend(failure_report(_mismatch(kind, name, turn)))
-            outcome = None
-        key = {"kind": kind, "name": name, "turn": turn} | ({"check": check} if check else {})
-        wait = Wait(wait_id, key, stored is None, outcome)
-        if outcome is None:
-            self._pending[wait_id] = wait
+        wait = self._find(kind, name, turn)
+        attempt.steps.errors.note_wait(kind, name)
+        attempt.checkpoints.note_use(kind, name, not wait.is_new)
+        stored = wait.outcome or self._open.get(wait.id)
+        if check is not None and stored is None:
+            wait.key["check"] = check.for_new_wait()
+        elif check is not None and stored is not None and not check.accepts(stored.get("check")):
+            attempt.leave(failure_report(_mismatch(kind, name, turn)))
         return wait
+
+    def begin_backoff(self, step_name: str, turn: int, delay_ms: int) -> Wait:
+        """The sleep before a step's next try. The handler's own waits don't count it."""
+        wait = self._find("sleep", f"{step_name} (retry)", turn)
+        if wait.is_new:
+            self.prepare(wait, {"delayMs": delay_ms})
+        wait.is_awaited = True
+        self._backoffs.add(wait)
+        return wait
+
+    def end_backoff(self, wait: Wait) -> None:
+        wait.is_awaited = False
+        self._backoffs.discard(wait)
+
+    def note_delivery(self, wait: Wait) -> None:
+        """The handler gets its outcome."""
+        self._delivered.add(wait.id)
+        self._attempt.note_delivery(wait.position)
+        if wait.key["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
+            self._attempt.steps.errors.note_completed_child()
+
+    def unread_signals(self) -> list[dict[str, str]]:
+        """Those that a wait has taken but the handler never got, oldest first."""
+        return [
+            {"name": outcome["check"], "body": outcome["result"]}
+            for wait_id, outcome in self._ended.items()
+            if wait_id.startswith("signal:")
+            and "result" in outcome
+            and wait_id not in self._delivered
+        ]
 
     def prepare(self, wait: Wait, terms: dict[str, Any] | None) -> None:
         """Says what a new wait waits for. With `None`, it ends at once."""
         if terms is None:
             self._pending.pop(wait.id, None)
-            wait.outcome = {"position": -1}
+            wait.is_new, wait.outcome = False, {"position": -1}
         else:
             wait.unsent = wait.key | terms
 
     def store_step(self, step: Step, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a step's report, and gives the step the next position."""
-        verdict: Future[Verdict] = Future()
-        verdict.set_running_or_notify_cancel()
-        self._held_steps.append((step, fields, verdict))
-        if not self._reporting:
-            self._send_steps()
-        return verdict
+        return self._hold(_StepReport(step, fields))
 
-    def note_failure(self, step: Step, error: BaseException) -> None:
-        """The error is stored if the handler goes on to wait, so that replays take the same way."""
-        self._failed.append(
-            (step, error, self.length if step.failed_at is None else step.failed_at)
-        )
+    def store_try(self, step: Step, fields: dict[str, Any]) -> None:
+        """Likewise for the error of a step with `retry`."""
+        step.position = None
+        self.require(self.store_step(step, fields))
+
+    def note_failure(self, step: Step, fields: dict[str, Any]) -> None:
+        """The error is stored if the handler goes on, so that replays take the same way."""
+        self._failed.append(_StepReport(step, fields, self.length))
+        if self._reporting:
+            # That report may take a signal, whose wait must get it before the error cancels it.
+            step.position = None
+
+    def forget_failures(self, steps: list[Step]) -> set[Step]:
+        """Returns those of the steps whose errors were only noted, and now won't be stored."""
+        forgotten = {report.step for report in self._failed}.intersection(steps)
+        self._failed = [report for report in self._failed if report.step not in forgotten]
+        return forgotten
+
+    def store_failures(self) -> None:
+        while self._failed:
+            self.require(self._hold(self._failed.pop(0)))
+
+    def require(self, sent: Future[Verdict]) -> None:
+        """No step runs before this report is durable, and the attempt fails if it is refused."""
+        settled = pending_verdict()
+
+        def settle(_: object) -> None:
+            self._unsettled.remove(settled)
+            if (verdict := sent.result())["verdict"] == "refused":
+                self._attempt.refuse_wait(verdict["message"])
+            settled.set_result(verdict)
+            if self.in_use:
+                self.on_change()
+
+        self._unsettled.append(settled)
+        sent.add_done_callback(settle)
+
+    def unsettled(self) -> list[Future[Verdict]]:
+        """The verdicts of required reports that have yet to come."""
+        return list(self._unsettled)
 
     def advance(self, is_blocked: bool) -> None:
         """Reports to the node or suspends the job, if either is due.
@@ -138,16 +203,19 @@ class Waits:
         `is_blocked`: the handler awaits a wait, and has received every result that it asked for.
         """
         attempt = self._attempt
-        if self._reporting or self._storing or attempt.stop_report is not None:
+        if self._reporting or self._storing or self._unsettled or attempt.stop_report is not None:
             return
-        is_idle = is_blocked and self.working == 0
+        if attempt.leaving is not None:
+            return self._leave(attempt.leaving)
+        has_due_try = any(wait.outcome is not None for wait in self._backoffs)
+        is_idle = is_blocked and self.working == 0 and not has_due_try
         if (refusal := attempt.refusal()) is not None:
             if is_idle:
                 attempt.suspend(failure_report(refusal))
             return
         unsent = [wait for wait in self._pending.values() if wait.unsent]
         if self._failed and (is_idle or unsent):
-            return self._store_failures()
+            return self.store_failures()
         begin = _first_report_of(unsent)
         awaited = [
             wait.id
@@ -155,6 +223,8 @@ class Waits:
             if wait.is_awaited and (not wait.is_new or wait in begin)
         ]
         report = {"known": self._known, "begin": [w.unsent for w in begin], "awaited": awaited}
+        if attempt.is_revised:
+            report["revision"] = REVISION
         # A signal in the mailbox is worth a request, because that saves a replay.
         may_have_signal = (
             self._signals > 0
@@ -170,13 +240,16 @@ class Waits:
             sent.add_done_callback(lambda _: self._receive(sent.result(), begin))
 
     def finish(self, then: Callable[[], object]) -> None:
-        """The handler has returned. Calls `then` when its detached children are created."""
+        """The handler has returned. Calls `then` when its detached children are created.
+
+        A report that is under way may still take a signal, so it waits for that too.
+        """
         self._pending = {
             wait.id: wait for wait in self._pending.values() if (wait.unsent or {}).get("detached")
         }
 
         def go_on() -> None:
-            if self.has_unsent:
+            if self.has_unsent or self._reporting:
                 self.advance(is_blocked=False)
             else:
                 self.on_change = lambda: None
@@ -184,6 +257,23 @@ class Waits:
 
         self.on_change = go_on
         go_on()
+
+    def _find(self, kind: str, name: str, turn: int) -> Wait:
+        self.in_use = True
+        wait_id = f"{kind}:{turn}:{name}"
+        outcome = self._ended.get(wait_id)
+        is_new = outcome is None and wait_id not in self._open
+        wait = Wait(wait_id, {"kind": kind, "name": name, "turn": turn}, is_new, outcome)
+        if outcome is None:
+            self._pending[wait_id] = wait
+        return wait
+
+    def _leave(self, report: dict[str, Any]) -> None:
+        if self.working > 0:
+            return
+        if self._failed and report["kind"] == "postponed" and self._attempt.is_revised:
+            return self.store_failures()
+        self._attempt.suspend(report)
 
     def _receive(self, verdict: Verdict, begin: list[Wait]) -> None:
         self._reporting = False
@@ -197,40 +287,45 @@ class Waits:
             self.length += 1
             if (pending := self._pending.pop(outcome["id"], None)) is not None:
                 pending.outcome = placed
+        for report in (*self._held_steps, *self._failed):
+            if report.failed_at is not None and report.step.position is None:
+                report.failed_at, report.step.position = self.length, self.length - 0.5
         self._known += len(ended)
         self._signals = verdict.get("signals", 0)
         self.ask_at = 0 if ended else time.monotonic() + verdict.get("askInMs", 0) / 1000
         self._send_steps()
         self.on_change()
 
+    def _hold(self, report: _StepReport) -> Future[Verdict]:
+        self._held_steps.append(report)
+        if not self._reporting:
+            self._send_steps()
+        return report.verdict
+
     def _send_steps(self) -> None:
-        held, self._held_steps = self._held_steps, []
-        for step, fields, verdict in held:
-            step.position = self.length
-            self._store(fields | {"position": self.length} if self.in_use else fields, verdict)
+        while self._held_steps:
+            report = self._held_steps.pop(0)
+            if (position := report.failed_at) is None:
+                position = report.step.position = self.length
+            else:
+                for later in (*self._held_steps, *self._failed):
+                    if later.failed_at is not None:
+                        later.failed_at += 1
+            has_position = self.in_use or "error" in report.fields
+            self._store(report, {"position": position} if has_position else {})
 
-    def _store_failures(self) -> None:
-        failed, self._failed = self._failed, []
-        for earlier, (step, error, position) in enumerate(failed):
-            fields = {"error": step_error_report(error), "position": position + earlier}
-            self._store(step.report("null") | fields, None)
-
-    def _store(self, fields: dict[str, Any], passed_on: Future[Verdict] | None) -> None:
+    def _store(self, report: _StepReport, position: dict[str, int]) -> None:
         def stored(sent: Future[Verdict]) -> None:
-            verdict = sent.result()
             self._storing -= 1
-            if verdict["verdict"] == "refused":
+            if sent.result()["verdict"] == "refused":
                 self.length -= 1
-                if passed_on is None:
-                    self._attempt.refuse_wait(verdict["message"])
-            if passed_on is not None:
-                passed_on.set_result(verdict)
+            report.verdict.set_result(sent.result())
             if self.in_use:
                 self.on_change()
 
         self.length += 1
         self._storing += 1
-        self._attempt.send(fields).add_done_callback(stored)
+        self._attempt.send(report.fields | position).add_done_callback(stored)
 
 
 def _first_report_of(unsent: list[Wait]) -> list[Wait]:

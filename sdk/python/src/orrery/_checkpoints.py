@@ -1,0 +1,94 @@
+"""An attempt's checkpoints, and what keeps them from disturbing its steps and waits.
+
+A handler that resumes from a checkpoint skips uses of names, so their turns no longer fit what is
+stored. Where that could happen, the job goes back to an earlier checkpoint and keeps it for good:
+later attempts replay from there. The rules are in docs/worker-protocol.md.
+"""
+
+from __future__ import annotations
+
+import json
+from concurrent.futures import Future
+from typing import TYPE_CHECKING
+
+from ._errors import JobError
+from ._failure import failure_report
+from ._json import to_text
+from ._outbox import Verdict
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+_SKIPPED_SLEEP = (
+    "a checkpoint has skipped a sleep that the replay needs: in a handler that waits, do the work"
+    " of each round in a step"
+)
+
+
+class Checkpoints:
+    """Its methods may be called from any thread."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self._attempt = attempt
+        self._start: str = attempt.data.get("checkpoint", "null")
+        self._in_force = self._start
+        self._is_final: bool = attempt.data.get("checkpointFinal", False)
+        self._is_read = False
+        # The rest is about the steps and waits since the handler first read the checkpoint.
+        self._base: str | None = None
+        """The checkpoint that was in force at the first of them."""
+        self._has_worked = self._was_served = False
+        self._before_change: set[tuple[str, str]] = set()
+        self._since_change: set[tuple[str, str]] = set()
+        self._last_change_follows_work = False
+
+    def read(self) -> str:
+        self._is_read = True
+        return self._start
+
+    def write(self, value: object) -> Future[Verdict] | None:
+        """Returns the verdict of its report, if it is to be stored."""
+        attempt, text = self._attempt, to_text(value, "the checkpoint")
+        with attempt.lock:
+            if self._is_final or attempt.leaving is not None:
+                return None
+            if self._is_read and _differ(text, self._in_force):
+                used, self._since_change = self._since_change, set()
+                self._last_change_follows_work = any(kind != "sleep" for kind, _ in used)
+                self._before_change |= used
+            self._in_force = text
+            if attempt.is_repeating:
+                return None
+            return attempt.ask({"kind": "checkpoint", "value": text})
+
+    def note_use(self, kind: str, name: str, is_stored: bool) -> None:
+        """A step or wait outside of steps is about to run or to be served. Hold the lock."""
+        attempt = self._attempt
+        if self._is_final or not self._is_read or attempt.leaving is not None:
+            return
+        self._base = self._base or self._in_force
+        self._has_worked |= kind != "sleep"
+        self._was_served |= is_stored and kind != "sleep"
+        self._since_change.add((kind, name))
+        has_resumed = self._start != "null"
+        is_misplaced = is_stored and has_resumed and _differ(self._in_force, self._start)
+        is_repeated = (kind, name) in self._before_change and self._has_worked
+        if is_misplaced and not self._has_worked:
+            error = JobError(_SKIPPED_SLEEP, name="ReplayMismatchError", retryable=False)
+            attempt.leave(failure_report(error))
+        elif is_misplaced or is_repeated or (kind != "step" and self._last_change_follows_work):
+            if is_misplaced or (has_resumed and self._was_served):
+                self._keep_for_good("null")
+                attempt.restart()
+            else:
+                self._keep_for_good(self._base)
+
+    def _keep_for_good(self, text: str) -> None:
+        attempt = self._attempt
+        self._is_final = True
+        final = {"final": True} if attempt.is_revised else {}
+        attempt.waits.require(attempt.send({"kind": "checkpoint", "value": text, **final}))
+
+
+def _differ(one: str, other: str) -> bool:
+    return one != other and json.loads(one) != json.loads(other)

@@ -1,0 +1,187 @@
+"""Follows what a handler does after its steps' errors, to decide which a retry runs again.
+
+An error that the handler has dealt with stays, so that a retry takes the same way. The rules are in
+docs/worker-protocol.md. Only steps outside of other steps count.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._failure import grouped_errors
+from ._steps import Step
+
+
+@dataclass(eq=False)
+class _Failure:
+    step: Step
+    error: BaseException | None = None
+    """What `ctx.step` has raised, once it has."""
+    task: asyncio.Task[Any] | None = None
+    had_work: bool = False
+    received_at: int | None = None
+    reaction: str | None = None
+    """The first step or child that the handler has run since."""
+    waited: bool = False
+    superseded: bool = False
+
+    @property
+    def is_cancellation(self) -> bool:
+        return isinstance(self.error, asyncio.CancelledError)
+
+    @property
+    def is_untouched(self) -> bool:
+        return self.reaction is None and not self.waited
+
+    def is_received(self) -> bool:
+        """False while the error lies in a task or a thread's future that nobody has asked."""
+        if self.error is None:
+            return False
+        if self.task is not None and self.task.done():
+            # asyncio keeps this flag for its warning that an exception was never retrieved.
+            return not getattr(self.task, "_log_traceback", False)
+        caught_in = self.error.__traceback__
+        module = None if caught_in is None else caught_in.tb_frame.f_globals.get("__name__")
+        return module != "concurrent.futures.thread"
+
+
+@dataclass
+class Ruling:
+    """What follows from the steps' errors when the attempt fails or is postponed."""
+
+    rerun: list[Step] = field(default_factory=list)
+    is_retryable: bool = True
+    is_explained_in_log: bool = False
+    """The job would be retried, but for what `message` says."""
+    message: str | None = None
+
+    def forbid_retry(self, message: str) -> None:
+        if not self.is_explained_in_log:
+            self.is_retryable, self.is_explained_in_log, self.message = False, True, message
+
+
+class StepErrors:
+    """Not thread-safe: the session's lock guards it."""
+
+    def __init__(self) -> None:
+        self._failures: dict[Step, _Failure] = {}
+        self._clock = itertools.count()
+        self._has_work = False
+
+    def note_failure(self, step: Step) -> None:
+        """The step has failed, now or in an earlier attempt. The handler has yet to hear of it."""
+        self._failures[step] = _Failure(step)
+
+    def note_raised(self, step: Step, error: BaseException) -> None:
+        if (failure := self._failures.pop(step, None)) is not None:
+            self._failures[step] = failure  # They are in the order in which they were raised.
+            failure.error, failure.had_work = error, self._has_work
+            with contextlib.suppress(RuntimeError):  # A `def` handler has no event loop.
+                failure.task = asyncio.current_task()
+
+    def note_use(self) -> int:
+        """The handler uses a step or wait. Returns the moment, for `note_completed`."""
+        now = next(self._clock)
+        for failure in self._failures.values():
+            if failure.received_at is None and failure.is_received():
+                failure.received_at = now
+        return now
+
+    def note_completed(self, step: Step, used_at: int) -> None:
+        self._has_work = True
+        for failure in self._received_by(used_at):
+            failure.reaction = failure.reaction or step.name
+        for failure in self._failures.values():
+            failure.superseded |= failure.step.name == step.name
+
+    def note_wait(self, kind: str, name: str) -> None:
+        for failure in self._received_by(self.note_use()):
+            failure.waited = True
+            if kind in ("call", "each"):
+                failure.reaction = failure.reaction or name
+
+    def note_completed_child(self) -> None:
+        self._has_work = True
+
+    def rule(self, thrown: BaseException | None, is_behind: Callable[[Step], bool]) -> Ruling:
+        """`is_behind`: after this step, an earlier attempt came further than the replay has."""
+        ruling = Ruling()
+        thrown_ids = set() if thrown is None else {id(error) for error in _with_members(thrown)}
+        cause = None if thrown is None else thrown.__cause__
+        escaped = [
+            failure
+            for failure in self._failures.values()
+            if id(failure.error) in thrown_ids and not failure.is_cancellation
+        ]
+        is_direct = any(failure.is_untouched for failure in escaped)
+        for failure in self._failures.values():
+            step = failure.step
+            is_handled = not failure.is_untouched and (
+                failure.waited or failure.superseded or is_direct
+            )
+            if step.error is not None and is_behind(step):
+                stays = True
+            elif failure.is_cancellation:
+                # A replay never ends it, and the error that had it cancelled may not come again.
+                stays = is_handled and not ruling.rerun
+            else:
+                stays = is_handled and failure not in escaped
+            if not stays:
+                ruling.rerun.append(step)
+            if failure in escaped:
+                self._rule_escaped(failure, stays, ruling)
+            # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
+            has_failed = not failure.is_cancellation or failure.error is cause
+            if failure.reaction and failure.had_work and has_failed and not stays:
+                ruling.message = ruling.message or _may_be_undone(failure)
+        return ruling
+
+    def _rule_escaped(self, failure: _Failure, stays: bool, ruling: Ruling) -> None:
+        step = failure.step
+        if stays:
+            ruling.forbid_retry(_no_longer_caught(step))
+        elif step.retry is not None or (step.error is not None and not step.is_retryable):
+            ruling.is_retryable = False
+        elif failure.reaction and failure.had_work and failure.waited:
+            ruling.forbid_retry(_not_retried(failure))
+
+    def _received_by(self, moment: int) -> Iterator[_Failure]:
+        for failure in self._failures.values():
+            if failure.received_at is not None and failure.received_at <= moment:
+                yield failure
+
+
+def _with_members(error: BaseException) -> Iterator[BaseException]:
+    yield error
+    for member in grouped_errors(error):
+        yield from _with_members(member)
+
+
+def _may_be_undone(failure: _Failure) -> str:
+    name, reaction = failure.step.name, failure.reaction
+    return (
+        f'the step "{name}" failed, and the handler then ran "{reaction}". A retry runs "{name}"'
+        f' again, but not the steps before it. If "{reaction}" undoes one of them, that gives a'
+        " wrong result: use the step options undo and retry instead"
+    )
+
+
+def _not_retried(failure: _Failure) -> str:
+    return (
+        f'the step "{failure.step.name}" failed, and the handler then ran "{failure.reaction}",'
+        " which may have undone earlier steps. So the job is not retried, unless you retry it by"
+        " hand. Give the step the option retry, which tries it again before except and finally run"
+    )
+
+
+def _no_longer_caught(step: Step) -> str:
+    return (
+        f'the handler went on after the error of the step "{step.name}", but its replay doesn\'t.'
+        " A replay raises a copy of the error: let except decide by its class, its text or its"
+        " plain attributes; then retry the job"
+    )

@@ -1,0 +1,155 @@
+"""The options `retry` and `undo` of a step: tells them from its function's, and checks them."""
+
+import inspect
+import json
+import random
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, TypedDict
+
+from ._durations import milliseconds
+from ._handler import Handler
+from ._options import Named, Retry
+from ._wait_calls import DELAY_MS_MAX, ChildOptions, child_request, payload_text
+
+_RETRY_AFTER_MS_MAX = 7 * 86_400_000
+_ERROR_NAMES_MAX = 20
+
+
+class _UndoOptions(ChildOptions, total=False):
+    payload: Callable[[Any], object]
+
+
+class Undo(_UndoOptions):
+    """The job that undoes a step. `payload` makes its payload of what `ctx.step` returns."""
+
+    name: str | Named
+
+
+class StepOptions(TypedDict, total=False):
+    retry: Retry | None
+    undo: Named | str | Undo | None
+
+
+def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[str, Any]:
+    """Removes the step's own options from `kwargs`, and returns those that aren't `None`."""
+    given = [key for key in ("retry", "undo") if key in kwargs]
+    own = {key: kwargs.pop(key) for key in given if not _is_argument(function, key, kwargs[key])}
+    return {key: value for key, value in own.items() if value is not None}
+
+
+def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
+    """A function gets the keywords that it names, and with `**kwargs` what is no such option."""
+    try:
+        parameters = inspect.signature(function).parameters
+    except (TypeError, ValueError):
+        return not _looks_like_option(key, value)
+    if (named := parameters.get(key)) is not None and named.kind is not named.POSITIONAL_ONLY:
+        return True
+    takes_any = any(one.kind is one.VAR_KEYWORD for one in parameters.values())
+    return takes_any and not _looks_like_option(key, value)
+
+
+def _looks_like_option(key: str, value: object) -> bool:
+    if key == "undo":
+        return isinstance(value, Handler | str) or (isinstance(value, Mapping) and "name" in value)
+    return isinstance(value, Mapping) and (not value or bool(Retry.__optional_keys__ & {*value}))
+
+
+class RetryPolicy:
+    """The rules of a job's `retry`, for one step. Raises `ValueError` for wrong ones."""
+
+    def __init__(self, option: object) -> None:
+        rules = _fields(option, Retry, "retry", '{"attempts": 5}')
+        self._attempts = _number(rules, "attempts", 3, 1, 100)
+        if not isinstance(self._attempts, int):
+            raise ValueError(f"retry.attempts must be a whole number, not {self._attempts!r}")
+        if (backoff := rules.get("backoff", "exponential")) not in ("exponential", "fixed"):
+            raise ValueError(f'retry.backoff must be "exponential" or "fixed", not {backoff!r}')
+        factor = _number(rules, "factor", 2, 1, 100)
+        self._factor = 1 if backoff == "fixed" else factor
+        self._base_ms = _delay_ms(rules, "base", 1_000)
+        self._max_ms = _delay_ms(rules, "max", max(3_600_000, self._base_ms))
+        self._jitter = _number(rules, "jitter", 0.2, 0, 1)
+        self._on = _error_names(rules, "on")
+        self._not_on = _error_names(rules, "not_on")
+
+    def backoff_ms(self, failed: Mapping[str, Any], failures: int) -> int | None:
+        """The delay after so many failures, the last with this report. `None`: no try follows."""
+        name = failed["error"]["name"]
+        is_listed = name not in self._not_on and (not self._on or name in self._on)
+        if failed.get("retryable") is False or not is_listed or failures >= self._attempts:
+            return None
+        if "retryAfterMs" in failed:
+            return int(min(failed["retryAfterMs"], _RETRY_AFTER_MS_MAX))
+        nominal = min(self._base_ms * self._factor ** (failures - 1), self._max_ms)
+        longest = min(nominal * (1 + self._jitter), self._max_ms)
+        # Not the shared generator, which the handler may have seeded.
+        return round(random.SystemRandom().uniform(nominal * (1 - self._jitter), longest))
+
+
+@dataclass(frozen=True)
+class UndoCall:
+    """A checked option `undo`."""
+
+    request: str
+    payload_of: Callable[[Any], object] | None
+
+    @staticmethod
+    def of(option: object) -> "UndoCall":
+        """Raises `ValueError` for a wrong option."""
+        given = {"name": option} if isinstance(option, Handler | str) else option
+        if callable(given):
+            raise ValueError(
+                "undo must be a handler or its name, not a plain function, because it runs as a"
+                " job of its own: decorate the function with @orrery.handler"
+            )
+        options: Any = _fields(given, Undo, "undo", '{"name": "unbook"}')
+        job, payload_of = options.pop("name", None), options.pop("payload", None)
+        if not isinstance(job, Handler | str) or not job:
+            raise ValueError(f"undo.name must be a handler or its name, not {job!r}")
+        if payload_of is not None and not callable(payload_of):
+            raise ValueError("undo.payload must be a function that takes the step's result")
+        if "retry" in options:
+            RetryPolicy(options["retry"])
+        return UndoCall(child_request(job, options)[1], payload_of)
+
+    def report(self, result: str) -> dict[str, Any]:
+        """Calls the user's function, which may raise anything."""
+        if self.payload_of is not None:
+            result = payload_text(self.payload_of(json.loads(result)), "the payload")
+        return {"kind": "undo", "request": self.request, "payload": result}
+
+
+def _fields(option: object, form: type, what: str, example: str) -> dict[str, Any]:
+    if not isinstance(option, Mapping):
+        raise ValueError(f"{what} must be a dict such as {example}, not {option!r}")
+    known = form.__annotations__
+    for key in option:
+        if key not in known:
+            raise ValueError(f"{what} has no field {key!r}, only {', '.join(sorted(known))}")
+    return {key: value for key, value in option.items() if value is not None}
+
+
+def _number(rules: Mapping[str, Any], key: str, default: float, low: int, high: int) -> float:
+    value = rules.get(key, default)
+    if isinstance(value, bool) or not isinstance(value, int | float) or not low <= value <= high:
+        raise ValueError(f"retry.{key} must be a number from {low} to {high}, not {value!r}")
+    return value
+
+
+def _delay_ms(rules: Mapping[str, Any], key: str, default: int) -> int:
+    delay = milliseconds(rules[key], f"retry.{key}") if key in rules else default
+    if not 0 <= delay <= DELAY_MS_MAX:
+        raise ValueError(f"retry.{key} must be from 0 to {DELAY_MS_MAX // 86_400_000} days")
+    return delay
+
+
+def _error_names(rules: Mapping[str, Any], key: str) -> Sequence[str]:
+    names = rules.get(key, ())
+    is_list = isinstance(names, Sequence) and not isinstance(names, str)
+    if not is_list or len(names) > _ERROR_NAMES_MAX or not all(type(one) is str for one in names):
+        raise ValueError(
+            f'retry.{key} must be a list of up to {_ERROR_NAMES_MAX} names, such as ["KeyError"]'
+        )
+    return tuple(names)

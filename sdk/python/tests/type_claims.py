@@ -1,0 +1,64 @@
+"""What mypy must make of `ctx.step`. It is never run; an `ignore` that isn't needed is an error."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import IntEnum
+from typing import Any
+
+from typing_extensions import assert_type
+
+import orrery
+
+
+@dataclass
+class Booking:
+    id: int
+
+
+class Size(IntEnum):
+    SMALL = 1
+
+
+def book(nights: int) -> Booking:
+    return Booking(nights)
+
+
+async def book_async(nights: int) -> Booking:
+    return Booking(nights)
+
+
+async def count() -> dict[str, list[int]] | None:
+    return None
+
+
+@orrery.handler
+def unbook(ctx: orrery.Context, booking: Booking) -> None: ...
+
+
+def in_def(ctx: orrery.Context) -> int:
+    assert_type(ctx.step("plain", lambda: {"a": [1]}), dict[str, list[int]])
+    assert_type(ctx.step("plain", str.upper, "a", retry={"attempts": 2}), str)
+    assert_type(ctx.step("record", book, nights=1), dict[str, Any])
+    assert_type(ctx.step("record", book, 1, undo=unbook), dict[str, Any])
+    assert_type(ctx.step("keys", lambda: {1: "a"}), dict[str, Any])
+    assert_type(ctx.step("records", lambda: [book(1)]), orrery.Json)
+    assert_type(ctx.step("tuple", lambda: (1, 2)), orrery.Json)
+    assert_type(ctx.step("enum", lambda: Size.SMALL), orrery.Json)
+    assert_type(ctx.step("time", datetime.now), orrery.Json)
+    assert_type(orrery.from_json(list[Booking], ctx.step("all", lambda: [book(1)])), list[Booking])
+    ctx.step("undo", book, 1, undo={"name": unbook, "payload": lambda one: one, "queue": "q"})
+    ctx.step("argument", book, "1")  # type: ignore[arg-type]
+    ctx.step("argument", book, "1", undo=unbook)  # type: ignore[arg-type, call-arg]
+    ctx.step("option", book, 1, retry={"attempts": "2"})  # type: ignore[arg-type, call-arg]
+    ctx.step("option", book, 1, undo=book)  # type: ignore[arg-type, call-arg]
+    return ctx.continue_as_new(1)
+
+
+async def with_asyncio(ctx: orrery.AsyncContext) -> None:
+    assert_type(await ctx.step("plain", count), dict[str, list[int]] | None)
+    assert_type(await ctx.step("plain", str.upper, "a"), str)
+    assert_type(await ctx.step("record", book_async, 1), dict[str, Any])
+    assert_type(await ctx.step("record", book_async, 1, undo="unbook"), dict[str, Any])
+    assert_type(await ctx.step("record", book, 1, retry={}), dict[str, Any])
+    assert_type(await ctx.step("time", datetime.now), orrery.Json)
+    ctx.continue_as_new(1)

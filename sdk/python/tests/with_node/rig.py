@@ -1,0 +1,120 @@
+"""Runs a test's function as a job, on the node at `ORRERY_URL` and a worker with one slot."""
+
+import time
+import uuid
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+import orrery
+
+HANGS_AFTER_SECONDS = 60
+QUICKLY: orrery.Retry = {"attempts": 3, "backoff": "fixed", "base": "1ms"}
+
+Function = Callable[[orrery.AsyncContext, Any], Coroutine[Any, Any, Any]]
+
+
+class Effects(list[Any]):
+    """What the functions of a test's steps have done."""
+
+    def do(self, effect: Any, fails: int = 0) -> Any:
+        """Raises the first `fails` times."""
+        self.append(effect)
+        if self.count(effect) <= fails:
+            raise ConnectionError(f"{effect} failed")
+        return effect
+
+
+class _Awaitable:
+    """Lets a function that is written with `async def` use the context of a `def` handler."""
+
+    def __init__(self, ctx: orrery.Context) -> None:
+        self._ctx = ctx
+
+    def __getattr__(self, name: str) -> Any:
+        member = getattr(self._ctx, name)
+
+        async def call(*args: object, **kwargs: object) -> object:
+            return member(*args, **kwargs)
+
+        awaited = ("step", "checkpoint", "submit", "sleep", "wait_for", "call", "call_each")
+        return call if name in awaited else member
+
+
+class Rig:
+    def __init__(self) -> None:
+        self.client = orrery.Client()
+        self.effects = Effects()
+        self.kind = "def"
+        """The kind of handler that `start` uses: `def` or `async`."""
+        self._functions: dict[str, Callable[..., Any]] = {}
+        handlers: dict[str, Any] = {
+            "plain": lambda ctx, payload: self._functions[ctx.job_id](ctx, payload),
+            "def": self._run_as_def,
+            "async": self._run_as_async,
+            "echo": lambda _, payload: payload,
+            "record": lambda _, payload: self.effects.do(["recorded", payload]),
+        }
+        self.worker = orrery.Worker(
+            [orrery.handler(name, grace="1m")(one) for name, one in handlers.items()], concurrency=1
+        )
+
+    def start(self, function: Function, payload: object = None) -> orrery.JobHandle[Any]:
+        return self._submit(self.kind, function, payload)
+
+    def start_async(self, function: Function) -> orrery.JobHandle[Any]:
+        return self._submit("async", function, None)
+
+    def start_def(self, function: Callable[[orrery.Context, Any], Any]) -> orrery.JobHandle[Any]:
+        return self._submit("plain", function, None)
+
+    def restart_worker(self) -> None:
+        self.worker.stop()
+        self.worker.start()
+
+    def _submit(self, name: str, function: Any, payload: object) -> orrery.JobHandle[Any]:
+        job_id = uuid.uuid4().hex
+        self._functions[job_id] = function
+        return self.client.submit(name, payload, id=job_id, retry=QUICKLY)
+
+    async def _run_as_async(self, ctx: orrery.AsyncContext, payload: Any) -> Any:
+        return await self._functions[ctx.job_id](ctx, payload)
+
+    def _run_as_def(self, ctx: orrery.Context, payload: Any) -> Any:
+        try:
+            self._functions[ctx.job_id](_Awaitable(ctx), payload).send(None)
+        except StopIteration as end:
+            return end.value
+        raise AssertionError("the function needs an event loop")
+
+
+def until(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + HANGS_AFTER_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, "the condition was never met"
+        time.sleep(0.01)
+
+
+def until_waiting(job: orrery.JobHandle[Any], name: str) -> None:
+    def is_waiting() -> bool:
+        now = job.get()
+        assert not now.finished, now.error
+        waits = now.raw.get("waitingFor") or ()
+        return now.state == "scheduled" and any(wait["name"] == name for wait in waits)
+
+    until(is_waiting)
+
+
+def result_of(job: orrery.JobHandle[Any]) -> Any:
+    return job.result(HANGS_AFTER_SECONDS)
+
+
+def failure_of(job: orrery.JobHandle[Any]) -> tuple[int, str]:
+    """The number of its last attempt, and its error."""
+    ended = job.wait(HANGS_AFTER_SECONDS)
+    assert ended.error is not None, ended.result
+    assert ended.state == "failed"
+    return ended.attempt, f"{ended.error['name']}: {ended.error['message']}"
+
+
+def log_of(job: orrery.JobHandle[Any]) -> str:
+    return "\n".join(job.logs())
