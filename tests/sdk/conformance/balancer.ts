@@ -20,6 +20,8 @@ export class Balancer implements AsyncDisposable {
   refuses: (request: Seen) => number | undefined = () => undefined;
   /** Returns true to close the connection instead of passing on the node's answer. */
   drops: (request: Seen, answer: string) => boolean = () => false;
+  /** Returns another body for the node, and the function that changes its answer. */
+  edits: ((body: string) => { body: string; answer: (text: string) => string }) | undefined;
   readonly #server = createServer((incoming, outgoing) => {
     this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
   });
@@ -54,17 +56,22 @@ export class Balancer implements AsyncDisposable {
     const status = this.refuses(seen);
     if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
 
+    const edit = this.edits?.(seen.body);
+    if (edit !== undefined) delete headers["content-length"];
     const forwarded = request(node + path, { method, headers, agent: false });
     forwarded.on("error", () => outgoing.destroy());
     outgoing.on("close", () => forwarded.destroy());
-    const [answer] = await once(forwarded.end(body), "response") as [IncomingMessage];
+    const [answer] = await once(forwarded.end(edit?.body ?? body), "response") as [IncomingMessage];
     const { connection: _connection, ...answerHeaders } = answer.headers;
     if (answerHeaders["content-type"]?.includes("event-stream")) {
       answer.on("error", () => outgoing.destroy());
       return void answer.pipe(outgoing.writeHead(answer.statusCode!, answerHeaders));
     }
     const text = await buffer(answer);
-    if (this.drops(seen, text.toString())) outgoing.destroy();
-    else outgoing.writeHead(answer.statusCode!, answerHeaders).end(text);
+    if (this.drops(seen, text.toString())) return void outgoing.destroy();
+    if (edit !== undefined) delete answerHeaders["content-length"];
+    outgoing.writeHead(answer.statusCode!, answerHeaders).end(
+      edit?.answer(text.toString()) ?? text,
+    );
   }
 }

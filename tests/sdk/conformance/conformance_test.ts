@@ -7,6 +7,7 @@ import { FAULT_CASES } from "./fault_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { KEYS, Scene, type Stage } from "./scene.ts";
+import { UNDO_CASES } from "./undo_cases.ts";
 import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
 
 /** How many cases with workers of their own run at once for each language. They mostly wait. */
@@ -53,7 +54,7 @@ async function checkLanguage(
       await check(title, () => run({ scene, client, balancer }));
     }
   }
-  const faults = Object.entries({ ...FAULT_CASES, ...WAIT_FAULT_CASES }).values();
+  const faults = Object.entries({ ...FAULT_CASES, ...WAIT_FAULT_CASES, ...UNDO_CASES }).values();
   await Promise.all(Array.from({ length: FAULT_LANES }, async () => {
     for (const [title, run] of faults) {
       await check(title, async () => {

@@ -67,10 +67,11 @@ export class Program implements AsyncDisposable {
     return await this.#line(at) as Record<string, unknown>;
   }
 
-  /** What the handlers of a job have said so far. */
-  said(jobId: string): Said[] {
+  /** What the handlers of a job have said so far, or also those of its `descendants`. */
+  said(jobId: string, { descendants = false } = {}): Said[] {
+    const isOwn = (id: string) => id === jobId || descendants && id.startsWith(`${jobId}/`);
     return this.#lines.map(({ text, atMs }) => ({ ...JSON.parse(text), atMs }))
-      .filter((line) => line.event === "say" && line.jobId === jobId);
+      .filter((line) => line.event === "say" && isOwn(line.jobId));
   }
 
   /** Waits until a handler of the job has said `text`. */

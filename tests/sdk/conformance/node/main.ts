@@ -50,6 +50,7 @@ interface Action extends Submission {
   readonly items: readonly unknown[];
   readonly concurrency?: number;
   readonly of: readonly Action[];
+  readonly undo?: { readonly name: string; readonly queue: string; readonly payload: unknown };
 }
 
 interface Submission {
@@ -177,8 +178,10 @@ async function perform(
       return ctx.postpone(action.ms);
     case "submit":
       return await ctx.submit(action.name, action.payload, optionsOf(action));
-    case "step":
-      return await ctx.step(action.name, () => all(action.do));
+    case "step": {
+      const undo = action.undo && { ...action.undo, payload: () => action.undo!.payload };
+      return await ctx.step(action.name, () => all(action.do), { undo });
+    }
     case "try":
       return await all(action.do).catch(() => "caught");
     case "wait":
