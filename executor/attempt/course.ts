@@ -149,9 +149,12 @@ export class Course implements StepHost {
   /** The handler has returned `value`. `encode` gives the result's JSON text, or throws. */
   returned(value: unknown, encode: () => string): AttemptOutcome | Promise<AttemptOutcome> {
     const undoable = this.steps.settled("undoable"); // (executor.CO1)
-    const finishing = this.#waits?.finish();
-    if (undoable === undefined && finishing === undefined) return this.#success(value, encode);
-    return Promise.all([undoable, finishing]).then(() => this.#success(value, encode));
+    if (undoable !== undefined) {
+      this.steps.timeline.isClosed = true;
+      return undoable.then(() => this.returned(value, encode));
+    }
+    return this.#waits?.finish().then(() => this.#success(value, encode)) ??
+      this.#success(value, encode);
   }
 
   /** The handler has thrown `error`, which makes `failure`. */

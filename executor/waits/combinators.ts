@@ -52,15 +52,18 @@ function watcherOf(values: readonly unknown[]): Watcher | undefined {
 
 for (const name of ["all", "allSettled", "any", "race"] as const) {
   const original = Promise[name];
+  const isRace = name === "race" || name === "any";
   const { [name]: value } = {
     [name](this: unknown, values: unknown): unknown {
       const watcher = this === Promise && isArray(values) ? watcherOf(values) : undefined;
       if (watcher === undefined) return apply(original, this, [values]);
+      let watched = 0;
       for (const one of values as unknown[]) {
         const adopted = adopt(one, watcher);
-        if (adopted && (name === "race" || name === "any")) current?.racers.push(adopted);
+        if (adopted && isRace) current?.racers.push(adopted);
+        if (listenersOf(one) !== undefined) watched++;
       }
-      return combine(() => apply(original, this, [values]), watcher);
+      return combine(() => apply(original, this, [values]), watcher, isRace ? 0 : watched);
     },
   };
   if (!Object.isFrozen(Promise)) Object.defineProperty(Promise, name, { value });

@@ -37,13 +37,9 @@ export class TakenSignals {
   }
 
   deliver(wait: SignalWait): void {
-    const { listeners, stretch } = wait;
+    const { listeners } = wait;
     wait.unheardAt = listeners.interest === "awaited" ? null : listeners.count;
     this.#delivered = wait;
-    // In a `Promise.all` that lacks another value, a signal doesn't reach the end of its function.
-    if (listeners.awaits === 0 && listeners.derived.length === 0 && listeners.races.length > 0) {
-      wait.losers = stretch.racers.filter((one) => !one.isSettled && one.interest === "lost");
-    }
   }
 
   /** A promise that has lost a race has settled. */
@@ -59,7 +55,11 @@ export class TakenSignals {
 
   /** The handler has run as far as it can. */
   reacted(): void {
+    const wait = this.#delivered;
     this.#delivered = undefined;
+    // In a `Promise.all` that lacks another value, a signal doesn't reach the end of its function.
+    if (wait?.losers.length !== 0 || !wait.listeners.isStuck) return;
+    wait.losers = wait.stretch.racers.filter((one) => !one.isSettled && one.interest === "lost");
   }
 
   /** The oldest spare signal of this name, which is then no longer spare. */
@@ -83,7 +83,7 @@ function isSpare({ taken, losers, isPassedOn }: SignalWait): boolean {
 
 function isUnheard({ taken, unheardAt, listeners, isPassedOn }: SignalWait): boolean {
   return taken !== undefined && !isPassedOn &&
-    (unheardAt === undefined || unheardAt === listeners.count);
+    (unheardAt === undefined || unheardAt === listeners.count || listeners.isStuck);
 }
 
 function inOrder(waits: SignalWait[]): SignalWait[] {

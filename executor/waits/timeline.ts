@@ -39,6 +39,8 @@ export class Timeline implements Watcher {
   reporting: Promise<void> | undefined;
   /** Called when there is nothing to deliver; set by the attempt's first wait. */
   onQuiet: (() => void) | undefined;
+  /** Tells whether the running code is a step's; set likewise. */
+  isInStep: (() => boolean) | undefined;
   /** Called before each delivery, likewise. */
   onTurn: (() => void) | undefined;
   /** Positions below this one are stored, and wait for requests to the node, as they did the first time. */
@@ -145,8 +147,10 @@ export class Timeline implements Watcher {
     await working;
   }
 
-  listened(): void {
-    if (this.onQuiet !== undefined) this.schedule();
+  listened(listeners: Listeners): void {
+    if (this.onQuiet === undefined) return;
+    listeners.isInStep ||= this.isInStep?.() === true;
+    this.schedule();
   }
 
   unheard(loser: Listeners): void {

@@ -105,6 +105,7 @@ export class Waits {
     this.#known = stored?.ended.length ?? 0;
     this.#signals = stored?.signals ?? 0;
     parts.timeline.onQuiet = () => this.#decide();
+    parts.timeline.isInStep = () => parts.steps.current !== undefined;
     parts.timeline.onTurn = () => this.#passOnSpareSignal();
   }
 
@@ -245,18 +246,19 @@ export class Waits {
   /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
   #decide(): void {
     const { timeline, steps } = this.#parts;
-    if (timeline.reporting !== undefined || timeline.isClosed && this.#finished === undefined) {
-      return;
-    }
+    if (timeline.reporting !== undefined) return;
     const waits = [...this.#pending.values()];
     const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
     const fate = this.#fate();
     if (this.#finished !== undefined && (fate !== undefined || unsent.length === 0)) {
       return this.#finished();
     }
-    const isIdle = timeline.isIdle && this.#finished === undefined &&
+    const isIdle = timeline.isIdle && !timeline.isClosed && this.#finished === undefined &&
       waits.some(({ listeners }) => listeners.interest === "awaited");
-    if (fate !== undefined) return isIdle ? this.#end(fate) : undefined; // (executor.WT3)
+    if (fate !== undefined) { // (executor.WT3)
+      const isStuck = isIdle || waits.some(({ listeners }) => listeners.holdsUpStep);
+      return isStuck ? this.#end(fate) : undefined;
+    }
     if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
       return this.#exclusively(() => steps.storeErrors());
     }

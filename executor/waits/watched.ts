@@ -16,7 +16,7 @@ export type Interest = "none" | "awaited" | "lost";
 /** The attempt that a watched promise belongs to. */
 export interface Watcher {
   /** One of its promises has a new listener. */
-  listened(): void;
+  listened(listeners: Listeners): void;
   /** One that has lost its race has settled, and nobody got its value. */
   unheard(listeners: Listeners): void;
 }
@@ -25,6 +25,8 @@ export interface Watcher {
 export interface Combination {
   /** Those of the promise that it has returned. */
   result: Listeners | undefined;
+  /** The values that it lacks, if it needs all; otherwise 0. */
+  missing: number;
 }
 
 type Callback<Value, Result> = ((value: Value) => Result | PromiseLike<Result>) | null | undefined;
@@ -46,6 +48,8 @@ export class Listeners {
   count = 0;
   /** One of its races has seen it settle. */
   isSettled = false;
+  /** The function of a step has listened to it. */
+  isInStep = false;
   readonly races: { ok: object; fail: object; within: Combination | undefined }[] = [];
   readonly derived: Listeners[] = [];
 
@@ -61,6 +65,19 @@ export class Listeners {
     return isLost ? "lost" : "awaited";
   }
 
+  /** Tells whether a step may be waiting for the promise. */
+  get holdsUpStep(): boolean {
+    return this.isInStep || this.derived.some((one) => one.holdsUpStep) ||
+      this.races.some(({ within }) => within?.result?.holdsUpStep);
+  }
+
+  /** Tells whether its value has gone only to calls of `Promise.all` that lack another one. */
+  get isStuck(): boolean {
+    return this.awaits === 0 && this.races.length + this.derived.length > 0 &&
+      this.derived.every((one) => one.isStuck) &&
+      this.races.every(({ within }) => within?.missing || within?.result?.isStuck);
+  }
+
   /** These, and those of the lost combinations that the promise is part of. */
   get losers(): Listeners[] {
     const results = this.races.flatMap(({ within }) => within?.result ?? []);
@@ -69,7 +86,7 @@ export class Listeners {
 
   add(): void {
     this.count++;
-    this.watcher?.listened();
+    this.watcher?.listened(this);
   }
 }
 
@@ -113,12 +130,14 @@ export class Watched<Value> extends Promise<Value> {
     }
     // The read of `constructor` just before was not an `await`.
     if (listeners.awaits > 0) listeners.awaits--;
-    listeners.races.push({ ok, fail, within: combining });
+    const within = combining;
+    listeners.races.push({ ok, fail, within });
     const settled = (by: object) => {
       if (!listeners.isSettled && listeners.interest === "lost") {
         listeners.watcher?.unheard(listeners);
       }
       listeners.isSettled = true;
+      if (within?.missing) within.missing--;
       spent.add(by);
     };
     return ownThen(
@@ -144,8 +163,8 @@ export function adopt(value: unknown, watcher: Watcher): Listeners | undefined {
 }
 
 /** Calls a combinator. Its promises are lost when the one that it returns is. */
-export function combine<Result>(call: () => Result, watcher: Watcher): Result {
-  const combination: Combination = combining = { result: undefined };
+export function combine<Result>(call: () => Result, watcher: Watcher, missing: number): Result {
+  const combination: Combination = combining = { result: undefined, missing };
   try {
     const result = call();
     combination.result = adopt(result, watcher);

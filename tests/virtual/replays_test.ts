@@ -226,3 +226,13 @@ Deno.test("the log names a signal that a waitFor took and nobody awaited", async
   await job.result();
   assert.match(await log(), /ends with unread signals.*"forgotten"/);
 });
+
+Deno.test("a step that awaits a wait ends with the attempt when that wait is refused", async () => {
+  const { job } = await start({
+    main: async (ctx) => {
+      const child = ctx.call("echo", null, { priority: 99 }).then(String);
+      await ctx.step("beside", () => child);
+    },
+  });
+  await assert.rejects(job.result(), /the child job was refused: priority/);
+});

@@ -88,7 +88,7 @@ async function startTrips(scene: Scene, holder: Holder, suffix: string): Promise
 }
 
 async function cancel(scene: Scene, id: string): Promise<void> {
-  await scene.api("POST", `/job/${id}/cancel`).catch(async (error) => {
+  await scene.api("DELETE", `/job/${id}`).catch(async (error) => {
     if (!FINAL_STATES.has((await scene.job(id)).state)) throw error;
   });
 }

@@ -25,6 +25,7 @@ type action struct {
 	RetryAfterMs                        *milliseconds
 	Retryable                           *bool
 	Do                                  []action
+	Undo                                *action
 
 	Kind, As, Signal string
 	UntilMs          int64
@@ -104,7 +105,12 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration()}
 		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
 	case "step":
-		return orrery.Step(ctx, a.Name, func(ctx context.Context) ([]any, error) { return in.run(ctx, a.Do) })
+		var options orrery.StepOptions[[]any]
+		if undo := a.Undo; undo != nil {
+			payload := func([]any) json.RawMessage { return undo.Payload }
+			options.Undo = orrery.UndoWith(anyJob{Name: undo.Name}, payload, &orrery.SubmitOptions{Queue: undo.Queue})
+		}
+		return orrery.StepWith(ctx, a.Name, func(ctx context.Context) ([]any, error) { return in.run(ctx, a.Do) }, &options)
 	case "try":
 		if values, err := in.run(ctx, a.Do); err == nil {
 			return values, nil
