@@ -394,7 +394,7 @@ export class Steps {
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
     const { log: lost, bigint, host } = this.#parts;
     const { name, turn, tries } = scope;
-    const value = await outsideOfStretch(() => currentScope.run(scope, fn));
+    const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
     scope.open = false;
     const what = `the result of step ${JSON.stringify(name)}`;
     const result = encodeJson(value, {
