@@ -51,3 +51,11 @@ function isNothing(value: unknown): boolean {
   if (value === null || value === undefined) return true;
   return typeof value === "object" && Object.keys(value).length === 0;
 }
+
+/** A duration in its largest unit, such as `1.5h`; a dash for none. */
+export function spanText(ms: number | undefined): string {
+  if (ms === undefined) return "-";
+  const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "m"], [1_000, "s"]] as const;
+  const [size, unit] = units.find(([size]) => ms >= size) ?? [1, "ms"];
+  return `${Number((ms / size).toFixed(1))}${unit}`;
+}

@@ -53,6 +53,7 @@ const HELP = [
   ["a", "Go to the actions for selected rows"],
   ["n p", "Next, previous page"],
   ["← →", "In JSON: previous, next fold"],
+  ["↑ ↓", "In a timeline: previous, next row"],
   ["+ - 0", "In a graph: zoom"],
   ["t", "Theme"],
   ["?", "This help"],

@@ -4,7 +4,7 @@
  */
 import type { JobHistory, JobStats } from "../../sdk/typescript/client/api_types.ts";
 import { queryText, type RequestCommand } from "../command.ts";
-import { table } from "../table.ts";
+import { spanText, table } from "../table.ts";
 
 const BARS = "·▁▂▃▄▅▆▇█";
 const COLUMNS = ["COMPLETED", "FAILED", "RETRIED", "RUN P50", "RUN P95", "LAG P95"];
@@ -50,11 +50,4 @@ function cells({ completed, failed, retried, runTime, lag }: JobStats): string[]
 function sparkline(values: readonly number[]): string {
   const peak = Math.max(1, ...values);
   return values.map((value) => BARS[Math.ceil(value / peak * (BARS.length - 1))]).join("");
-}
-
-function spanText(ms: number | undefined): string {
-  if (ms === undefined) return "-";
-  const units = [[3_600_000, "h"], [60_000, "m"], [1_000, "s"]] as const;
-  const [size, unit] = units.find(([size]) => ms >= size) ?? [1, "ms"];
-  return `${Number((ms / size).toFixed(1))}${unit}`;
 }

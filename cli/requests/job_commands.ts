@@ -22,7 +22,7 @@ import { followLogs, logText } from "../runs/follow_logs.ts";
 import { watch } from "../runs/watch.ts";
 import { card, pageText, table } from "../table.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
-import { timelineTable, waitsTable } from "./job_timeline.ts";
+import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
 
 const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName[];
@@ -105,9 +105,10 @@ export const JOB_COMMANDS: Commands = {
   },
   "timeline": {
     takes: "ID",
-    summary: "show a job's steps, waits and children, and its unread signals",
+    summary:
+      "show a job's steps, waits, children and undos with their times, and its unread signals",
     examples: ["timeline order-7"],
-    request: ([id]) => ({ path: `${job(id)}/timeline`, show: timelineTable }),
+    request: ([id]) => ({ path: `${job(id)}/timeline`, show: (answer) => timelineTable(answer) }),
   },
   "signal": {
     takes: "ID NAME [BODY]",
@@ -229,20 +230,23 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
   return key === undefined ? {} : { "idempotency-key": key };
 }
 
-function jobCard({ attempts, error, waitingFor, ...fields }: Answer): string {
+function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): string {
   const rows = ((attempts ?? []) as Answer[]).map((
     { number, node, outcome, startedAt, error },
   ) => [String(number), String(outcome), String(startedAt), String(node), errorLine(error)]);
   const made = table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", "ERROR"]);
-  const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error)];
+  const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error), undosTable(undos)];
   return parts.filter((part) => part !== "").join("\n\n");
 }
 
 function jobTable({ jobs, cursor }: Answer): string {
-  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt }) =>
-    [id, state, name, queue, runAt].map(String)
+  const waits = (jobs as Answer[]).map(waitTerms);
+  const anyWaits = waits.some((terms) => terms !== "");
+  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt }, at) =>
+    [id, state, name, queue, runAt, ...anyWaits ? [waits[at]] : []].map(String)
   );
-  return pageText(table(rows, ["ID", "STATE", "NAME", "QUEUE", "RUN AT"]), cursor);
+  const header = ["ID", "STATE", "NAME", "QUEUE", "RUN AT", ...anyWaits ? ["WAITING FOR"] : []];
+  return pageText(table(rows, header), cursor);
 }
 
 /** A list that is looked at: of several tags the last one counts. */

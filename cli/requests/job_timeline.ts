@@ -2,27 +2,64 @@
  * A job's timeline as text.
  * @module
  */
-import type { JobTimeline } from "../../sdk/typescript/client/shapes.ts";
+import type { Job, JobTimeline } from "../../sdk/typescript/client/shapes.ts";
 import type { Answer } from "../command.ts";
-import { table } from "../table.ts";
+import { paragraph, spanText, table } from "../table.ts";
 
 type Entry = JobTimeline["entries"][number];
 
-export function timelineTable(answer: Answer): string {
-  const { entries, signals } = answer as unknown as JobTimeline;
-  const rows = [
-    ...entries.map((entry) => [
-      entry.endedAt ?? entry.startedAt ?? "",
-      entry.kind,
-      entry.name,
-      entry.state,
-      detailOf(entry),
-    ]),
-    ...signals.map((
-      { receivedAt, name, body },
-    ) => [receivedAt, "signal", name, "unread", JSON.stringify(body)]),
-  ];
-  return table(rows, ["TIME", "KIND", "NAME", "STATE", "DETAIL"]);
+/** An entry that is under way has lasted until `nowMs`. */
+export function timelineTable(answer: Answer, nowMs = Date.now()): string {
+  const { entries, signals, run, continuedAt = null } = answer as unknown as JobTimeline;
+  let before = continuedAt;
+  const rows = entries.map((entry) => {
+    const { kind, name, state, startedAt, endedAt } = entry;
+    const took = tookText(entry, { before, nowMs });
+    before = endedAt ?? before;
+    const tries = entry.try > 1 ? ` (try ${entry.try})` : "";
+    return [startedAt ?? endedAt ?? "", took, kind, name + tries, state, detailOf(entry)];
+  });
+  const unread = signals.map((
+    { receivedAt, name, body },
+  ) => [receivedAt, "", "signal", name, "unread", JSON.stringify(body)]);
+  return [
+    run > 1 &&
+    `run ${run}${
+      continuedAt ? `, since ${continuedAt}` : ""
+    }; the steps of earlier runs are not kept`,
+    table([...rows, ...unread], ["TIME", "TOOK", "KIND", "NAME", "STATE", "DETAIL"]),
+  ].filter(Boolean).join("\n");
+}
+
+/** Steps have no start time: theirs is the time since the end of the entry `before`, after a plus sign. */
+function tookText(
+  { state, startedAt, endedAt }: Entry,
+  { before, nowMs }: { readonly before: string | null; readonly nowMs: number },
+): string {
+  const from = startedAt ?? before;
+  const isOpen = startedAt !== null && (state === "waiting" || state === "running");
+  if (from === null || endedAt === null && !isOpen) return "";
+  const ms = (endedAt === null ? nowMs : Date.parse(endedAt)) - Date.parse(from);
+  return (startedAt === null ? "+" : "") + spanText(Math.max(0, ms));
+}
+
+/** A job's undos, and what to do about those that have failed; empty if it has none. */
+export function undosTable(undos: unknown): string {
+  const all = (undos ?? []) as NonNullable<Job["undos"]>;
+  const rows = all.map(({ name, state, jobId }) => [name, state, jobId ?? ""]);
+  const advice = all.filter(({ state }) => state === "failed").map(({ name, jobId }) =>
+    paragraph(`The step "${name}" could not be undone. To see why: orrery get ${jobId}`)
+  );
+  return [table(rows, ["UNDO OF", "STATE", "JOB"]), ...advice].join("\n");
+}
+
+/** What a job of a list waits for, as values of `--waiting-for`; empty if it doesn't wait. */
+export function waitTerms({ state, waitingFor = [] }: Answer): string {
+  const terms = (state === "scheduled" ? waitingFor as readonly Entry[] : []).map((wait) => {
+    const kind = wait.kind === "call" || wait.kind === "each" ? "child" : wait.kind;
+    return `${kind}:${wait.signal ?? wait.name}`;
+  });
+  return [...new Set(terms)].join(", ");
 }
 
 /** What a job waits for; empty if nothing, or if its node doesn't say. */
@@ -37,9 +74,11 @@ export function waitsTable(waitingFor: unknown): string {
 }
 
 function detailOf(
-  { state, until, childId, children, result, resultOmitted, error }: Entry,
+  { kind, state, until, childId, children, result, resultOmitted, error }: Entry,
 ): string {
-  if (error !== null) return `${error.name}: ${error.message}`;
+  const why = error && `${error.name}: ${error.message}`;
+  if (kind === "undo") return [childId, why].filter(Boolean).join("  ");
+  if (why !== null) return why;
   if (children !== null) {
     return `${children.completed} of ${children.total} completed, ${children.failed} failed`;
   }

@@ -4,8 +4,9 @@
  */
 import { part } from "../api.js";
 import { ask } from "../parts/dialogs.js";
-import { badge, el, link } from "../parts/dom.js";
+import { el, link } from "../parts/dom.js";
 import { moment, span } from "../parts/format.js";
+import { dueAt, stateBadge } from "../parts/job_waits.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -20,7 +21,7 @@ const linked = (path, id) => id && link(`${path}/${part(id)}`, id);
 
 /** @type {(import("../parts/dom.js").Column & {of: (job: api.Job) => import("../parts/dom.js").Child})[]} */
 const COLUMNS = [
-  { label: "State", kind: "bare", of: (job) => badge(job.state) },
+  { label: "State", kind: "bare", of: (job) => stateBadge(job) },
   { label: "Queue", kind: "brief", of: (job) => job.queue },
   { label: "Id", kind: "mono bare brief", of: (job) => job.id },
   { label: "Priority", kind: "num", of: (job) => job.priority },
@@ -31,7 +32,7 @@ const COLUMNS = [
   { label: "Node", kind: "brief", of: (job) => job.node ?? job.attempts.at(-1)?.node },
   { label: "Attempt", kind: "num minor", of: (job) => `${job.attempt} of ${job.maxAttempts}` },
   { label: "Took", kind: "num minor", of: took },
-  { label: "Due", kind: "minor", of: (job) => moment(job.runAt) },
+  { label: "Due", kind: "minor", of: (job) => moment(dueAt(job)) },
   { label: "Created", kind: "full", of: (job) => moment(job.createdAt) },
   { label: "Started", of: (job) => moment(job.startedAt) },
   { label: "Finished", of: (job) => moment(job.finishedAt) },

@@ -21,12 +21,17 @@ export const STATES = [
   "cancelled",
 ];
 const TERM =
-  /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
+  /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|waiting|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
 /**
  * Terms that have another name in the address.
  * @type {Record<string, string>}
  */
-const RENAMED = { tenant: "concurrencyKey", schedule: "scheduleId", flow: "flowId" };
+const RENAMED = {
+  tenant: "concurrencyKey",
+  schedule: "scheduleId",
+  flow: "flowId",
+  waiting: "waitingFor",
+};
 /** @type {Record<string, number>} */
 const SECONDS = { m: 60, h: 3_600, d: 86_400 };
 /** @typedef {{wanted: string, read: (text: string) => string | false}} Reader */
@@ -36,6 +41,10 @@ const DATE = { wanted: "a date such as 2026-03-31 or 2026-03-31T14:00", read: re
 const VALUES = {
   state: oneOf(STATES),
   order: oneOf(["newest", "oldest"]),
+  waiting: {
+    wanted: "any, nothing, signal, child, sleep, or a name as in signal:approval",
+    read: (text) => /^(any|nothing|(signal|child|sleep)(:.+)?)$/.test(text) && text,
+  },
   since: {
     wanted: "a duration such as 15m, 2h or 7d",
     read: (text) =>

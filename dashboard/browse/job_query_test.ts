@@ -13,6 +13,7 @@ Deno.test("terms are read in any order, and other text stays as it was typed", (
     }),
     { seed: 19 },
   );
+  assert.deepEqual(parseQuery('waiting:"sleep:a b"'), { waitingFor: "sleep:a b", search: "" });
   assert.deepEqual(parseQuery("text:state:CA to:2026-03-31"), {
     search: "state:CA",
     to: new Date(2026, 2, 31).toISOString(),
@@ -21,5 +22,7 @@ Deno.test("terms are read in any order, and other text stays as it was typed", (
 
 Deno.test("a term that would be misread is refused", () => {
   const lines = ["state:CA", "tag:a tag:b", 'tag:"a b', "since:2", "to:2026-02-30", "from:me"];
-  for (const line of lines) assert.throws(() => parseQuery(line), SyntaxError, line);
+  for (const line of [...lines, "waiting:approval"]) {
+    assert.throws(() => parseQuery(line), SyntaxError, line);
+  }
 });

@@ -4,7 +4,6 @@
  */
 import { get, part } from "../api.js";
 import {
-  badge,
   card,
   el,
   failure,
@@ -16,6 +15,7 @@ import {
   show,
 } from "../parts/dom.js";
 import { errorOf } from "../parts/job_error.js";
+import { stateBadge, waitSummary } from "../parts/job_waits.js";
 import { logCard } from "../parts/journals.js";
 import { keptCode } from "./code.js";
 
@@ -89,15 +89,18 @@ function preview(id, signal) {
   /** @type {string | null} */
   let drawn = null;
   /** @param {api.Job} job */
-  const draw = ({ state, waiting, error, payload, result }) =>
+  const draw = (job) => {
+    const { waiting, error, payload, result } = job;
+    const why = waiting?.detail ?? waitSummary(job);
     show(
       node,
-      el("p", { class: "row wide" }, badge(state), waiting?.detail, link(`/jobs/${part(id)}`, id)),
+      el("p", { class: "row wide" }, stateBadge(job), why, link(`/jobs/${part(id)}`, id)),
       error !== null && card("Error", { wide: true }, errorOf(error)),
       card("Payload", {}, code(payload, "Payload")),
       result !== null && card("Result", {}, code(result, "Result")),
       log.node,
     );
+  };
   const load = async () => {
     try {
       const job = await get(`/job/${part(id)}`, {}, signal);

@@ -1,5 +1,6 @@
 /**
- * StateTabs: how many jobs of a list's filter are in each state, as links to them.
+ * StateTabs: how many jobs of a list's filter are in each state, as links to them. Scheduled jobs whose handlers
+ * wait are shown as a state of their own.
  * @module
  */
 import { get } from "../api.js";
@@ -9,7 +10,31 @@ import { short } from "../parts/format.js";
 import { conditions } from "../parts/job_filter.js";
 import { STATES } from "./job_query.js";
 
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {api.JobStateName | "waiting"} ShownState */
+
 const EVERY_MS = 5_000;
+/** @type {ShownState[]} */
+const TABS = STATES.flatMap((state) => state === "scheduled" ? [state, "waiting"] : [state]);
+
+/**
+ * The filter for the jobs that are shown in a state.
+ * @param {ShownState} state
+ * @returns {Record<string, string>}
+ */
+export function filterOfState(state) {
+  if (state === "waiting") return { waitingFor: "any" };
+  return state === "scheduled" ? { state, waitingFor: "nothing" } : { state };
+}
+
+/**
+ * @param {ShownState} state
+ * @param {api.JobMatches} found
+ */
+export function countOfState(state, { states, waiting }) {
+  return state === "waiting" ? waiting : states[state] - (state === "scheduled" ? waiting : 0);
+}
 
 /**
  * The store keeps the counts of queues. Other filters are counted as far as one request gets: "+" says that there may
@@ -18,21 +43,22 @@ const EVERY_MS = 5_000;
  * @returns {{node: HTMLElement, load: () => Promise<void>}}
  */
 export function stateTabs(page) {
-  const { state: chosen = "", cursor: _, before: __, ...rest } = page.query;
+  const { state, waitingFor, cursor: _, before: __, ...rest } = page.query;
   const filter = conditions(rest);
   const isKept = Object.keys(filter).every((name) => name === "queue");
-  const tabs = ["", ...STATES].map((state) => {
-    const path = `/jobs?${new URLSearchParams({ ...rest, ...(state && { state }) })}`;
-    const label = [state === "" ? "All" : badge(state), " ", el("b", {})];
-    return link(path, label, { "aria-current": state === chosen && "true" });
+  const chosen = waitingFor && waitingFor !== "nothing" ? "waiting" : state;
+  const tabs = [undefined, ...TABS].map((tab) => {
+    const path = `/jobs?${new URLSearchParams({ ...rest, ...(tab && filterOfState(tab)) })}`;
+    const label = [tab ? badge(tab) : "All", " ", el("b", {})];
+    return link(path, label, { "aria-current": tab === (chosen || undefined) && "true" });
   });
   const load = async () => {
     // The list says so itself when the node does not answer.
-    const found = await get(isKept ? "/jobs/counts" : "/jobs/matches", filter, page.signal)
+    const found = await get("/jobs/matches", filter, page.signal)
       .catch(() => null);
     if (found === null) return;
-    const isCut = "cursor" in found && found.cursor !== null;
-    [found.total, ...STATES.map((state) => found.states[state])].forEach((jobs, at) => {
+    const isCut = found.cursor !== null;
+    [found.total, ...TABS.map((tab) => countOfState(tab, found))].forEach((jobs, at) => {
       mustFind("b", tabs[at]).textContent = isCut ? (jobs ? `${short(jobs)}+` : "") : short(jobs);
     });
   };

@@ -9,7 +9,6 @@ import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
 import {
-  badge,
   card,
   crumb,
   editorLink,
@@ -25,6 +24,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
+import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
 import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -199,9 +199,9 @@ async function waitingCard(page, filter) {
   );
   const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
     rowOf(job, [
-      job.waiting?.detail ??
+      job.waiting?.detail ?? waitSummary(job) ??
         (errorText(job) || (job.state === "scheduled" ? "not due yet" : "")),
-      moment(job.runAt),
+      moment(dueAt(job)),
     ])
   );
   const links = counts.map(({ total, cursor }, at) => {
@@ -217,9 +217,10 @@ async function waitingCard(page, filter) {
  * @param {api.Job} job
  * @param {Child[]} more
  */
-function rowOf({ id, state, queue }, more) {
+function rowOf(job, more) {
+  const { id, queue } = job;
   const href = `/jobs/${part(id)}`;
-  return { href, cells: [link(href, id), badge(state), queue, ...more] };
+  return { href, cells: [link(href, id), stateBadge(job), queue, ...more] };
 }
 
 /** @param {api.Job} job */

@@ -1,10 +1,9 @@
 /**
- * Job: one job, as it goes: its attempts, payload, result, error, steps and log, and what can be done with it.
+ * Job: one job, as it goes: its timeline, payload, result, error and log, and what can be done with it.
  * @module
  */
 import { get, part } from "../api.js";
 import {
-  badge,
   card,
   copyable,
   crumb,
@@ -17,31 +16,25 @@ import {
   loading,
   show,
 } from "../parts/dom.js";
-import { clock, fullMoment, span } from "../parts/format.js";
+import { fullMoment, span } from "../parts/format.js";
 import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
-import { stepsCard, waitNotes } from "../parts/job_steps.js";
+import { stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/job_waits.js";
 import { logCard } from "../parts/journals.js";
 import { traceAddress } from "../settings.js";
 import { errorOf } from "../parts/job_error.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
+import { TimelineCard } from "../timeline/timeline_card.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
 /** @import { ServerEvent } from "../api.js" */
 
-/** @typedef {Pick<api.Attempt, "number" | "error"> & {node: string | null, outcome: string, from: number, to: number}} Bar */
-
 const AGAIN_MS = 300;
+const POLL_MS = 2_000;
 /** Submitted jobs that are asked for their names. */
 const NAMED_MAX = 20;
-
-/**
- * Interruptions that the handler asked for, by the name of their error.
- * @type {Map<string | undefined, string>}
- */
-const PAUSES = new Map([["Postponed", "postponed"], ["Waiting", "waiting"]]);
 
 /** Fields that are shown in a way of their own; every other one is among the details. */
 const PLACED = [
@@ -49,7 +42,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  "waitingFor",
+  ...["waitingFor", "undos", "run"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -57,14 +50,14 @@ export function jobPage(page) {
   const [id] = page.params;
   const body = el("div", { class: "stack" }, loading(8));
   const code = keptCode();
-  const journals = [stepsCard(id, page.signal), logCard(id, page.signal)];
+  const [timeline, log] = [new TimelineCard(page), logCard(id, page.signal)];
   /** @type {{job: api.Job | null, timer: number | undefined}} */
   const at = { job: null, timer: undefined };
   const load = async () => {
     try {
       const job = at.job = await get(`/job/${part(id)}`, {}, page.signal);
-      keepingFocus(page.view, () => draw(page, { job, body, journals, code, load }));
-      await Promise.all(journals.map((one) => one.more()));
+      keepingFocus(page.view, () => draw(page, { job, body, timeline, log, code, load }));
+      await Promise.all([timeline.load(job), log.more()]);
     } catch (error) {
       if (page.signal.aborted) return;
       show(page.view, page.head(id), failure(error, load));
@@ -81,15 +74,21 @@ export function jobPage(page) {
     at.timer = setTimeout(load, AGAIN_MS);
   };
   followOne(`/job/${part(id)}/events`, { signal: page.signal, onEvents: soon });
+  // Steps and undos make no events.
+  page.every(POLL_MS, () => {
+    if (at.job?.state === "running") return timeline.load(at.job).catch(() => {});
+    return at.job !== null && undosLeft(at.job) > 0 && load();
+  });
 }
 
 /**
  * @param {Page} page
- * @param {{job: api.Job, body: HTMLElement, journals: {node: HTMLElement}[], code: ReturnType<typeof keptCode>, load: () => unknown}} options
+ * @param {{job: api.Job, body: HTMLElement, timeline: TimelineCard, log: {node: HTMLElement},
+ *   code: ReturnType<typeof keptCode>, load: () => unknown}} options
  */
-function draw(page, { job, body, journals, code, load }) {
+function draw(page, { job, body, timeline, log, code, load }) {
   const head = page.head(job.name, jobCommands(job, load));
-  head.children[0].after(badge(job.state));
+  head.children[0].after(stateBadge(job));
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
   show(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
@@ -100,10 +99,11 @@ function draw(page, { job, body, journals, code, load }) {
   show(
     body,
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
+    undoNotes(job),
     waitNotes(job),
     error === null ? null : card("Error", { aside: group }, errorOf(error)),
     card("Details", { aside: downloadButton(job.id, job) }, details(job)),
-    card("Timeline", {}, timeline(job)),
+    timeline.node,
     el(
       "div",
       { class: "columns" },
@@ -112,7 +112,7 @@ function draw(page, { job, body, journals, code, load }) {
     ),
     checkpoint === null ? null : card("Checkpoint", {}, code(checkpoint, "Checkpoint")),
     submitted.length === 0 ? null : card("Submitted jobs", {}, others(submitted, page.signal)),
-    journals.map(({ node }) => node),
+    log.node,
   );
 }
 
@@ -129,7 +129,7 @@ function details(job) {
     ["Due", job.waitingFor.length === 0 ? when(job.runAt) : null],
     ["Expires", when(job.expiresAt)],
     ["Created", when(job.createdAt)],
-    ["Started", when(job.startedAt)],
+    [job.waitingFor.length === 0 ? "Started" : "Last ran", when(job.startedAt)],
     ["Finished", when(job.finishedAt)],
     ["Start by", when(startBy)],
     ["Finish by", when(finishBy)],
@@ -147,6 +147,7 @@ function details(job) {
       job.concurrencyKey &&
       link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
     ],
+    ["Run", job.run > 1 ? job.run : null],
     ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],
     ["Time-out", job.timeout && span(job.timeout)],
@@ -192,53 +193,6 @@ function trace(traceId) {
 }
 
 /**
- * Every attempt as a bar on the job's time, from its first start on.
- * @param {api.Job} job
- */
-function timeline(job) {
-  /** @type {Bar[]} */
-  const rows = job.attempts.map((one) => ({
-    ...one,
-    from: new Date(one.startedAt).getTime(),
-    to: new Date(one.finishedAt).getTime(),
-  }));
-  if (job.state === "running" && job.startedAt !== null) {
-    const from = new Date(job.startedAt).getTime();
-    const { attempt: number, node } = job;
-    rows.push({ number, node, outcome: "running", error: null, from, to: Date.now() });
-  }
-  if (rows.length === 0) return empty("No attempt yet", `Due ${clock(job.runAt)}`);
-  const start = rows[0].from;
-  const length = Math.max(1, rows[rows.length - 1].to - start);
-  return el("ol", { class: "lines" }, rows.map((one) => attempt(one, { start, length })));
-}
-
-/**
- * @param {Bar} attempt
- * @param {{start: number, length: number}} scale
- */
-function attempt({ number, outcome: ending, node, from, to, error }, { start, length }) {
-  const outcome = (ending === "interrupted" && PAUSES.get(error?.name)) || ending;
-  const bar = el("i", { class: outcome });
-  // The least width is 4 px: the last bar must not lie outside.
-  bar.style.left = `min(${(from - start) / length * 100}%, 100% - 4px)`;
-  bar.style.width = `${(to - from) / length * 100}%`;
-  const iso = new Date(from).toISOString();
-  return el(
-    "li",
-    { class: "attempt" },
-    el("span", {}, `Attempt ${number}`),
-    badge(outcome),
-    el("div", { class: "track", "aria-hidden": "true" }, bar),
-    el("span", { class: "num" }, span(to - from)),
-    el("span", { class: "where", title: iso }, `${clock(iso).slice(11)} on ${node ?? "–"}`),
-    error === null || outcome === "waiting"
-      ? null
-      : el("p", { class: `err ${outcome}` }, `${error.name}: ${error.message}`.slice(0, 1_000)),
-  );
-}
-
-/**
  * Other jobs by their ids; the first ones with their names and states, once those are known.
  * @param {readonly string[]} ids
  * @param {AbortSignal} signal
@@ -251,8 +205,8 @@ function others(ids, signal) {
       const path = `/jobs/${part(id)}`;
       const line = el("li", { class: "other" }, link(path, id));
       /** @param {api.Job} job */
-      const tell = ({ name, state }) =>
-        show(line, link(path, name), badge(state), el("span", { class: "mono" }, id));
+      const tell = (job) =>
+        show(line, link(path, job.name), stateBadge(job), el("span", { class: "mono" }, id));
       // One that was deleted is still told by its id.
       if (place < NAMED_MAX) get(`/job/${part(id)}`, {}, signal).then(tell, () => {});
       return line;

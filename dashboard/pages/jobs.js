@@ -7,8 +7,10 @@ import { button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
 import { errorText, excerpt, JobList } from "../parts/job_list.js";
+import { waitSummary } from "../parts/job_waits.js";
 import { savedViewsBar } from "../browse/saved_views.js";
 import { stateTabs } from "../browse/state_tabs.js";
+import { waitLinks } from "../browse/wait_links.js";
 import { chooseColumns, chosenColumns } from "../browse/job_columns.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -19,11 +21,12 @@ import { chooseColumns, chosenColumns } from "../browse/job_columns.js";
 export function jobsPage(page) {
   const filter = () => conditions(page.query);
   const tabs = stateTabs(page);
+  const waits = waitLinks(page, page.query);
   const list = new JobList(page, {
     filter,
     ...layout(page.query),
     none: () => none(page),
-    changed: tabs.load,
+    changed: () => Promise.all([tabs.load(), waits.load()]),
   });
   /** @param {Command} command */
   const act = (command) => () => {
@@ -54,6 +57,7 @@ export function jobsPage(page) {
       tabs.node,
       el("div", { class: "row" }, savedViewsBar(page), columns),
     ),
+    waits.node,
     list.node,
   );
 }
@@ -89,8 +93,10 @@ function layout({ search }) {
  * @param {string | undefined} search
  */
 function leadOf(job, search) {
+  const summary = waitSummary(job);
   return [
     link(`/jobs/${part(job.id)}`, job.name),
+    summary !== null && excerpt(summary, { kind: job.finishedAt === null ? "" : "error" }),
     job.error && excerpt(errorText(job.error), { search, kind: "error" }),
     (search || job.error === null) && job.payload !== null &&
     excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),

@@ -3,6 +3,8 @@
  * @module
  */
 import { get, part } from "../api.js";
+import { countOfState, filterOfState } from "../browse/state_tabs.js";
+import { waitLinks } from "../browse/wait_links.js";
 import { historyCharts } from "../history/history_charts.js";
 import { liveCharts } from "../history/live_charts.js";
 import { queueSelect } from "../history/queue_select.js";
@@ -29,9 +31,19 @@ import { failuresNote } from "./failures.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
+/** @import { ShownState } from "../browse/state_tabs.js" */
 
-/** @type {api.JobStateName[]} */
-const STATES = ["running", "pending", "scheduled", "retrying", "completed", "failed", "cancelled"];
+/** @type {ShownState[]} */
+const STATES = [
+  "running",
+  "pending",
+  "scheduled",
+  "waiting",
+  "retrying",
+  "completed",
+  "failed",
+  "cancelled",
+];
 const DRAW_MS = 1_000;
 const COUNTS_MS = 2_000;
 const FAILED_MS = 5_000;
@@ -52,6 +64,8 @@ export function overviewPage(page) {
   const failed = el("div", {}, loading(3));
   const all = link(inQueue(page, "/failures"), "All failures");
   const past = pastOf(page);
+  const { queue } = page.query;
+  const waits = waitLinks(page, queue === undefined ? {} : { queue });
   show(
     page.view,
     page.head(
@@ -62,7 +76,7 @@ export function overviewPage(page) {
     el(
       "div",
       { class: "stack overview" },
-      [problem, past.problem, firing, failuresNote(page), tiles],
+      [problem, past.problem, firing, failuresNote(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
@@ -133,17 +147,20 @@ async function guarded(page, problem, work) {
  * @param {HTMLElement} tiles
  */
 async function showCounts(page, tiles) {
-  const { states } = await get("/jobs/counts", { queue: page.query.queue }, page.signal);
+  const found = await get("/jobs/matches", { queue: page.query.queue }, page.signal);
   if (tiles.childElementCount > 0) {
     STATES.forEach((state, at) => {
-      mustFind("b", tiles.children[at]).textContent = count(states[state]);
+      mustFind("b", tiles.children[at]).textContent = count(countOfState(state, found));
     });
     return;
   }
-  /** @param {api.JobStateName} state */
+  /** @param {ShownState} state */
   const tile = (state) => {
     const name = el("span", {}, el("i", { class: state }), state);
-    return link(inQueue(page, "/jobs", { state }), [el("b", {}, count(states[state])), name], {
+    return link(inQueue(page, "/jobs", filterOfState(state)), [
+      el("b", {}, count(countOfState(state, found))),
+      name,
+    ], {
       class: "tile",
     });
   };

@@ -11,7 +11,7 @@ import { payloadField } from "../forms/payload_field.js";
 import { ask } from "./dialogs.js";
 import { act, button, editorLink, toast } from "./dom.js";
 import { COMMANDS } from "./job_actions.js";
-import { sendSignal } from "./job_steps.js";
+import { sendSignal } from "./job_waits.js";
 
 /** @import * as api from "../api_types.ts" */
 

@@ -6,6 +6,7 @@ import { get, part } from "../api.js";
 import { ask } from "./dialogs.js";
 import { el, field, link, select } from "./dom.js";
 import { clock, span } from "./format.js";
+import { termLabel } from "./job_waits.js";
 import { parseQuery } from "../browse/job_query.js";
 
 /** @import { Page } from "../app.js" */
@@ -28,6 +29,7 @@ const FILTERS = [
   "concurrencyKey",
   "scheduleId",
   "flowId",
+  "waitingFor",
   "from",
   "to",
   "search",
@@ -36,6 +38,7 @@ const FILTERS = [
 const CHIPS = {
   scheduleId: ["schedule", String],
   flowId: ["flow", String],
+  waitingFor: ["waiting for", termLabel],
   from: ["created from", clock],
   to: ["before", clock],
 };
@@ -94,7 +97,9 @@ export function filterBar(page) {
       tag: tag.value.trim(),
       concurrencyKey: tenant.value.trim(),
     };
-    const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state: query.state };
+    // A typed state or wait takes the place of the chosen tab.
+    const { state, waitingFor } = "state" in terms || "waitingFor" in terms ? {} : query;
+    const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state, waitingFor };
     const next = { ...kept, ...typed, ...times, order: order.value, ...terms };
     page.filter({ ...next, order: next.order === "newest" ? "" : next.order });
   };
@@ -183,7 +188,9 @@ async function suggest(form, signal) {
  */
 function chips({ query, path }) {
   const given = Object.entries(CHIPS).filter(([key]) =>
-    query[key] && !(key === "from" && query.since)
+    query[key] && !(key === "from" && query.since) &&
+    // These two are tabs.
+    !(key === "waitingFor" && ["any", "nothing"].includes(query[key]))
   );
   if (given.length === 0) return null;
   return el(

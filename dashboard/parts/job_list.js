@@ -172,7 +172,9 @@ export class JobList {
     show(this.#pager, told, buttons);
     if (found.goesOn) told.append(" · the search was stopped");
     // Only where the store has the count at hand.
-    if (Object.keys(filter).some((name) => !["state", "queue", "failure"].includes(name))) return;
+    const { waitingFor = "any", ...others } = filter;
+    if (Object.keys(others).some((name) => !["state", "queue", "failure"].includes(name))) return;
+    if (!["any", "nothing"].includes(waitingFor)) return;
     const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
     if (counted !== null && counted.total > 0) told.append(` · ${count(counted.total)} in total`);
   }

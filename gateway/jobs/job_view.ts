@@ -16,8 +16,8 @@ import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
 import type { JobTemplate } from "../../actors/schedule/spec.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord, StreamedEvent } from "../../services/jobs/service.ts";
-import { isUntimed, waitingFor } from "../../services/jobs/timeline.ts";
-import { openWaitSchema, openWaitView } from "./timeline_view.ts";
+import { isUntimed, undosOf, waitingFor } from "../../services/jobs/timeline.ts";
+import { openWaitSchema, openWaitView, runSchema, undoSchema, undoView } from "./timeline_view.ts";
 import { z } from "../../deps.ts";
 import { JsonText, withWarnings } from "../http/reply.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
@@ -58,7 +58,7 @@ const attempt = z.strictObject({
   outcome: z.enum(["ok", "error", "timeout", "lost", "cancelled", "interrupted"]).meta({
     description: "An interrupted attempt is repeated with the same number. So is an attempt that " +
       "postponed the job; its error is named Postponed. While a handler waits, the last attempt is " +
-      "an interrupted one whose error is named Waiting.",
+      "an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued.",
   }),
   error: errorReport.nullable(),
 }).meta({ id: "Attempt" });
@@ -176,6 +176,11 @@ export const jobResponseSchema = z.strictObject({
     description:
       `The first ${WAITS_SHOWN_MAX} sleeps, signals and children that its handler awaits.`,
   }),
+  undos: z.array(undoSchema).meta({
+    description:
+      "Once it has failed or was cancelled: the undos of its steps, in the order in which they run.",
+  }),
+  run: runSchema,
   ...termsShape,
   version: z.int().meta({ description: "Increases with every change." }),
   warnings,
@@ -256,6 +261,8 @@ function remainder(record: JobRecord) {
     traceId: spec.traceId,
     waiting: record.waiting,
     waitingFor: waitingFor(job).slice(0, WAITS_SHOWN_MAX).map(openWaitView),
+    undos: undosOf(job).map(undoView),
+    run: job.run ?? 1,
     ...termsView(spec),
     version: record.version,
   };

@@ -6,6 +6,7 @@ import { WAIT_KINDS } from "../../actors/continuation/waits.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import {
+  type StepUndo,
   type Timeline,
   TIMELINE_RESULT_CHARS_MAX,
   type TimelineEntry,
@@ -18,7 +19,7 @@ const waitShape = {
   turn: z.int().meta({ description: "1 for the first use of this kind and name, and so on." }),
   until: moment.nullable().meta({ description: "The end of a sleep, or a signal's time-out." }),
   signal: z.string().nullable(),
-  childId: z.string().nullable(),
+  childId: z.string().nullable().meta({ description: "The job of a call or an undo." }),
   children: z.strictObject({
     idPrefix: z.string().meta({ description: "A child's id is this and the index of its item." }),
     total: z.int(),
@@ -35,15 +36,38 @@ export const openWaitSchema = z.strictObject({
   startedAt: moment,
 }).meta({ id: "OpenWait" });
 
+/** The undo of one step. */
+export const undoSchema = z.strictObject({
+  name: z.string().meta({ description: "The name of its step." }),
+  turn: waitShape.turn,
+  state: z.enum(["ready", "running", "completed", "failed"]),
+  jobId: z.string().nullable().meta({ description: "Its job; null while it is ready." }),
+}).meta({ id: "Undo" });
+
+export const runSchema = z.int().meta({
+  description: "1, and one more each time the job continues as new or is retried from the start. " +
+    "Only the steps and waits of this run are kept.",
+});
+
+export function undoView({ name, turn, state, jobId }: StepUndo): z.output<typeof undoSchema> {
+  return { name, turn, state, jobId: jobId ?? null };
+}
+
 export const timelineSchema = z.strictObject({
   entries: z.array(
     z.strictObject({
-      kind: z.enum(["step", ...WAIT_KINDS]),
+      kind: z.enum(["step", ...WAIT_KINDS, "undo"]),
       ...waitShape,
-      state: z.enum(["waiting", "abandoned", "completed", "timed-out", "failed"]).meta({
-        description: "An abandoned wait has lost a race, or was open when its job ended.",
+      try: z.int().meta({
+        description: "2 for the second try of a step or its undo, and so on; otherwise 1.",
       }),
-      startedAt: moment.nullable().meta({ description: "Null for steps." }),
+      state: z.enum(["waiting", "running", "abandoned", "completed", "timed-out", "failed"]).meta({
+        description: "An abandoned wait has lost a race, or was open when its job ended. " +
+          "An undo is waiting until its job is created, and then running until that ends.",
+      }),
+      startedAt: moment.nullable().meta({
+        description: "Null for steps, and for undos without a job.",
+      }),
       endedAt: moment.nullable(),
       result: z.unknown().meta({ description: "Of a step or a child, or the body of a signal." }),
       resultOmitted: z.boolean().meta({
@@ -51,9 +75,15 @@ export const timelineSchema = z.strictObject({
       }),
       error: z.strictObject({ name: z.string(), message: z.string() }).nullable(),
     }).meta({ id: "TimelineEntry" }),
-  ).meta({ description: "In the order in which the handler got them; open waits come last." }),
+  ).meta({
+    description: "In the order in which the handler got them; then open waits, then undos.",
+  }),
   signals: z.array(z.strictObject({ name: z.string(), body: z.unknown(), receivedAt: moment }))
     .meta({ description: "The mailbox: signals that no wait has taken yet, oldest first." }),
+  run: runSchema,
+  continuedAt: moment.nullable().meta({
+    description: "When this run began, if the job continued as new.",
+  }),
 }).meta({ id: "JobTimeline" });
 
 export function openWaitView(entry: TimelineEntry) {
@@ -70,10 +100,11 @@ export function openWaitView(entry: TimelineEntry) {
 }
 
 /** The JSON text of a timeline. Results keep their digits. */
-export function timelineText({ entries, mailbox }: Timeline): string {
+export function timelineText({ entries, mailbox, run, continuedAtMs }: Timeline): string {
   return JSON.stringify({
     entries: entries.map((entry) => ({
       ...openWaitView(entry),
+      try: entry.try ?? 1,
       state: entry.state,
       endedAt: isoOrNull(entry.endedAtMs ?? null),
       result: new JsonPart(entry.result ?? "null"),
@@ -83,5 +114,7 @@ export function timelineText({ entries, mailbox }: Timeline): string {
     signals: mailbox.map(({ name, body, atMs }) => (
       { name, body: new JsonPart(body), receivedAt: iso(atMs) }
     )),
+    run,
+    continuedAt: isoOrNull(continuedAtMs ?? null),
   });
 }

@@ -220,7 +220,9 @@ export class FakeJobService implements JobService {
   }
 
   timeline(id: string): ReturnType<JobService["timeline"]> {
-    return this.#reach(() => this.records.has(id) ? { entries: [], mailbox: [] } : undefined);
+    return this.#reach(() =>
+      this.records.has(id) ? { entries: [], mailbox: [], run: 1 } : undefined
+    );
   }
 
   signal(id: string): ReturnType<JobService["signal"]> {

@@ -6,6 +6,7 @@ import type { FanOutResult, WaitKind } from "../../actors/continuation/waits.ts"
 import { inOrder } from "../../actors/dispatch/history.ts";
 import { decodeLine, type HistoryLine, stepStream } from "../../actors/dispatch/step_journal.ts";
 import type { ErrorReport } from "../../actors/executor/port.ts";
+import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import {
   awaitedOf,
@@ -13,24 +14,30 @@ import {
   NEVER_MS,
   type OpenWait,
   type Signal,
+  type StepUndo,
 } from "../../actors/job/waits/state.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
+import { readEach } from "./read_each.ts";
+
+export type { StepUndo };
 
 /** Longer results, and the stacks of errors, are left out, so that a whole timeline fits into one answer. */
 export const TIMELINE_RESULT_CHARS_MAX = 4_096;
 /** How much of the journal is in memory at once. */
 const READ_BYTES = 1024 * 1024;
 
-/** One step or wait. Times are ms, wall clock. */
+/** One step, wait or undo. Times are ms, wall clock. */
 export interface TimelineEntry {
-  readonly kind: "step" | WaitKind;
+  readonly kind: "step" | "undo" | WaitKind;
   readonly name: string;
   readonly turn: number;
+  /** Of a step, also for its undo; absent: the first. */
+  readonly try?: number | undefined;
   /** `abandoned`: it has lost a race, or its job has ended. */
-  readonly state: "waiting" | "abandoned" | "completed" | "timed-out" | "failed";
+  readonly state: "waiting" | "running" | "abandoned" | "completed" | "timed-out" | "failed";
   readonly startedAtMs?: number | undefined;
   readonly endedAtMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -52,14 +59,18 @@ export interface ChildCounts {
 }
 
 export interface Timeline {
-  /** Those that have ended, in the order in which the handler got them, and then the open ones. */
+  /** Those that have ended, in the order in which the handler got them, then the open ones, and then undos. */
   readonly entries: readonly TimelineEntry[];
   readonly mailbox: readonly Signal[];
+  /** The job's run: only the entries of this one are kept. */
+  readonly run: number;
+  /** When the run before it continued the job as new. */
+  readonly continuedAtMs?: number | undefined;
 }
 
 /** The timeline of the job, which was read before this call. */
 export async function readTimeline(
-  system: Pick<ActorSystem, "journal">,
+  system: Pick<ActorSystem, "journal" | "readAll">,
   { id, job }: { readonly id: string; readonly job: JobState },
 ): Promise<Timeline> {
   const query = { id: actorId(id), stream: stepStream(job.run), limit: JOURNAL_LINES_MAX };
@@ -79,7 +90,12 @@ export async function readTimeline(
   }
   const ended = inOrder([...entries.keys()]).map((line) => entries.get(line)!);
   const open = job.waits?.open.map((wait) => openEntry(wait, job)) ?? [];
-  return { entries: [...ended, ...open], mailbox: job.waits?.mailbox ?? [] };
+  return {
+    entries: [...ended, ...open, ...await undoEntries(system, job)],
+    mailbox: job.waits?.mailbox ?? [],
+    run: job.run ?? 1,
+    continuedAtMs: job.waits?.continuedAtMs,
+  };
 }
 
 /** The waits that the job's handler awaits now. */
@@ -88,9 +104,44 @@ export function waitingFor(job: JobState): readonly TimelineEntry[] {
   return awaitedOf(job.waits).map((wait) => openEntry(wait, job));
 }
 
+/** The undos of a job that has failed or was cancelled, in the order in which they run. */
+export function undosOf({ state, waits }: JobState): readonly StepUndo[] {
+  return state === "failed" || state === "cancelled" ? waits?.undos?.toReversed() ?? [] : [];
+}
+
 /** Tells whether the job waits, or last waited, without a time limit: then it has no due time. */
 export function isUntimed(job: JobState): boolean {
   return job.runAtMs === NEVER_MS;
+}
+
+/** Their times and errors are those of their jobs, as long as these are kept. */
+async function undoEntries(
+  system: Pick<ActorSystem, "readAll">,
+  job: JobState,
+): Promise<readonly TimelineEntry[]> {
+  const undos = undosOf(job);
+  const begun = undos.flatMap(({ jobId }) => jobId ?? []);
+  const known = new Map<string | undefined, Partial<TimelineEntry>>();
+  for await (const snapshot of readEach(system, begun)) {
+    const own = snapshot.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
+    if (own === undefined || own.purged) continue;
+    // Whoever reads this job may have no access to another queue.
+    const error = own.spec.queue === job.spec.queue ? own.error ?? undefined : undefined;
+    known.set(snapshot.id, {
+      startedAtMs: own.createdAtMs,
+      endedAtMs: own.finishedAtMs ?? undefined,
+      error: endOf(undefined, error).error,
+    });
+  }
+  return undos.map(({ name, turn, try: tries, state, jobId }) => ({
+    kind: "undo",
+    name,
+    turn,
+    try: tries,
+    state: state === "ready" ? "waiting" : state,
+    childId: jobId,
+    ...known.get(jobId),
+  }));
 }
 
 function withoutValues(line: HistoryLine): HistoryLine {
@@ -101,7 +152,8 @@ function withoutValues(line: HistoryLine): HistoryLine {
 
 function stepEntry({ step, atMs }: Extract<HistoryLine, { step: unknown }>): TimelineEntry {
   const [name, result, turn = 1, effects] = step;
-  return { kind: "step", name, turn, endedAtMs: atMs, ...endOf(result, effects?.error) };
+  const entry = { kind: "step", name, turn, try: effects?.try, endedAtMs: atMs } as const;
+  return { ...entry, ...endOf(result, effects?.error) };
 }
 
 function endedEntry(wait: EndedWait): TimelineEntry {
@@ -111,7 +163,8 @@ function endedEntry(wait: EndedWait): TimelineEntry {
   if (kind !== "each" || result === undefined) return { ...entry, ...endOf(result, error) };
   const { total, failed }: FanOutResult = JSON.parse(result);
   const counts = { total, active: 0, completed: total - failed, failed };
-  return { ...entry, state: "completed", children: { idPrefix: `${wait.child}-`, ...counts } };
+  const idPrefix = wait.child === undefined ? "" : `${wait.child}-`;
+  return { ...entry, state: "completed", children: { idPrefix, ...counts } };
 }
 
 function openEntry(wait: OpenWait, { finishedAtMs }: JobState): TimelineEntry {

@@ -54,6 +54,13 @@ export default { name: "approve-order", async run(ctx, { text }) {
   return await ctx.waitFor("approval", { timeout: "7d" });
 } };`;
 
+/** Its undo fails. */
+const TRIP = `
+export default { name: "book-trip", isolation: "inline", async run(ctx, { text }) {
+  await ctx.step(text, () => null, { undo: { name: "fail", retry: { attempts: 1 } } });
+  await ctx.waitFor("paid");
+} };`;
+
 /** Sends a request that must succeed; `request` is a method and a path. */
 export async function send(
   client: Client,
@@ -78,6 +85,7 @@ export async function startDashboardNode(): Promise<
   const workspace = await Workspace.create({ config: CONFIG });
   await workspace.writeHandler("order", ORDER);
   await workspace.writeHandler("approval", APPROVAL);
+  await workspace.writeHandler("trip", TRIP);
   await workspace.writeHandler("broken", `throw new Error(${JSON.stringify(HOSTILE)});`);
   return { workspace, ...await workspace.serve() };
 }

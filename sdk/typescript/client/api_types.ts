@@ -1754,6 +1754,10 @@ export interface components {
             } | null;
             /** @description The first 20 sleeps, signals and children that its handler awaits. */
             readonly waitingFor: readonly components["schemas"]["OpenWait"][];
+            /** @description Once it has failed or was cancelled: the undos of its steps, in the order in which they run. */
+            readonly undos: readonly components["schemas"]["Undo"][];
+            /** @description 1, and one more each time the job continues as new or is retried from the start. Only the steps and waits of this run are kept. */
+            readonly run: number;
             /** @enum {string} */
             readonly delivery: "at-least-once" | "at-most-once";
             readonly retry: {
@@ -1817,7 +1821,7 @@ export interface components {
             /** Format: date-time */
             readonly finishedAt: string;
             /**
-             * @description An interrupted attempt is repeated with the same number. So is an attempt that postponed the job; its error is named Postponed. While a handler waits, the last attempt is an interrupted one whose error is named Waiting.
+             * @description An interrupted attempt is repeated with the same number. So is an attempt that postponed the job; its error is named Postponed. While a handler waits, the last attempt is an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued.
              * @enum {string}
              */
             readonly outcome: "ok" | "error" | "timeout" | "lost" | "cancelled" | "interrupted";
@@ -1832,6 +1836,7 @@ export interface components {
             /** @description The end of a sleep, or a signal's time-out. */
             readonly until: string | null;
             readonly signal: string | null;
+            /** @description The job of a call or an undo. */
             readonly childId: string | null;
             readonly children: components["schemas"]["FanOutProgress"] | null;
             /** Format: date-time */
@@ -1846,6 +1851,16 @@ export interface components {
             readonly completed: number;
             /** @description Failed or cancelled. */
             readonly failed: number;
+        };
+        readonly Undo: {
+            /** @description The name of its step. */
+            readonly name: string;
+            /** @description 1 for the first use of this kind and name, and so on. */
+            readonly turn: number;
+            /** @enum {string} */
+            readonly state: "ready" | "running" | "completed" | "failed";
+            /** @description Its job; null while it is ready. */
+            readonly jobId: string | null;
         };
         /** @description With `Prefer: return=minimal`. */
         readonly AcceptedJob: {
@@ -2467,7 +2482,7 @@ export interface components {
         };
         readonly SignalBody: unknown;
         readonly JobTimeline: {
-            /** @description In the order in which the handler got them; open waits come last. */
+            /** @description In the order in which the handler got them; then open waits, then undos. */
             readonly entries: readonly components["schemas"]["TimelineEntry"][];
             /** @description The mailbox: signals that no wait has taken yet, oldest first. */
             readonly signals: readonly {
@@ -2476,24 +2491,31 @@ export interface components {
                 /** Format: date-time */
                 readonly receivedAt: string;
             }[];
+            /** @description 1, and one more each time the job continues as new or is retried from the start. Only the steps and waits of this run are kept. */
+            readonly run: number;
+            /** @description When this run began, if the job continued as new. */
+            readonly continuedAt: string | null;
         };
         readonly TimelineEntry: {
             /** @enum {string} */
-            readonly kind: "step" | "sleep" | "signal" | "call" | "each";
+            readonly kind: "step" | "sleep" | "signal" | "call" | "each" | "undo";
             readonly name: string;
             /** @description 1 for the first use of this kind and name, and so on. */
             readonly turn: number;
             /** @description The end of a sleep, or a signal's time-out. */
             readonly until: string | null;
             readonly signal: string | null;
+            /** @description The job of a call or an undo. */
             readonly childId: string | null;
             readonly children: components["schemas"]["FanOutProgress"] | null;
+            /** @description 2 for the second try of a step or its undo, and so on; otherwise 1. */
+            readonly try: number;
             /**
-             * @description An abandoned wait has lost a race, or was open when its job ended.
+             * @description An abandoned wait has lost a race, or was open when its job ended. An undo is waiting until its job is created, and then running until that ends.
              * @enum {string}
              */
-            readonly state: "waiting" | "abandoned" | "completed" | "timed-out" | "failed";
-            /** @description Null for steps. */
+            readonly state: "waiting" | "running" | "abandoned" | "completed" | "timed-out" | "failed";
+            /** @description Null for steps, and for undos without a job. */
             readonly startedAt: string | null;
             readonly endedAt: string | null;
             /** @description Of a step or a child, or the body of a signal. */
@@ -4398,6 +4420,7 @@ export type ErrorReport = components['schemas']['ErrorReport'];
 export type Attempt = components['schemas']['Attempt'];
 export type OpenWait = components['schemas']['OpenWait'];
 export type FanOutProgress = components['schemas']['FanOutProgress'];
+export type Undo = components['schemas']['Undo'];
 export type AcceptedJob = components['schemas']['AcceptedJob'];
 export type Schedule = components['schemas']['Schedule'];
 export type ScheduleId = components['schemas']['ScheduleId'];

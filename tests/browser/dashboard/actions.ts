@@ -63,16 +63,30 @@ async function signals({ page, url, client }: Visit): Promise<void> {
   await page.getByRole("button", { name: "End the sleep" }).click();
   await page.locator(".note").getByText(/^Waiting for the signal "approval" until [-\d :]+ [\w/]+$/)
     .waitFor();
-  await page.locator(".steps").getByText('Waiting for the signal "approval"').waitFor();
+  await page.goto(`${url}/#/`);
+  await page.getByRole("link", { name: "signal approval 1" }).click();
+  await page.getByRole("link", { name: "waiting 1" }).waitFor();
+  const listed = page.locator("tbody tr");
+  await listed.getByText("Waits for signal approval").waitFor();
+  assert.deepEqual(await listed.locator(".badge").allTextContents(), ["waiting"]);
+  await listed.getByRole("link", { name: "approve-order" }).click();
+  await page.locator(".timeline").getByText('Waiting for the signal "approval"').waitFor();
   assert.deepEqual(
-    await page.locator(".steps .badge").allTextContents(),
+    await page.locator(".timeline .badge").allTextContents(),
     ["completed", "completed", "completed", "failed", "completed", "waiting", "unread"],
   );
+  const lefts = await page.locator(".timeline .track i:visible")
+    .evaluateAll((bars) => bars.map((bar) => bar.offsetLeft as number));
+  assert.ok(lefts.length === 7 && lefts[0]! < lefts[3]! && lefts[3]! < lefts[5]!, `${lefts}`);
   await page.getByText("3 of 3 completed, 0 failed.").waitFor();
-  await picture(page, "job-waiting");
-  assert.deepEqual(await violations(page), []);
+  await page.getByRole("button", { name: /^Child reserve/ }).focus();
+  await page.keyboard.press("ArrowUp");
+  await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Show the long result" }).click();
   await page.getByRole("region", { name: "Result of long" }).waitFor();
+  await picture(page, "job-waiting");
+  assert.deepEqual(await violations(page), []);
+  await page.getByRole("button", { name: /^Signal approval/ }).click();
   await page.getByRole("button", { name: "Send a signal…" }).click();
   await page.getByLabel("Body", { exact: true }).fill(`{"amount": ${LONG_NUMBER}}`);
   await page.getByRole("button", { name: "Send", exact: true }).click();
@@ -80,6 +94,18 @@ async function signals({ page, url, client }: Visit): Promise<void> {
   await page.getByRole("region", { name: "Result of approval" }).getByText(LONG_NUMBER).waitFor();
   await page.getByRole("link", { name: "Open the first child" }).click();
   await page.getByRole("heading", { name: "echo" }).waitFor();
+  assert.equal(await page.evaluate("globalThis.hurt"), undefined);
+}
+
+async function undoes({ page, url, client }: Visit): Promise<void> {
+  await client.submit({ id: "trip", name: "book-trip", payload: { text: HOSTILE } });
+  await page.goto(`${url}/#/jobs/trip`);
+  await page.waitForSelector(".page-head .badge.waiting");
+  await client.cancel("trip");
+  const note = page.locator(".note", { hasText: `The step "${HOSTILE}" could not be undone.` });
+  await page.locator(".timeline .undo.failed .err").waitFor();
+  await note.getByRole("link").click();
+  await page.getByRole("heading", { name: "fail", exact: true }).waitFor();
   assert.equal(await page.evaluate("globalThis.hurt"), undefined);
 }
 
@@ -367,6 +393,7 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "paging forwards and backwards, also by keyboard, shows the same jobs": pages,
   "jobs are run, cancelled and traced, schedules paused, limits set": acts,
   "no more is changed than was agreed to": doesNoMore,
-  "a waiting job shows its timeline, and is signalled": signals,
+  "a waiting job is found, shows its timeline, and is signalled": signals,
+  "an undo that has failed is named, and leads to its job": undoes,
   "the first key is made, and used": makesFirstKey,
 };

@@ -13,7 +13,7 @@ const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
   "jobs-none": ["/jobs?name=nobody", ".empty"],
   "jobs-search": ["/jobs?search=carrier", "mark"],
   failures: ["/failures", ".error-title"],
-  job: ["/jobs/broken", ".steps li"],
+  job: ["/jobs/broken", ".timeline .step"],
   "job-running": ["/jobs/slow", ".attempt"],
   "job-submitting": ["/jobs/hostile", ".other .badge"],
   "job-missing": ["/jobs/nobody", ".failure"],

@@ -1,0 +1,148 @@
+/**
+ * JobWaits: what a job waits for, how its undos went, and the dialog that signals it.
+ * @module
+ */
+import { call, part } from "../api.js";
+import { jsonField, textField } from "../forms/fields.js";
+import { formDialog } from "../forms/form.js";
+import { badge, el, link, toast } from "./dom.js";
+import { clock, count, LOCAL_ZONE } from "./format.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Child } from "./dom.js" */
+
+/** Waits and failed undos that get a sentence each; the timeline has all. */
+const NOTES_MAX = 5;
+
+/**
+ * Tells a job whose handler waits from one that is merely scheduled.
+ * @param {Pick<api.Job, "state" | "waitingFor">} job
+ */
+export function isWaiting({ state, waitingFor }) {
+  return state === "scheduled" && waitingFor.length > 0;
+}
+
+/** @param {Pick<api.Job, "state" | "waitingFor">} job */
+export function stateBadge(job) {
+  return badge(isWaiting(job) ? "waiting" : job.state);
+}
+
+/**
+ * Null while it waits without a time limit: its `runAt` is then the time at which it last ran.
+ * @param {api.Job} job
+ */
+export function dueAt(job) {
+  return isWaiting(job) && job.runAt === job.startedAt ? null : job.runAt;
+}
+
+/**
+ * A value of the filter `waitingFor` in words: `signal:approval` is "signal approval".
+ * @param {string} term
+ */
+export function termLabel(term) {
+  if (term === "sleep:sleep") return "unnamed sleep";
+  return term.includes(":") ? term.replace(":", " ") : `any ${term}`;
+}
+
+/**
+ * What a list says of a job that waits or whose undo has failed; null for others.
+ * @param {api.Job} job
+ */
+export function waitSummary(job) {
+  if (job.undos.some(({ state }) => state === "failed")) return "An undo has failed";
+  if (!isWaiting(job)) return null;
+  const words = job.waitingFor.map(({ kind, name, signal }) => {
+    if (kind === "sleep") return name === "sleep" ? "a sleep" : `sleep ${name}`;
+    return `${{ signal: "signal", call: "child", each: "children" }[kind]} ${signal ?? name}`;
+  });
+  return `Waits for ${[...new Set(words)].join(", ")}`;
+}
+
+/**
+ * How many of a job's undos have not ended.
+ * @param {api.Job} job
+ */
+export function undosLeft({ undos }) {
+  return undos.filter(({ state }) => state === "ready" || state === "running").length;
+}
+
+/**
+ * A sentence for each undo that has failed, and one about those that are still to come.
+ * @param {api.Job} job
+ */
+export function undoNotes(job) {
+  const { undos } = job;
+  const failed = undos.filter(({ state }) => state === "failed");
+  const left = undosLeft(job);
+  const others = failed.length - NOTES_MAX;
+  return [
+    failed.slice(0, NOTES_MAX).map(({ name, jobId }) =>
+      el(
+        "p",
+        { class: "note bad" },
+        el("b", {}, `The step "${name}" could not be undone. `),
+        jobId !== null && link(`/jobs/${part(jobId)}`, "Open the undo's job"),
+      )
+    ),
+    others > 0 && el("p", { class: "note bad" }, `More undos have failed: ${count(others)}.`),
+    left > 0 &&
+    el(
+      "p",
+      { class: "note running" },
+      `Its steps are being undone: ${count(left)} of ${count(undos.length)} to go.`,
+    ),
+  ];
+}
+
+/**
+ * What the job's handler awaits, a sentence for each of the first waits.
+ * @param {api.Job} job
+ */
+export function waitNotes({ waitingFor }) {
+  return waitingFor.slice(0, NOTES_MAX).map((wait) =>
+    el("p", { class: "note waiting" }, waitText(wait))
+  );
+}
+
+/**
+ * Asks for a signal, and sends it. The name is that of the signal which the job waits for.
+ * @param {api.Job} job
+ * @param {() => unknown} load
+ */
+export async function sendSignal({ id, waitingFor }, load) {
+  const awaited = waitingFor.flatMap(({ signal }) => signal ?? []);
+  const sent = await formDialog("Send a signal", {
+    text: "The job keeps the signal until its handler waits for one of this name.",
+    fields: [
+      textField("Signal", "name", { required: true, suggest: awaited }),
+      jsonField("Body", "payload", { hint: "Any JSON. The handler's waitFor returns it." }),
+    ],
+    value: { name: awaited[0] },
+    confirm: "Send",
+    submit: ({ name, payload }) =>
+      call("POST", `/job/${part(id)}/signal/${part(String(name))}`, { body: payload ?? null }),
+  });
+  if (sent === null) return;
+  toast("The signal was sent");
+  await load();
+}
+
+/**
+ * @param {Omit<api.OpenWait, "kind" | "startedAt">} wait
+ * @returns {Child[]}
+ */
+export function waitText({ name, until, signal, childId, children }) {
+  if (children !== null) return [`Waiting for the children "${name}": `, progressText(children)];
+  if (childId !== null) {
+    const child = link(`/jobs/${part(childId)}`, "Open the child");
+    return [`Waiting for the child "${name}". `, child];
+  }
+  const end = until === null ? "" : ` until ${clock(until)} ${LOCAL_ZONE}`;
+  return [signal === null ? `Sleeping${end}` : `Waiting for the signal "${signal}"${end}`];
+}
+
+/** @param {api.FanOutProgress} children */
+export function progressText({ total, completed, failed, active }) {
+  const counts = `${count(completed)} of ${count(total)} completed, ${count(failed)} failed`;
+  return active === 0 ? `${counts}. ` : `${counts}, ${count(active)} unfinished. `;
+}

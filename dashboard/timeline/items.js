@@ -1,0 +1,205 @@
+/**
+ * Items: a job's attempts, steps, waits, undos and unread signals, in one form for the rows of its timeline.
+ * @module
+ */
+import { get, part } from "../api.js";
+import { code } from "../browse/code.js";
+import { button, el, facts, link, show } from "../parts/dom.js";
+import { fullMoment } from "../parts/format.js";
+import { progressText, waitText } from "../parts/job_waits.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Child } from "../parts/dom.js" */
+
+/**
+ * @typedef {object} Item
+ * @property {string} id stays the same while the item changes
+ * @property {unknown} source all that its row shows
+ * @property {string} kind
+ * @property {string} name
+ * @property {string} state
+ * @property {string} brief shown after the name, as far as there is room
+ * @property {number | null} fromMs null: not known, or not begun
+ * @property {number | null} toMs null: not known, or not ended
+ * @property {boolean} isOpen it lasts until now
+ * @property {() => Child} note always shown below it
+ * @property {() => Child} more shown on request
+ */
+
+const KINDS = {
+  step: "Step",
+  sleep: "Sleep",
+  signal: "Signal",
+  call: "Child",
+  each: "Children",
+  undo: "Undo",
+};
+/**
+ * Interruptions that the handler asked for, by the name of their error.
+ * @type {Map<string | undefined, string>}
+ */
+const PAUSES = new Map([["Postponed", "postponed"], ["Waiting", "waiting"], [
+  "Continued",
+  "continued",
+]]);
+const BRIEF_CHARS = 120;
+const ERROR_CHARS = 1_000;
+
+/**
+ * The entries in their order, with each attempt before the first one that ended after it.
+ * @param {api.Job} job
+ * @param {api.JobTimeline} timeline
+ * @param {AbortSignal} signal
+ * @returns {Item[]}
+ */
+export function itemsOf(job, { entries, signals }, signal) {
+  const attempts = attemptItems(job, entries.some(({ kind }) => !["step", "undo"].includes(kind)));
+  const items = entries.flatMap((entry) => {
+    const item = entryItem(entry, { job, entries, signal });
+    // Open waits come before the attempt under way, and undos after the last one.
+    const byMs = item.toMs ?? (entry.kind === "undo" ? Infinity : item.fromMs ?? -Infinity);
+    const earlier = attempts.filter(({ toMs }) => (toMs ?? Infinity) < byMs).length;
+    return [...attempts.splice(0, earlier), item];
+  });
+  return [...items, ...attempts, ...signals.map(unreadItem)];
+}
+
+/**
+ * @param {api.Job} job
+ * @param {boolean} hasWaits
+ * @returns {Item[]}
+ */
+function attemptItems({ attempts, state, attempt, node, startedAt }, hasWaits) {
+  const running = state === "running" && startedAt !== null
+    ? [{ number: attempt, node, outcome: "running", error: null, startedAt, finishedAt: null }]
+    : [];
+  return [...attempts, ...running].map((one) => {
+    const { number, outcome, node, error, startedAt, finishedAt } = one;
+    const pause = outcome === "interrupted" && PAUSES.get(error?.name);
+    return {
+      id: `attempt ${number} ${startedAt}`,
+      source: [one, hasWaits],
+      kind: "Attempt",
+      name: hasWaits ? `${number}, last replay` : String(number),
+      state: pause || outcome,
+      brief: `on node ${node ?? "–"}`,
+      fromMs: msOf(startedAt),
+      toMs: msOf(finishedAt),
+      isOpen: finishedAt === null,
+      note: () => error !== null && (pause ? `${error.name}: ${error.message}` : errorLine(error)),
+      more: () => times(startedAt, finishedAt),
+    };
+    // The wait has a row of its own.
+  }).filter(({ state }) => !(hasWaits && state === "waiting"));
+}
+
+/** @typedef {{job: api.Job, entries: readonly api.TimelineEntry[], signal: AbortSignal}} Context */
+
+/**
+ * @param {api.TimelineEntry} entry
+ * @param {Context} context
+ * @returns {Item}
+ */
+function entryItem(entry, context) {
+  const { kind, name, turn, state, startedAt, endedAt, childId, children, error, result } = entry;
+  const isOpen = startedAt !== null && ["waiting", "running"].includes(state);
+  const opener = () =>
+    childId !== null &&
+    link(`/jobs/${part(childId)}`, kind === "undo" ? "Open the undo's job" : "Open the child");
+  const hasResult = state === "completed" && ["step", "signal", "call"].includes(kind);
+  const isFailed = state === "failed";
+  return {
+    id: `${kind} ${turn} ${entry.try} ${name}`,
+    source: entry,
+    kind: KINDS[kind],
+    name: name + (turn > 1 ? ` #${turn}` : "") + (entry.try > 1 ? `, try ${entry.try}` : ""),
+    state,
+    brief: hasResult && result !== null ? briefOf(result) : "",
+    fromMs: msOf(startedAt),
+    toMs: msOf(endedAt),
+    isOpen,
+    note() {
+      if (isFailed) return [error !== null && errorLine(error), " ", opener()];
+      if (children !== null) {
+        const first = `/jobs/${part(`${children.idPrefix}0`)}`;
+        return [progressText(children), children.total > 0 && link(first, "Open the first child")];
+      }
+      return kind === "undo" ? opener() : isOpen && waitText(entry);
+    },
+    more: () => [
+      times(startedAt, endedAt),
+      hasResult && resultOf(entry, context),
+      kind === "call" && !isFailed && !isOpen && el("p", {}, opener()),
+    ],
+  };
+}
+
+/**
+ * @param {api.JobTimeline["signals"][number]} unread
+ * @param {number} at
+ * @returns {Item}
+ */
+function unreadItem(unread, at) {
+  const { name, body, receivedAt } = unread;
+  return {
+    id: `unread ${at}`,
+    source: unread,
+    kind: "Signal",
+    name,
+    state: "unread",
+    brief: body === null ? "" : briefOf(body),
+    fromMs: msOf(receivedAt),
+    toMs: null,
+    isOpen: false,
+    note: () => null,
+    more: () => [facts([["Received", fullMoment(receivedAt)]]), code(body, `Body of ${name}`)],
+  };
+}
+
+/**
+ * @param {api.TimelineEntry} entry
+ * @param {Context} context
+ */
+function resultOf(entry, { job: { id }, entries, signal }) {
+  const { kind, name } = entry;
+  const label = `Result of ${name}`;
+  if (!entry.resultOmitted) return code(entry.result, label);
+  if (kind !== "step") return el("p", {}, "The result is too long to show here.");
+  const nth = entries.slice(0, entries.indexOf(entry))
+    .filter((one) => one.kind === kind && one.name === name && one.state === "completed").length;
+  const read = async () => {
+    // Only the first page of the job's steps is read.
+    const { steps } = await get(`/job/${part(id)}/steps`, {}, signal).catch(() => ({ steps: [] }));
+    const step = steps.filter((one) => one.name === name)[nth];
+    if (step) show(place, code(step.result, label));
+    else show(place, el("p", {}, `To read this result, run: orrery steps ${id}`));
+  };
+  const place = el("div", {}, button("Show the long result", read));
+  return place;
+}
+
+/**
+ * @param {string | null} startedAt
+ * @param {string | null} endedAt
+ */
+function times(startedAt, endedAt) {
+  return facts([
+    ["Began", startedAt && fullMoment(startedAt)],
+    ["Ended", endedAt && fullMoment(endedAt)],
+  ]);
+}
+
+/** @param {{name: string, message: string}} error */
+function errorLine({ name, message }) {
+  return el("span", { class: "err" }, `${name}: ${message}`.slice(0, ERROR_CHARS));
+}
+
+/** @param {unknown} value */
+function briefOf(value) {
+  return JSON.stringify(value).slice(0, BRIEF_CHARS);
+}
+
+/** @param {string | null} iso */
+function msOf(iso) {
+  return iso === null ? null : Date.parse(iso);
+}
