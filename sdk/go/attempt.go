@@ -114,6 +114,8 @@ func (a *attempt) settle() {
 	if isHalting {
 		_ = a.halt(caller{})
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	a.awaitUndoableSteps()
 }
 

@@ -154,7 +154,8 @@ func (a *attempt) beginHalt(end reportBody) {
 // beginFailure halts the attempt, so that the handler never gets err. The caller holds a.mu.
 func (a *attempt) beginFailure(err error) { a.beginHalt(endOf(a.doom(err))) }
 
-// halt ends an attempt that is being halted, once its running steps have finished.
+// halt ends an attempt that is being halted, once its running steps have finished. If it is bound to
+// fail, those without an Undo have only the grace period.
 func (a *attempt) halt(from caller) error {
 	a.haltOnce.Do(func() {
 		var limit time.Time
@@ -165,6 +166,7 @@ func (a *attempt) halt(from caller) error {
 		for a.stepsRunning > 0 && a.ctx.Err() == nil && (limit.IsZero() || time.Now().Before(limit)) {
 			a.awaitChange(a.ctx.Done(), limit)
 		}
+		a.awaitUndoableSteps()
 		end := *a.halting
 		a.mu.Unlock()
 		if err := cmp.Or(a.awaitFinalCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {

@@ -77,12 +77,11 @@ func (a *attempt) storeUndo(step *runningStep) error {
 	return err
 }
 
-// awaitUndoableSteps gives the steps with an Undo that the handler has left running time to be stored.
+// awaitUndoableSteps waits for the running steps with an Undo, which would otherwise finish and never
+// be undone. Once the attempt is told to stop, they have the grace period. The caller holds a.mu.
 func (a *attempt) awaitUndoableSteps() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.undoableRunning == 0 {
-		return
+	for a.undoableRunning > 0 && a.ctx.Err() == nil {
+		a.awaitChange(a.ctx.Done(), time.Time{})
 	}
 	for limit := time.Now().Add(a.grace); a.undoableRunning > 0 && time.Now().Before(limit); {
 		a.awaitChange(nil, limit)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 	"testing"
+	"time"
 
 	"orrery"
 )
@@ -64,6 +65,7 @@ func TestStepThatOutlivesItsFailedHandlerIsUndone(t *testing.T) {
 		go orrery.StepWith(ctx, "book", func(context.Context) (string, error) {
 			close(begun)
 			s.eventually("the handler's end", func() bool { return s.count("returned") == 1 })
+			time.Sleep(100 * time.Millisecond) // an attempt that didn't wait would end meanwhile
 			return s.effect("book")(ctx)
 		}, &options{Undo: undo.Undo(nil)})
 		<-begun
