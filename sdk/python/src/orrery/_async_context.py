@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import time
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import Future
 from datetime import datetime
@@ -132,7 +133,8 @@ class AsyncContext(BaseContext):
                     await timeline.turn_of(step)
                     return step.value()
                 try:
-                    await self._try(step, lambda: function(*args, **kwargs))
+                    one_try = self._try(step, lambda: function(*args, **kwargs))
+                    await (one_try if step.undo is None else self._outlast_stop(one_try))
                 except Exception:
                     if step.backoff is None:
                         await timeline.turn_of_new(step)
@@ -291,6 +293,22 @@ class AsyncContext(BaseContext):
                 result = await result
             with self._timeline.storing(step):
                 await self._wait(steps.store(step, result))
+
+    async def _outlast_stop(self, one_try: Coroutine[Any, Any, None]) -> None:
+        """Gives a step the grace period to finish. Cut off, it may have an effect but no undo."""
+        attempt, task = self._attempt, asyncio.create_task(one_try)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            try:
+                if attempt.stop_report is not None and attempt.stop_report["kind"] != "stale":
+                    left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
+                    await asyncio.wait([task], timeout=left)
+            finally:
+                task.cancel()
+                await asyncio.gather(task, return_exceptions=True)
+            raise
+        task.result()
 
     async def _value_of(self, wait: Wait, call: WaitCall) -> Any:
         self._check_may_wait("a wait")

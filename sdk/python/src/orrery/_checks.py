@@ -67,7 +67,7 @@ class PayloadCheck(Check):
         return _shape_of(self._payload)
 
 
-@dataclass
+@dataclass(slots=True)
 class _Shape:
     """JSON text: its head, its parts with commas between them, and its tail."""
 
@@ -80,7 +80,8 @@ class _Shape:
         """How many texts it has, or a number that is too high for a search."""
         count = math.factorial(min(len(self.parts), 10)) if self.is_unordered else 1
         for part in self.parts:
-            count = min(count * part.orders(), _SEARCH_CHARS_MAX + 1)
+            if count <= _SEARCH_CHARS_MAX:
+                count *= part.orders()
         return count
 
     def texts(self) -> Iterator[str]:
@@ -89,19 +90,23 @@ class _Shape:
                 yield f"{self.head}{','.join(order)}{self.tail}"
 
     def sorted_text(self) -> str:
+        if not self.parts:
+            return self.head + self.tail
         parts = [part.sorted_text() for part in self.parts]
         return f"{self.head}{','.join(sorted(parts) if self.is_unordered else parts)}{self.tail}"
 
 
 def _shape_of(value: Any, lists_are_sets: bool = False) -> _Shape:
-    if value is None or isinstance(value, str | int | float):
+    if type(value) is int:
+        return _Shape(str(value))
+    if value is None or isinstance(value, (str, int, float)):
         return _Shape(to_text(value, "the payload"))
     if isinstance(value, list | tuple | set | frozenset):
         items = tuple(_shape_of(item, lists_are_sets) for item in value)
         return _Shape("[", items, "]", lists_are_sets or isinstance(value, set | frozenset))
     if isinstance(value, Mapping):
         fields = tuple(
-            _Shape(to_text({key: 0}, "the payload")[1:-2], (_shape_of(item, lists_are_sets),))
+            _Shape(_key_text(key), (_shape_of(item, lists_are_sets),))
             for key, item in value.items()
         )
         return _Shape("{", fields, "}", True)
@@ -110,6 +115,12 @@ def _shape_of(value: Any, lists_are_sets: bool = False) -> _Shape:
     if shape.head == "{":
         shape.is_unordered = False  # The class gives its fields their order.
     return shape
+
+
+def _key_text(key: object) -> str:
+    if type(key) is str:
+        return f"{to_text(key, 'a key')}:"
+    return to_text({key: 0}, "a key")[1:-2]
 
 
 def _has_set(value: object) -> bool:

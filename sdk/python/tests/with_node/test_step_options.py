@@ -166,3 +166,32 @@ def test_a_step_that_still_runs_when_the_job_fails_is_undone(rig: Rig, effects: 
     may_end.set()
     assert failure_of(job) == (1, "JobError: declined")
     until(lambda: effects == [["recorded", "hotel"]])
+
+
+def test_a_step_that_runs_when_the_job_is_cancelled_is_undone(rig: Rig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        def book() -> str:
+            effects.do("begun")
+            until(lambda: ctx.stopped)
+            return "hotel"
+
+        function: Any = book if rig.kind == "def" else lambda: asyncio.to_thread(book)
+        await ctx.step("hotel", function, undo="record")
+        await ctx.step("car", effects.do, "car")
+
+    job = rig.start(run)
+    until(lambda: effects)
+    job.cancel()
+    until(lambda: effects == ["begun", ["recorded", "hotel"]])
+
+
+def test_a_step_with_undo_can_lose_a_race(shared_rig: Rig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> bool:
+        slow = asyncio.create_task(ctx.step("slow", asyncio.sleep, 600, undo="record"))
+        await ctx.step("fast", effects.do, "fast")
+        slow.cancel()
+        await asyncio.wait([slow])
+        await ctx.sleep("1ms")
+        return slow.cancelled()
+
+    assert result_of(shared_rig.start_async(run)) is True
