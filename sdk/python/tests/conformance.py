@@ -42,6 +42,12 @@ def options_of(fields: Action) -> Any:
     return options
 
 
+def undo_of(action: Action) -> orrery.Undo | None:
+    if (undo := action.get("undo")) is None:
+        return None
+    return {"name": undo["name"], "queue": undo["queue"], "payload": lambda _: undo["payload"]}
+
+
 def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
     return [
         action
@@ -169,7 +175,8 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
             case "submit":
                 values.append(ctx.submit(action["name"], action["payload"], **options_of(action)))
             case "step":
-                values.append(ctx.step(action["name"], perform, ctx, action["do"]))
+                undo = undo_of(action)
+                values.append(ctx.step(action["name"], perform, ctx, action["do"], undo=undo))
             case "try":
                 try:
                     values.append(perform(ctx, action["do"]))
@@ -225,7 +232,8 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
                 options = options_of(action)
                 values.append(await ctx.submit(action["name"], action["payload"], **options))
             case "step":
-                values.append(await ctx.step(action["name"], perform_async, ctx, action["do"]))
+                name, undo = action["name"], undo_of(action)
+                values.append(await ctx.step(name, perform_async, ctx, action["do"], undo=undo))
             case "try":
                 try:
                     values.append(await perform_async(ctx, action["do"]))
