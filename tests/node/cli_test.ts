@@ -74,6 +74,7 @@ nodeSuite("the command line", {
     await done(context, "submit", "greet", "{}", "--id", "w1", "--delay", "1h");
     await done(context, "signal", "w1", "approval", '{"by":"ann"}');
     assert.match(await done(context, "timeline", "w1"), /signal +approval +unread +\{"by":"ann"\}/);
+    assert.match(await done(context, "waits", "--name", "greet"), /^no job waits/);
     await done(context, "cancel", "w1");
     assert.equal((await cli(context, "signal", "w1", "approval")).code, 1);
   },
