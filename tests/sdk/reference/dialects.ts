@@ -1,0 +1,127 @@
+/**
+ * Dialects: how programs are printed in each language, and built into a worker and a reference.
+ * @module
+ */
+import { cp } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
+import { run } from "../conformance/languages.ts";
+import { printGo } from "./go/print.ts";
+import type { Command } from "./process.ts";
+import { functionsOf, type Program } from "./program.ts";
+import { printPython } from "./python/print.ts";
+import { printTypeScript } from "./typescript/print.ts";
+
+export interface Built {
+  /** Needs `ORRERY_URL`. */
+  readonly worker: Command;
+  readonly reference: Command;
+}
+
+export interface Dialect {
+  readonly isAsync: boolean;
+  print(program: Program): string;
+  /** Builds in the empty `folder`, with the library of the source at `root`. */
+  build(programs: readonly Program[], folder: string, root: string): Promise<Built>;
+}
+
+const HERE = fileURLToPath(new URL("./", import.meta.url));
+
+const typeScript: Dialect = {
+  isAsync: true,
+  print: printTypeScript,
+  async build(programs, folder, root) {
+    await Deno.writeTextFile(
+      `${folder}/programs.ts`,
+      `import { createWorker, type HandlerContext } from "${root}sdk/typescript/worker.ts";
+import type { Key } from "${HERE}questions.ts";
+import { main } from "${HERE}typescript/main.ts";
+import { act, close, cursor, hasContinued, jobs, reasonOf, saw } from "${HERE}typescript/outside.ts";
+
+${programs.map(printTypeScript).join("\n")}
+await main({ ${namesOf(programs).join(", ")} }, createWorker);
+`,
+    );
+    const code =
+      `import { bundleForNode } from "./tools/sdk/bundle.ts"; await bundleForNode(...Deno.args);`;
+    const files = [`${folder}/programs.ts`, `${folder}/programs.mjs`];
+    await run([Deno.execPath(), "eval", code, ...files], { cwd: root });
+    const command = { words: ["node", `${folder}/programs.mjs`] };
+    return { worker: command, reference: command };
+  },
+};
+
+function python(isAsync: boolean): Dialect {
+  const print = (program: Program) => printPython(program, { isAsync });
+  return {
+    isAsync,
+    print,
+    async build(programs, folder, root) {
+      await cp(`${HERE}python`, folder, { recursive: true });
+      await Deno.writeTextFile(
+        `${folder}/programs.py`,
+        `import asyncio
+import time
+from datetime import timedelta
+
+import orrery
+from outside import *
+
+IS_ASYNC = ${isAsync ? "True" : "False"}
+
+${programs.map(print).join("\n")}`,
+      );
+      const words = ["python3", `${folder}/main.py`];
+      return {
+        worker: { words, env: { PYTHONPATH: `${root}sdk/python/src` } },
+        reference: { words, env: { PYTHONPATH: `${folder}/plain` } },
+      };
+    },
+  };
+}
+
+const go: Dialect = {
+  isAsync: false,
+  print: printGo,
+  async build(programs, folder, root) {
+    await cp(`${HERE}go`, folder, { recursive: true });
+    await Deno.writeTextFile(
+      `${folder}/programs.go`,
+      `package main
+
+import ("context"; "errors"; "fmt"; "maps"; "slices"; "time"; "orrery")
+
+// A few programs may not need all imports.
+var _ = []any{errors.Is, fmt.Sprint, slices.Sorted(maps.Keys(functions)), time.Now, orrery.Sleep}
+
+func init() {
+${namesOf(programs).map((name) => `\tfunctions["${name}"] = ${name}`).join("\n")}
+}
+
+${programs.map(printGo).join("\n")}`,
+    );
+    const build = async (name: string, library: string, ...flags: string[]): Promise<Command> => {
+      await run(["go", "mod", "edit", `-replace=orrery=${library}`], { cwd: folder });
+      // Optimising the programs would take longer than running them.
+      await run(["go", "build", "-gcflags=-N -l", "-ldflags=-w", ...flags, "-o", name], {
+        cwd: folder,
+      });
+      return { words: [`${folder}/${name}`] };
+    };
+    return {
+      worker: await build("worker", `${root}sdk/go`),
+      reference: await build("reference", "./plain", "-tags=plain"),
+    };
+  },
+};
+
+/** By the names of the conformance suite's languages. */
+export const DIALECTS: Readonly<Record<string, Dialect>> = {
+  node: typeScript,
+  python: python(false),
+  "python-async": python(true),
+  go,
+};
+
+function namesOf(programs: readonly Program[]): string[] {
+  return programs.flatMap(functionsOf).map(({ name }) => name);
+}

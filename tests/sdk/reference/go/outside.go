@@ -1,0 +1,201 @@
+// Command programs runs the programs in Go: as a worker, or with the tag "plain" as the reference.
+// This file has what they call. They reach the world through the standard streams.
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"orrery"
+)
+
+type payload struct {
+	Run  string          `json:"run"`
+	At   any             `json:"at"`
+	Tags map[string]bool `json:"tags,omitempty"`
+}
+
+// functions is filled by the generated file.
+var functions = map[string]func(ctx context.Context, at any, seen *list) error{}
+
+var job = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
+
+func run(ctx context.Context, p payload) (any, error) {
+	seen := list{}
+	tags := append([]string{}, slices.Sorted(maps.Keys(p.Tags))...)
+	err := functions[p.Run](ctx, []any{p.At, tags}, &seen)
+	return seen, err
+}
+
+var undoJob = orrery.JobType[any, any]{Name: "undo"}
+
+func undo(_ context.Context, done any) (any, error) {
+	return ask(question{"op": "undo", "place": done})
+}
+
+type question = map[string]any
+
+type answer struct {
+	ID          int
+	Value       any
+	Error       string
+	IsPermanent bool
+}
+
+var (
+	asking sync.Mutex
+	asked  int
+	open   = map[int]chan answer{}
+)
+
+func ask(q question) (any, error) {
+	reply := make(chan answer, 1)
+	asking.Lock()
+	asked++
+	q["id"], open[asked] = asked, reply
+	err := json.NewEncoder(os.Stdout).Encode(q)
+	asking.Unlock()
+	if err != nil {
+		panic(err)
+	}
+	switch a := <-reply; {
+	case a.Error == "":
+		return a.Value, nil
+	case a.IsPermanent:
+		return nil, orrery.Permanent(errors.New(a.Error))
+	default:
+		return nil, errors.New(a.Error)
+	}
+}
+
+func readAnswers() {
+	for input := json.NewDecoder(os.Stdin); ; {
+		var a answer
+		if input.Decode(&a) != nil {
+			os.Exit(0)
+		}
+		asking.Lock()
+		open[a.ID] <- a
+		delete(open, a.ID)
+		asking.Unlock()
+	}
+}
+
+type list []any
+
+func (l *list) note(values ...any) { *l = append(*l, values...) }
+
+func (l *list) add(value any, err error) error {
+	if err == nil {
+		l.note(value)
+	}
+	return err
+}
+
+func ms(count float64) time.Duration { return time.Duration(count * float64(time.Millisecond)) }
+
+func setOf(texts ...string) map[string]bool {
+	set := map[string]bool{}
+	for _, text := range texts {
+		set[text] = true
+	}
+	return set
+}
+
+func giving[T any](value T) func(context.Context) (T, error) {
+	return func(context.Context) (T, error) { return value, nil }
+}
+
+func acting(place string, key ...any) func(context.Context) (any, error) {
+	return func(context.Context) (any, error) {
+		return ask(question{"op": "act", "place": place, "key": key})
+	}
+}
+
+func hasContinued(at any) bool { return strings.Contains(fmt.Sprint(at), "next") }
+
+func saw(value int, place string, key ...any) {
+	ask(question{"op": "saw", "place": place, "key": key, "value": value})
+}
+
+func jobs(run string, count int, key ...any) (all []payload) {
+	for row := range count {
+		all = append(all, payload{Run: run, At: []any{key, row}})
+	}
+	return all
+}
+
+func cursor(run, place string, key ...any) iter.Seq2[payload, error] {
+	return func(yield func(payload, error) bool) {
+		rows, _ := ask(question{"op": "rows", "place": place, "key": key})
+		orrery.Items(jobs(run, int(rows.(float64)), key))(yield)
+	}
+}
+
+// closing reads the outcomes of a fan-out, and acts.
+func closing(batch *orrery.FanOut[any], place string, key ...any) func(context.Context) (any, error) {
+	return func(ctx context.Context) (any, error) {
+		outcomes := list{}
+		for child, err := range batch.Children(ctx) {
+			if err != nil {
+				return nil, err
+			}
+			outcomes.note(child.Result, child.Err != nil)
+		}
+		_, err := acting(place, key)(ctx)
+		return outcomes, err
+	}
+}
+
+// reasonOf is the text of an error, without what a child's error has around it.
+func reasonOf(err error) string {
+	if child := (*orrery.ChildError)(nil); errors.As(err, &child) {
+		return child.Message
+	}
+	return err.Error()
+}
+
+type background struct {
+	done  chan struct{}
+	value any
+	err   error
+}
+
+func inBackground(work func() (any, error)) *background {
+	b := &background{done: make(chan struct{})}
+	go func() {
+		defer close(b.done)
+		b.value, b.err = work()
+	}()
+	return b
+}
+
+func (b *background) Get(context.Context) (any, error) {
+	<-b.done
+	return b.value, b.err
+}
+
+// together runs each branch in a goroutine, and returns when all have ended.
+func together(branches ...func(seen *list) error) (any, error) {
+	seen, errs := make([]list, len(branches)), make([]error, len(branches))
+	var group sync.WaitGroup
+	for at, branch := range branches {
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			errs[at] = branch(&seen[at])
+		}()
+	}
+	group.Wait()
+	return seen, cmp.Or(errs...)
+}

@@ -1,0 +1,22 @@
+//go:build plain
+
+package main
+
+import "orrery"
+
+func main() {
+	go readAnswers()
+	job.Handle(run)
+	for {
+		next, _ := ask(question{"op": "next"})
+		go func() {
+			program := next.(string)
+			value, err := job.Call(orrery.Plain(program, ask), payload{Run: program, At: list{}}, nil)
+			if err != nil {
+				ask(question{"op": "end", "place": program, "error": reasonOf(err)})
+			} else {
+				ask(question{"op": "end", "place": program, "value": value})
+			}
+		}()
+	}
+}

@@ -1,0 +1,231 @@
+/**
+ * Judge: compares the real run of a program with the reference's.
+ *
+ * Both must have the same ending, and the same actions and sleeps, in the same order wherever the program fixes one.
+ * Each exception from that is a function or constant here.
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { AttemptView } from "../../support/client.ts";
+import { laneBeside } from "./places.ts";
+import { type Block, type Program, type Statement, statementsOf } from "./program.ts";
+import type { Job, Outcome } from "./real_run.ts";
+import { blamedBy, type Ending, type Event, faultOf, isSleep, undoOf } from "./world.ts";
+
+export interface Runs {
+  readonly program: Program;
+  readonly real: Outcome;
+  /** The attempts of the job and its children that were lost with their worker or their lease. */
+  readonly losses: readonly AttemptView[];
+  readonly reference: { readonly ending: Ending; readonly events: readonly Event[] };
+}
+
+export interface Verdict {
+  /** Each begins with its kind and a colon. */
+  readonly differences: readonly string[];
+  /** The message with which the job was rightly refused or warned. */
+  readonly advice: string | undefined;
+}
+
+export type Judged = Runs & Verdict;
+
+/** The errors that say what to change, each with the only statements that may get it. */
+const REFUSALS: readonly (readonly [RegExp, (statement: Statement) => boolean])[] = [
+  [/a checkpoint has skipped a sleep/, (one) => one.op === "resume" && !has([one], "step")],
+  // An error leaves a step running, and the next round of the loop uses its name.
+  [
+    /is still running, and concurrent steps need different names/,
+    (one) => one.op === "loop" && has(one.body, "try") && has(one.body, "all", "late"),
+  ],
+];
+/** The answer to a retry by hand that would pass over work which came after an undone step. */
+const RETRY_REFUSAL = /a retry would build on an undone step/;
+/** What the job's log says if a retry goes on after code that has handled the error. */
+const WARNING = /A retry runs .* again, but not the steps before it|may have undone earlier steps/;
+/** The node's clock and this one are read at different moments. */
+const CLOCK_SLACK_MS = 2;
+
+export function judge(all: Runs): Verdict {
+  const events = all.real.events.filter((event) => !all.real.undone.has(event));
+  const runs = { ...all, real: { ...all.real, events } };
+  const { program, real } = runs;
+  const error = "error" in real.ending ? real.ending.error : "";
+  const refusal = REFUSALS.find(([message, fits]) =>
+    message.test(error) && statementsOf(program.body).some(fits)
+  );
+  const harms = [extras, repetitions, disorders, undos, replays];
+  const checks = refusal ? harms : [endings, retries, omissions, ...harms];
+  const advice = refusal?.[0].exec(error) ?? RETRY_REFUSAL.exec(real.refusal ?? "") ??
+    WARNING.exec(real.log);
+  return {
+    differences: checks.flatMap((check) => check(runs)),
+    advice: advice?.[0].replaceAll(/"[^"]*"/g, '"…"'),
+  };
+}
+
+function endings(runs: Runs): string[] {
+  const { real: { ending, refusal }, reference } = runs;
+  if ("isStuck" in ending) return ["stuck: the job waits for what will never come"];
+  if ("value" in ending) {
+    return isDeepStrictEqual(ending, reference.ending) ? [] : ["wrong result: see below"];
+  }
+  const cause = causeOf(ending.error, runs);
+  if (cause === undefined) return [`unexpected error: ${ending.error}`];
+  if (refusal !== undefined && !RETRY_REFUSAL.test(refusal)) return [`retry refused: ${refusal}`];
+  if (faultOf(cause)?.times !== Infinity && refusal === undefined && !isKeptChildError(cause)) {
+    return [`never retried: ${cause.id}, even by hand`];
+  }
+  const isSame = "error" in reference.ending &&
+    (blamedBy(reference.ending.error) === cause.id || isInterrupted(cause, reference.events));
+  return isSame ? [] : [`wrong error: ${ending.error}`];
+}
+
+/** A job that fails with attempts left must have a reason, or say so. */
+function retries(runs: Runs): string[] {
+  return runs.real.failures.flatMap(({ error, attempt, maxAttempts }: Job) => {
+    const cause = causeOf(error!.message, runs);
+    if (!cause || attempt >= maxAttempts || error!.message.includes("not retried")) return [];
+    const { statement, child } = cause.place;
+    const isFinal = child !== undefined || faultOf(cause)?.isPermanent || "attempts" in statement;
+    return isFinal ? [] : [`not retried: ${cause.id} failed the job in attempt ${attempt}`];
+  });
+}
+
+function omissions({ real, losses, reference }: Runs): string[] {
+  const found = byId(real.events);
+  return [...byId(reference.events)].flatMap(([id, wanted]) => {
+    const event = wanted[0]!;
+    if ((found.get(id)?.length ?? 0) >= (isSleep(event) ? wanted.length : 1)) return [];
+    // The program itself skips a sleep if it is killed between its checkpoint and that sleep.
+    if (isSleep(event) && event.place.isAfterCheckpoint && losses.length > 0) return [];
+    if (isInterrupted(event, reference.events)) return [];
+    return [`${isSleep(event) ? "skipped sleep" : "skipped action"}: ${id}`];
+  });
+}
+
+function extras(runs: Runs): string[] {
+  const { real, reference } = runs;
+  const wanted = byId(reference.events);
+  return real.events
+    .filter((event) => !isSleep(event) && !isUndo(event) && !wanted.has(event.id))
+    .filter((event) => !isInterrupted(event, reference.events) && !isCleanUp(event, runs))
+    .map(({ id }) => `extra action: ${id}`);
+}
+
+/** An action that has succeeded may run again only if its result could not be stored. */
+function repetitions(runs: Runs): string[] {
+  const { events } = runs.real;
+  return [...byId(events)].filter(([, tries]) =>
+    tries.slice(0, -1).some((one) =>
+      !isSleep(one) && !one.hasFailed && !mayBeLost(one, runs) && !isInterrupted(one, events)
+    )
+  ).map(([id]) => `repeated action: ${id}`);
+}
+
+function disorders(runs: Runs): string[] {
+  const spans = runs.reference.events.flatMap((event) => {
+    const tries = orderedTriesOf(event, runs);
+    if (tries.length === 0) return [];
+    // An action that never succeeds may be tried again at any later time.
+    const done = tries.filter(({ hasFailed }) => !hasFailed);
+    const [from, to] = [done[0] ?? tries.at(-1)!, done.at(-1) ?? tries[0]!];
+    return [{ event, fromMs: from.atMs, toMs: to.atMs - (isSleep(event) ? CLOCK_SLACK_MS : 0) }];
+  });
+  return spans.flatMap((later, at) => {
+    const earlier = spans.slice(0, at)
+      .find(({ event, toMs }) => toMs > later.fromMs && isOrdered(event, later.event));
+    return earlier ? [`wrong order: ${later.event.id} came before ${earlier.event.id}`] : [];
+  });
+}
+
+/** The real tries of an event of the reference, if they must keep their place in its order. */
+function orderedTriesOf(event: Event, runs: Runs): readonly Event[] {
+  const { real, reference } = runs;
+  const tries = real.events.filter(({ id }) => id === event.id);
+  if (isInterrupted(event, reference.events) || tries.some((one) => isCleanUp(one, runs))) {
+    return [];
+  }
+  if (!isSleep(event)) return tries;
+  // The rounds of a sleep are known only by their order. A retry after an undo doesn't repeat them.
+  const rounds = reference.events.filter(({ id }) => id === event.id);
+  const isKnown = rounds.length === tries.length && real.undone.size === 0;
+  return isKnown ? [tries[rounds.indexOf(event)]!] : [];
+}
+
+/** This holds even for the steps that an error has left behind. */
+function undos(runs: Runs): string[] {
+  const { events, ending } = runs.real;
+  const ids = byId(events);
+  return events.flatMap((event, at) => {
+    const { id, hasFailed, place: { statement } } = event;
+    if (statement.op !== "step" || !statement.hasUndo || hasFailed || isUndo(event)) return [];
+    const isUndone = ids.get(undoOf(id))?.some((undo) => events.indexOf(undo) > at) ?? false;
+    if (!("error" in ending)) return isUndone ? [`undone without a failure: ${id}`] : [];
+    const isOfLastRun = id.includes("/next") || !events.some((one) => one.id.includes("/next"));
+    return isUndone || !isOfLastRun || mayBeLost(event, runs) ? [] : [`not undone: ${id}`];
+  });
+}
+
+function replays({ real }: Runs): string[] {
+  return [...real.winners].filter(([, winners]) => winners.size > 1)
+    .map(([id]) => `another winner in a replay: ${id}`);
+}
+
+function isOrdered({ place: one }: Event, { place: other }: Event): boolean {
+  const areInOneFanOut = one.child?.op === "each" && one.child === other.child;
+  return !areInOneFanOut && laneBeside(one, other) === undefined;
+}
+
+/** Its worker was killed, or its attempt lost its lease, before anything later was done. */
+function mayBeLost(event: Event, { real, losses }: Runs): boolean {
+  const { id, asker, atMs } = event;
+  const next = real.events.slice(real.events.indexOf(event) + 1).find((one) => one.id === id);
+  return asker!.wasKilled && next?.asker !== asker ||
+    losses.some((one) => Date.parse(one.startedAt) <= atMs && atMs <= Date.parse(one.finishedAt));
+}
+
+/** Code beside it has failed, so it may have been left behind at any point. */
+function isInterrupted({ place }: Event, events: readonly Event[]): boolean {
+  return events.some((one) => one.hasFailed && laneBeside(one.place, place)?.mayInterrupt);
+}
+
+/**
+ * It ran in a `catch` or `finally`, for a failure that a retry then tried again. That is what any retry of a function
+ * does. But if a `catch` may have undone earlier work, or has done something in place of what failed, the job must warn.
+ */
+function isCleanUp(event: Event, { real: { events, log } }: Runs): boolean {
+  const { handles } = event.place;
+  if (handles === undefined) return false;
+  const at = events.indexOf(event);
+  const failed = events.slice(0, at).find(({ id, hasFailed, place }) =>
+    hasFailed && place.guards.includes(handles.of) && events.slice(at).some((one) => one.id === id)
+  );
+  if (failed === undefined) return false;
+  if (handles.part === "finally" || isSleep(event) || WARNING.test(log)) return true;
+  const hadWork = events.slice(0, events.indexOf(failed))
+    .some((one) => !one.hasFailed && !isSleep(one) && isOrdered(one, failed));
+  return handles.part === "undoing" && !hadWork;
+}
+
+/** A retry by hand doesn't retry a failed child if the parent has begun a wait since. */
+function isKeptChildError({ place: { child, lanes, guards } }: Event): boolean {
+  const cleanUps = guards.flatMap(({ caught, last = [] }) => [...caught?.body ?? [], ...last]);
+  const waits = has(cleanUps, "sleep", "call", "time-out", "due");
+  return child !== undefined && (waits || lanes.length > 0);
+}
+
+function causeOf(message: string, { real }: Runs): Event | undefined {
+  return real.events.find(({ id }) => id === blamedBy(message));
+}
+
+function isUndo({ id }: Event): boolean {
+  return id.startsWith(undoOf(""));
+}
+
+function byId(events: readonly Event[]): Map<string, Event[]> {
+  return Map.groupBy(events, ({ id }) => id);
+}
+
+function has(block: Block, ...ops: readonly Statement["op"][]): boolean {
+  return statementsOf(block).some(({ op }) => ops.includes(op));
+}

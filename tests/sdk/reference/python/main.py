@@ -1,0 +1,48 @@
+"""Runs the programs in Python: as a worker of the node at `ORRERY_URL`, or else as the reference.
+
+The reference finds the `orrery` of the folder `plain`.
+"""
+
+import asyncio
+import inspect
+import os
+import threading
+from typing import Any
+
+import orrery
+import programs
+from outside import ask
+
+
+def run(ctx: Any, payload: Any) -> Any:
+    return getattr(programs, payload["run"])(ctx, [payload["at"], sorted(payload.get("tags", []))])
+
+
+async def async_run(ctx: Any, payload: Any) -> Any:
+    return await run(ctx, payload)
+
+
+def undo(ctx: Any, done: str) -> None:
+    ask("undo", place=done).result()
+
+
+def work() -> None:
+    declare = orrery.handler("run", retry={"attempts": 2, "base": "2ms"})
+    handlers = [declare(async_run if programs.IS_ASYNC else run), orrery.handler(undo)]
+    orrery.Worker(handlers, concurrency=50, lease="3s").run()
+
+
+def run_plainly(program: str) -> None:
+    context = orrery.AsyncContext if programs.IS_ASYNC else orrery.Context
+    try:
+        value = context(program, run, ask).call("run", {"run": program, "at": []})
+        ask("end", place=program, value=asyncio.run(value) if inspect.iscoroutine(value) else value)
+    except Exception as error:
+        ask("end", place=program, error=str(error))
+
+
+if "ORRERY_URL" in os.environ:
+    work()
+else:
+    while True:
+        threading.Thread(target=run_plainly, args=[ask("next").result()]).start()

@@ -1,0 +1,121 @@
+"""What programs in Python call. They reach the world through the standard streams."""
+
+import asyncio
+import itertools
+import json
+import os
+import sys
+import threading
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from datetime import timedelta
+from typing import Any
+
+import orrery
+
+POOL = ThreadPoolExecutor(200)
+
+_ids = itertools.count()
+_open: dict[int, Future[Any]] = {}
+
+
+def ask(op: str, **question: object) -> Future[Any]:
+    number = next(_ids)
+    future = _open[number] = Future()
+    future.set_running_or_notify_cancel()
+    with _output:
+        print(json.dumps({"id": number, "op": op, **question}), flush=True)
+    return future
+
+
+def _read_answers() -> None:
+    # With a file of its own, because Python can't exit while a thread reads `sys.stdin`.
+    for line in os.fdopen(os.dup(sys.stdin.fileno())):
+        answer = json.loads(line)
+        future = _open.pop(answer["id"])
+        if "error" not in answer:
+            future.set_result(answer.get("value"))
+        elif answer["isPermanent"]:
+            future.set_exception(orrery.JobError(answer["error"], retryable=False))
+        else:
+            future.set_exception(ConnectionError(answer["error"]))
+    os._exit(0)
+
+
+_output = threading.Lock()
+threading.Thread(target=_read_answers, daemon=True).start()
+
+
+def ms(count: float) -> timedelta:
+    return timedelta(milliseconds=count)
+
+
+def act(place: str, *key: object) -> Any:
+    return ask("act", place=place, key=key).result()
+
+
+async def async_act(place: str, *key: object) -> Any:
+    return await asyncio.wrap_future(ask("act", place=place, key=key))
+
+
+def has_continued(at: object) -> bool:
+    return "next" in json.dumps(at)
+
+
+def saw(value: int, place: str, *key: object) -> None:
+    ask("saw", place=place, key=key, value=value)
+
+
+def jobs(run: str, count: int, *key: object) -> list[object]:
+    return [{"run": run, "at": [key, row]} for row in range(count)]
+
+
+def cursor(run: str, place: str, *key: object) -> Iterator[object]:
+    yield from jobs(run, ask("rows", place=place, key=key).result(), key)
+
+
+async def async_cursor(run: str, place: str, *key: object) -> AsyncIterator[object]:
+    for job in jobs(run, await asyncio.wrap_future(ask("rows", place=place, key=key)), key):
+        yield job
+
+
+def close(batch: Any, place: str, *key: object) -> list[object]:
+    """Reads the outcomes of a fan-out, and acts."""
+    outcomes = [_outcome_of(child) for child in batch]
+    act(place, key)
+    return outcomes
+
+
+async def async_close(batch: Any, place: str, *key: object) -> list[object]:
+    outcomes = [_outcome_of(child) async for child in batch]
+    await async_act(place, key)
+    return outcomes
+
+
+def _outcome_of(child: Any) -> object:
+    return child.result() if child.state == "completed" else child.state
+
+
+def in_threads(functions: list[Callable[..., object]], *arguments: object) -> list[object]:
+    with ThreadPoolExecutor() as pool:
+        futures = [pool.submit(function, *arguments) for function in functions]
+    return [future.result() for future in futures]
+
+
+async def first_of(tasks: list[asyncio.Future[Any]]) -> asyncio.Future[Any]:
+    done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    return min(done, key=tasks.index)
+
+
+async def race(*racers: Awaitable[Any]) -> Any:
+    """Cancels the losers, as the manual advises."""
+    tasks = [asyncio.ensure_future(racer) for racer in racers]
+    try:
+        return (await first_of(tasks)).result()
+    finally:
+        for task in tasks:
+            task.cancel()
+
+
+async def through(awaitable: Awaitable[Any]) -> Any:
+    return await awaitable

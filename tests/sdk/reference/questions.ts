@@ -1,0 +1,52 @@
+/**
+ * Questions: what the process of a language and the test say to each other, as lines of JSON on the standard streams.
+ * Each question has an `id`, which its answer repeats.
+ * @module
+ */
+
+/** The items of the loops around a place, nested in any way. */
+export type Key = string | number | readonly Key[];
+
+/** That of the handler `run`, which calls the generated function that it names. */
+export interface Payload {
+  readonly run: string;
+  readonly at: Key;
+  readonly tags?: readonly string[];
+}
+
+/** A `place` is a program's name, and then perhaps a dot and a name in it, as in `p17.pay3`. */
+export type Question =
+  /** Has an effect, and returns its place and key as one text; or fails. */
+  | { readonly op: "act"; readonly place: string; readonly key: Key }
+  /** How many rows does this cursor have now? */
+  | { readonly op: "rows"; readonly place: string; readonly key: Key }
+  /** This racer has won. */
+  | { readonly op: "saw"; readonly place: string; readonly key: Key; readonly value: number }
+  /** Undoes the action that has returned `place`. */
+  | { readonly op: "undo"; readonly place: string }
+  // Only the reference asks the following.
+  /** Which program is to run? */
+  | { readonly op: "next" }
+  /** The body of the oldest signal of this name, or null. */
+  | { readonly op: "take"; readonly place: string }
+  /** The job begins its next run. */
+  | { readonly op: "continued"; readonly place: string }
+  /** A sleep of so many ms is over. */
+  | { readonly op: "slept"; readonly place: string; readonly value: number }
+  | {
+    readonly op: "end";
+    readonly place: string;
+    readonly value?: unknown;
+    readonly error?: string;
+  };
+
+export interface Answer {
+  readonly value?: unknown;
+  /** The message of an error to throw. */
+  readonly error?: string;
+  readonly isPermanent?: boolean;
+}
+
+/** Of each worker. Those in Python and Go have the same. */
+export const CONCURRENCY = 50;
+export const LEASE_MS = 3_000;

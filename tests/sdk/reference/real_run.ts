@@ -1,0 +1,178 @@
+/**
+ * RealRun: runs one program as a job, and retries it by hand for as long as that can help.
+ * @module
+ */
+import {
+  type Client,
+  FINAL_STATES,
+  type JobView,
+  type ProblemView,
+  untilAvailable,
+} from "../../support/client.ts";
+import { eventually } from "../../support/eventually.ts";
+import type { Place } from "./places.ts";
+import { CHILD_ATTEMPTS, type Program } from "./program.ts";
+import type { Payload } from "./questions.ts";
+import { blamedBy, type Ending, type Event, faultOf, RealWorld, type SentSignal } from "./world.ts";
+
+/** An open wait, or an entry of a timeline. */
+interface WaitView {
+  readonly kind: string;
+  readonly state?: string;
+  readonly startedAt: string;
+  readonly until: string | null;
+  readonly childId: string | null;
+}
+
+export interface Job extends JobView {
+  readonly error: (JobView["error"] & { readonly details?: { readonly childId?: string } }) | null;
+  readonly waitingFor: readonly WaitView[];
+}
+
+/** What became of a job that has ended, or that nothing will wake. */
+export interface Outcome {
+  readonly ending: Ending | { readonly isStuck: true };
+  /** In the order of their times. */
+  readonly events: readonly Event[];
+  /** Those of them that were undone before a retry by hand, with their undos. */
+  readonly undone: ReadonlySet<Event>;
+  readonly winners: RealWorld["winners"];
+  /** The job each time that it had failed. */
+  readonly failures: readonly Job[];
+  /** Why the last retry by hand was refused. */
+  readonly refusal: string | undefined;
+  readonly log: string;
+}
+
+/** A job is stuck when so many looks in a row find that it waits for what will never come. */
+const STUCK_LOOKS = 30;
+/** A wait that ends later than this from now stands for one that never does. */
+const NEVER_MS = 60_000;
+
+export class RealRun {
+  readonly world: RealWorld;
+  readonly #id: string;
+  /** The tries after which it was retried by hand. */
+  readonly #retried = new Set<Event>();
+
+  /** `isChildFirst`: a child whose error has failed the job is retried before the job is. */
+  constructor(
+    private readonly client: Client,
+    program: Program,
+    places: ReadonlyMap<string, Place>,
+    private readonly isChildFirst: boolean,
+  ) {
+    this.#id = program.name;
+    this.world = new RealWorld(places, (signal) => this.#send(signal));
+  }
+
+  async run(): Promise<Outcome> {
+    const { world, client } = this;
+    const payload: Payload = { run: this.#id, at: [] };
+    const retry = { attempts: CHILD_ATTEMPTS + 1, base: "2ms" };
+    await client.submit({ id: this.#id, name: "run", payload, retry });
+    const failures: Job[] = [];
+    let undone: Event[] = [];
+    let refusal: string | undefined;
+    let job: Job;
+    while ((job = await this.#settled(this.#id)).state === "failed") {
+      failures.push(job);
+      await this.#undosEnded();
+      const undoneNow = world.undone;
+      // A step that runs again may win a race that it has lost, or lose one.
+      if (undoneNow.length > 0) world.winners.clear();
+      if (!this.#isWorthARetry(job) || (refusal = await this.#retry(job)) !== undefined) break;
+      undone = undoneNow;
+    }
+    await world.sent;
+    for (const { kind, state, startedAt, until } of await this.#timeline()) {
+      if (kind !== "sleep" || state !== "completed") continue;
+      world.noteSleep(Date.parse(until!) - Date.parse(startedAt), Date.parse(until!));
+    }
+    const logs = await client.get<{ lines: { text: string }[] }>(`/job/${this.#id}/logs`);
+    return {
+      ending: endingOf(job),
+      events: world.events.toSorted((one, other) => one.atMs - other.atMs),
+      undone: new Set(undone),
+      winners: world.winners,
+      failures,
+      refusal,
+      log: logs.body.lines.map(({ text }) => text).join("\n"),
+    };
+  }
+
+  /** An action that always fails gets one retry. Another gets them as long as each tries it again. */
+  #isWorthARetry({ error }: Job): boolean {
+    const tries = this.world.triesOf(blamedBy(error!.message) ?? "");
+    const last = tries.at(-1);
+    if (last === undefined || this.#retried.has(last)) return false;
+    const isRepeat = tries.some((one) => this.#retried.has(one));
+    this.#retried.add(last);
+    return !isRepeat || faultOf(last)?.times !== Infinity;
+  }
+
+  /** Resolves with the reason if it is refused. */
+  async #retry({ id, error }: Job): Promise<string | undefined> {
+    const childId = error?.details?.childId;
+    // After an undo, a job gets new children.
+    if (childId !== undefined && this.isChildFirst && this.world.undone.length === 0) {
+      await this.#post(`/job/${encodeURIComponent(childId)}/retry`);
+      await this.#settled(childId);
+    }
+    return await this.#post(`/job/${id}/retry`);
+  }
+
+  /** Waits until a job has ended or is stuck. */
+  #settled(id: string): Promise<Job> {
+    let [version, looks] = [-1, 0];
+    return eventually(async () => {
+      await this.world.sent;
+      const job = await this.client.job(id) as Job;
+      looks = job.version === version && await this.#waitsInVain(job) ? looks + 1 : 0;
+      version = job.version;
+      return FINAL_STATES.has(job.state) || looks === STUCK_LOOKS ? job : undefined;
+    }, { what: `the end of job ${id}`, everyMs: 250 });
+  }
+
+  async #waitsInVain({ state, waitingFor }: Job): Promise<boolean> {
+    if (state !== "scheduled") return FINAL_STATES.has(state);
+    for (const { kind, until, childId } of waitingFor) {
+      const endsSoon = until !== null && Date.parse(until) < Date.now() + NEVER_MS;
+      if (kind === "each" || endsSoon) return false;
+      if (childId && !await this.#waitsInVain(await this.client.job(childId) as Job)) return false;
+    }
+    return waitingFor.length > 0;
+  }
+
+  async #undosEnded(): Promise<void> {
+    await eventually(async () => {
+      const undos = (await this.#timeline()).filter(({ kind }) => kind === "undo");
+      return undos.every(({ state }) => FINAL_STATES.has(state!)) || undefined;
+    }, { what: `the undos of job ${this.#id}`, everyMs: 250 });
+  }
+
+  async #timeline(): Promise<readonly WaitView[]> {
+    const { body } = await this.client.get<{ entries: WaitView[] }>(`/job/${this.#id}/timeline`);
+    return body.entries;
+  }
+
+  /** A signal that is refused is missed in the comparison. */
+  async #send({ name, body }: SentSignal): Promise<void> {
+    const headers = { "idempotency-key": body };
+    await this.#post(`/job/${this.#id}/signal/${name}`, { json: body, headers });
+  }
+
+  /** Resolves with the reason of a 409. */
+  async #post(path: string, options?: Parameters<Client["send"]>[1]) {
+    const { status, body } = await untilAvailable(() =>
+      this.client.send<ProblemView>(path, options)
+    );
+    if (status === 409) return body.detail;
+    if (status >= 300) throw new Error(`${path}: ${JSON.stringify(body)}`);
+  }
+}
+
+function endingOf({ state, result, error }: Job): Outcome["ending"] {
+  if (state === "completed") return { value: result };
+  return state === "failed" ? { error: error!.message } : { isStuck: true };
+}

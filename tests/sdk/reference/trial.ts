@@ -1,0 +1,159 @@
+/**
+ * Trial: draws programs in one language, runs each on a real node whose workers come and go, then in the reference, and
+ * judges it.
+ * @module
+ */
+import { Random } from "../../../sim/world/random.ts";
+import type { Client } from "../../support/client.ts";
+import { ROOT } from "../../support/node_process.ts";
+import { folderOfRelease, type Release } from "../../support/previous_release.ts";
+import { Workspace } from "../../support/workspace.ts";
+import type { Built, Dialect } from "./dialects.ts";
+import { drawProgram } from "./draw.ts";
+import { judge, type Judged, type Runs } from "./judge.ts";
+import { placesOf } from "./places.ts";
+import { ProgramProcess } from "./process.ts";
+import type { Program } from "./program.ts";
+import type { Answer, Question } from "./questions.ts";
+import { RealRun } from "./real_run.ts";
+import { type RealWorld, ReferenceWorld } from "./world.ts";
+
+export interface TrialOptions {
+  readonly dialect: Dialect;
+  readonly seed: number;
+  /** How many. */
+  readonly programs: number;
+  /** Whose node and library are tried; absent: those of this source. */
+  readonly release?: Release | undefined;
+}
+
+const PROGRAMS_AT_ONCE = 100;
+/** A worker is replaced during one of its actions, after about so many. */
+const ACTIONS_PER_WORKER = 150;
+/** One more lost attempt would fail a job. */
+const KILLS_MAX = 3;
+
+export async function runTrial(options: TrialOptions): Promise<Judged[]> {
+  const { dialect, seed, release } = options;
+  const source = release && await folderOfRelease(release);
+  const abilities = { isAsync: dialect.isAsync, hasRevision2: release === undefined };
+  const programs = Array.from(
+    { length: options.programs },
+    (_, at) => drawProgram(seed, at + 1, abilities),
+  );
+  await using workspace = await Workspace.create();
+  const folder = workspace.path("programs");
+  await Deno.mkdir(folder);
+  const [built, { node, client }] = await Promise.all([
+    dialect.build(programs, folder, source ?? ROOT),
+    workspace.serve({ source }),
+  ]);
+  await using trial = new Trial({ built, client, url: node.url, random: new Random(seed) });
+  return (await trial.run(programs)).map((runs) => ({ ...runs, ...judge(runs) }));
+}
+
+interface Parts {
+  readonly built: Built;
+  readonly client: Client;
+  readonly url: string;
+  readonly random: Random;
+}
+
+class Trial implements AsyncDisposable {
+  readonly #parts: Parts;
+  readonly #processes = new AsyncDisposableStack();
+  readonly #crash = Promise.withResolvers<never>();
+  /** By the names of the programs that are running. */
+  readonly #real = new Map<string, { readonly world: RealWorld; kills: number }>();
+  readonly #plain = new Map<string, ReferenceWorld>();
+  /** The names of the programs that the reference is to run. */
+  readonly #next = new TransformStream<string, string>();
+  readonly #nextWriter = this.#next.writable.getWriter();
+  readonly #nextReader = this.#next.readable.getReader();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  async run(programs: readonly Program[]): Promise<Runs[]> {
+    this.#startWorker();
+    this.#own(
+      new ProgramProcess(this.#parts.built.reference, async (question, asker) => {
+        if (question.op === "next") return { value: (await this.#nextReader.read()).value };
+        const [program, name] = namesIn(question);
+        return await this.#plain.get(program)?.answer(question, name, asker) ?? NO_MORE;
+      }),
+    );
+    const runs: Omit<Runs, "losses">[] = [];
+    const left = programs.entries();
+    const lanes = Array.from({ length: PROGRAMS_AT_ONCE }, async () => {
+      for (const [at, program] of left) runs[at] = await this.#runTwice(program);
+    });
+    await Promise.race([Promise.all(lanes), this.#crash.promise]);
+    // The id of a child begins with its parent's.
+    const families = Map.groupBy(await this.#parts.client.list(), ({ id }) => /p\d+/.exec(id)![0]);
+    return runs.map((one) => ({
+      ...one,
+      losses: (families.get(one.program.name) ?? []).flatMap(({ attempts }) => attempts)
+        .filter(({ outcome }) => outcome === "lost"),
+    }));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#processes.disposeAsync();
+  }
+
+  async #runTwice(program: Program): Promise<Omit<Runs, "losses">> {
+    const { client, random } = this.#parts;
+    const { name } = program;
+    const places = placesOf(program);
+    const run = new RealRun(client, program, places, random.fork(name).chance(0.5));
+    const { world } = run;
+    this.#real.set(name, { world, kills: 0 });
+    const real = await run.run();
+    this.#real.delete(name);
+
+    const plain = new ReferenceWorld(places, world);
+    this.#plain.set(name, plain);
+    await this.#nextWriter.write(name);
+    const ending = await plain.ending;
+    this.#plain.delete(name);
+    return { program, real, reference: { ending, events: plain.events } };
+  }
+
+  #startWorker(): void {
+    const { built: { worker: { words, env } }, url, random } = this.#parts;
+    let actionsLeft = random.int(ACTIONS_PER_WORKER / 2, ACTIONS_PER_WORKER * 1.5);
+    const own = { ORRERY_URL: url, PYTHONHASHSEED: `${random.int(1, 1_000_000)}` };
+    this.#own(
+      new ProgramProcess({ words, env: { ...env, ...own } }, async (question, asker) => {
+        const [program, name] = namesIn(question);
+        const answer = this.#real.get(program)?.world.answer(question, name, asker);
+        if (question.op === "act" && --actionsLeft === 0) this.#replace(asker);
+        return await answer ?? NO_MORE;
+      }),
+    );
+  }
+
+  #replace(worker: ProgramProcess): void {
+    if (this.#processes.disposed) return;
+    const running = [...this.#real.values()];
+    const kills = this.#parts.random.chance(0.7) && running.every(({ kills }) => kills < KILLS_MAX);
+    if (kills) { for (const one of running) one.kills++; }
+    worker.wasKilled = kills;
+    worker.signal(kills ? "SIGKILL" : "SIGTERM");
+    this.#startWorker();
+  }
+
+  #own(process: ProgramProcess): void {
+    this.#processes.use(process).ended.catch(this.#crash.reject);
+  }
+}
+
+/** For code that an error has left behind, and that outlives its program. */
+const NO_MORE: Answer = { error: "the program is over", isPermanent: true };
+
+function namesIn(question: Question): [program: string, name: string] {
+  const [program = "", name = ""] = "place" in question ? question.place.split(".") : [];
+  return [program, name];
+}

@@ -1,0 +1,67 @@
+/**
+ * Outside: how programs in TypeScript reach the world, which is the test at the other end of the standard streams.
+ * @module
+ */
+import process from "node:process";
+import { createInterface } from "node:readline";
+import type { Answer, Key, Payload, Question } from "../questions.ts";
+
+const open = new Map<number, (answer: Answer) => void>();
+let asked = 0;
+
+createInterface({ input: process.stdin })
+  .on("line", (line) => {
+    const { id, ...answer } = JSON.parse(line);
+    open.get(id)?.(answer);
+    open.delete(id);
+  })
+  .on("close", () => process.exit());
+
+export async function ask(question: Question): Promise<unknown> {
+  const { value, error, isPermanent } = await new Promise<Answer>((resolve) => {
+    open.set(++asked, resolve);
+    process.stdout.write(`${JSON.stringify({ id: asked, ...question })}\n`);
+  });
+  if (error === undefined) return value;
+  throw Object.assign(new Error(error), isPermanent && { retryable: false });
+}
+
+export function act(place: string, ...key: Key[]): Promise<unknown> {
+  return ask({ op: "act", place, key });
+}
+
+export function undo(place: string): Promise<unknown> {
+  return ask({ op: "undo", place });
+}
+
+export function hasContinued(at: Key): boolean {
+  return JSON.stringify(at).includes("next");
+}
+
+export function saw(value: number, place: string, ...key: Key[]): void {
+  ask({ op: "saw", place, key, value });
+}
+
+export function jobs(run: string, count: number, ...key: Key[]): Payload[] {
+  return Array.from({ length: count }, (_, row) => ({ run, at: [key, row] }));
+}
+
+export async function* cursor(run: string, place: string, ...key: Key[]): AsyncIterable<Payload> {
+  yield* jobs(run, await ask({ op: "rows", place, key }) as number, key);
+}
+
+/** Reads the outcomes of a fan-out, and acts. */
+export async function close(
+  batch: AsyncIterable<{ readonly state: string; readonly result?: unknown }>,
+  place: string,
+  ...key: Key[]
+): Promise<unknown[]> {
+  const outcomes = [];
+  for await (const { state, result } of batch) outcomes.push(result ?? state);
+  await act(place, key);
+  return outcomes;
+}
+
+export function reasonOf(error: unknown): string {
+  return (error as Error).message;
+}

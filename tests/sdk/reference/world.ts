@@ -1,0 +1,186 @@
+/**
+ * World: all that lies outside of one program: it records the actions of steps, makes some fail, has rows for cursors,
+ * and sends signals.
+ *
+ * The real run comes first. In the reference's run, each action then ends as its last real try did, so the reference
+ * needs no retries: a failure that a retry has mended must leave no other mark than a second try.
+ * @module
+ */
+import { hashText } from "../../../sim/world/random.ts";
+import { pause } from "../../support/eventually.ts";
+import { nameOfSleep, type Place } from "./places.ts";
+import type { Fault, Step } from "./program.ts";
+import type { Answer, Key, Question } from "./questions.ts";
+
+/** One try of an action, or a sleep that is over. */
+export interface Event {
+  /** The name of its place, and the items of the loops around it, as in `pay3/907`. */
+  readonly id: string;
+  readonly place: Place;
+  readonly hasFailed: boolean;
+  readonly atMs: number;
+  /** The process that has asked for it. */
+  readonly asker?: Asker;
+}
+
+export interface Asker {
+  readonly wasKilled: boolean;
+}
+
+export type Ending = { readonly value: unknown } | { readonly error: string };
+
+abstract class World {
+  events: Event[] = [];
+
+  constructor(protected readonly places: ReadonlyMap<string, Place>) {}
+
+  /** Whether this try of an action fails. */
+  protected abstract fails(id: string, step: Step): boolean;
+
+  protected abstract send(signals: readonly SentSignal[], afterMs: number): Promise<void>;
+
+  /** `name`: of the question's place. */
+  async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+    if (question.op === "undo") {
+      const { place } = this.triesOf(name)[0]!;
+      this.events.push({ id: undoOf(name), place, hasFailed: false, atMs: Date.now(), asker });
+    }
+    if (question.op !== "act" && question.op !== "rows") return {};
+    const id = idOf(name, question.key);
+    const place = this.places.get(name)!;
+    const { statement } = place;
+    if (question.op === "rows" && statement.op === "each") {
+      return { value: this.triesOf(id).length === 0 ? statement.size : (statement.size + 1) % 3 };
+    }
+    const step = statement.op === "step" ? statement : undefined;
+    const hasFailed = step !== undefined && this.fails(id, step);
+    this.events.push({ id, place, hasFailed, atMs: Date.now(), asker });
+    if (hasFailed) return { error: `${id} failed`, isPermanent: step.fault!.isPermanent };
+    if (step?.sends !== undefined) {
+      const signals = step.sends.signals.map((name, at) => ({ name, body: `${id}:${at}` }));
+      await this.send(signals, step.sends.afterMs);
+    }
+    return { value: `${question.place.split(".")[0]}.${id}` };
+  }
+
+  triesOf(id: string): Event[] {
+    return this.events.filter((event) => event.id === id);
+  }
+
+  /** A sleep that the program doesn't trace is left out. */
+  noteSleep(ms: number, atMs: number): void {
+    const id = nameOfSleep(ms);
+    const place = this.places.get(id);
+    if (place !== undefined) this.events.push({ id, place, hasFailed: false, atMs });
+  }
+}
+
+export interface SentSignal {
+  readonly name: string;
+  /** Unique in its job. */
+  readonly body: string;
+}
+
+export class RealWorld extends World {
+  /** For each close race, the winners that the replays have seen. */
+  readonly winners = new Map<string, Set<number>>();
+  /** Resolves when all signals so far are acknowledged. */
+  sent: Promise<void> = Promise.resolve();
+
+  constructor(
+    places: ReadonlyMap<string, Place>,
+    private readonly deliver: (signal: SentSignal) => Promise<void>,
+  ) {
+    super(places);
+  }
+
+  override answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+    if (question.op === "saw") {
+      const id = idOf(name, question.key);
+      this.winners.set(id, new Set(this.winners.get(id)).add(question.value));
+    }
+    return super.answer(question, name, asker);
+  }
+
+  /** Each undo so far, and the tries that it has undone. */
+  get undone(): Event[] {
+    return this.events.flatMap(({ id, hasFailed }, at) => {
+      const undos = this.events.slice(at).filter((later) => later.id === undoOf(id));
+      return hasFailed || undos.length === 0 ? [] : [this.events[at]!, ...undos];
+    });
+  }
+
+  protected fails(id: string, { fault }: Step): boolean {
+    return this.triesOf(id).length < failuresOf(id, fault);
+  }
+
+  protected async send(signals: readonly SentSignal[], afterMs: number): Promise<void> {
+    this.sent = this.sent.then(async () => {
+      await pause(afterMs);
+      for (const signal of signals) await this.deliver(signal);
+    });
+    if (afterMs === 0) await this.sent;
+  }
+}
+
+export class ReferenceWorld extends World {
+  readonly #end = Promise.withResolvers<Ending>();
+  readonly ending = this.#end.promise;
+  readonly #mailbox: SentSignal[] = [];
+
+  constructor(places: ReadonlyMap<string, Place>, private readonly real: RealWorld) {
+    super(places);
+  }
+
+  override async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+    if (question.op === "slept") this.noteSleep(question.value, Date.now());
+    // A job's timeline has only the sleeps of its last run.
+    if (question.op === "continued") this.events = this.events.filter((one) => !isSleep(one));
+    if (question.op === "end") {
+      const { value, error } = question;
+      this.#end.resolve(error === undefined ? { value } : { error });
+    }
+    if (question.op !== "take") return await super.answer(question, name, asker);
+    const at = this.#mailbox.findIndex((signal) => signal.name === name);
+    return { value: at === -1 ? null : this.#mailbox.splice(at, 1)[0]!.body };
+  }
+
+  /** A failure that the step's own retries must mend is none, whatever the real run made of it. */
+  protected fails(id: string, { fault, attempts = 1 }: Step): boolean {
+    const failures = failuresOf(id, fault);
+    if (failures < (fault?.isPermanent ? 1 : attempts)) return false;
+    return this.real.triesOf(id).at(-1)?.hasFailed ?? failures === Infinity;
+  }
+
+  protected send(signals: readonly SentSignal[]): Promise<void> {
+    this.#mailbox.push(...signals);
+    return Promise.resolve();
+  }
+}
+
+/** The id of the action that an error's message blames, if any. */
+export function blamedBy(message: string): string | undefined {
+  return /(\S+) failed/.exec(message)?.[1];
+}
+
+/** The id of the event that undoes an action. */
+export function undoOf(id: string): string {
+  return `undo ${id}`;
+}
+
+export function isSleep({ place }: Event): boolean {
+  return place.statement.op === "sleep";
+}
+
+export function faultOf({ place: { statement } }: Event): Fault | undefined {
+  return statement.op === "step" ? statement.fault : undefined;
+}
+
+function failuresOf(id: string, fault: Fault | undefined): number {
+  return fault === undefined || fault.isSelective && hashText(id) % 7 < 3 ? 0 : fault.times;
+}
+
+function idOf(name: string, key: Key): string {
+  const flat = (key: Key): Key[] => Array.isArray(key) ? key.flatMap(flat) : [key];
+  return [name, ...flat(key)].join("/");
+}
