@@ -37,6 +37,11 @@ export class StepUses {
 
   constructor(readonly name: string) {}
 
+  /** Tells whether an earlier attempt has used the name more often than this one so far. */
+  get hasUnusedResults(): boolean {
+    return hasLater(this.kept, this.#turns);
+  }
+
   nextTurn(): number {
     do this.#turns++; while (this.skipped.has(this.#turns));
     return this.#turns;

@@ -76,14 +76,14 @@ export class StepErrors {
     this.#hasWork = true;
   }
 
-  /** The handler has ended with `thrown`. `isEarly`: in a replay, before the point that it had reached. */
-  judge(thrown: unknown, { isEarly }: { readonly isEarly: boolean }): Verdict {
+  /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
+  judge(thrown: unknown, isEarly: (step: string) => boolean): Verdict {
     const gathered = read(thrown, "errors");
     const errors = new Set([thrown, ...Array.isArray(gathered) ? gathered : []]);
     const hasEscaped = ({ step }: Tracked) => errors.has(step.error);
     const isBuiltOn = ({ reaction, hasWaited }: Tracked) => (reaction ?? hasWaited) !== undefined;
     const escaped = this.#tracked.filter(hasEscaped);
-    const strayed = escaped.find(({ step }) => isEarly && step.stored === "replayed");
+    const strayed = escaped.find(({ step }) => step.stored === "replayed" && isEarly(step.use[0]));
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
     const isAnotherSteps = !escaped.every(isBuiltOn);
     const rerun = this.#tracked.filter((one) =>

@@ -160,7 +160,11 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	defer a.order.Unlock()
 	escaped := escapedAmong(a.failedSteps(), err)
 	a.mu.Lock()
-	d := decideRerun(a.course.failed, escaped, a.isReplaying())
+	hasUnusedResults := func(f *failedStep) bool {
+		uses := a.steps.usesOf(f.name)
+		return uses.turn < uses.lastStored
+	}
+	d := decideRerun(a.course.failed, escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults))
 	a.mu.Unlock()
 	if a.fate() == nil {
 		// If that fails, the retry runs these steps again, as it does after a worker's death.

@@ -616,3 +616,17 @@ Deno.test("a waiting job holds neither a concurrency key nor its time-out, but k
     "completed",
   ]);
 });
+
+Deno.test("a parent's retry runs its failed child again after a sleep in finally, but not after another child", async () => {
+  for (const cleansUp of [false, true]) {
+    let runs = 0;
+    const { job, log } = await start({
+      main: (ctx) => ctx.call("pay").finally(() => cleansUp ? ctx.call("noop") : ctx.sleep("1m")),
+      pay: () => runs++ === 0 ? Promise.reject(fatal("no")) : "paid",
+    });
+    await assert.rejects(job.result(), /no/);
+    await job.retry();
+    assert.equal(await job.result().catch(() => "failed"), cleansUp ? "failed" : "paid");
+    assert.equal(/is not retried.*fromStart/.test(await log()), cleansUp);
+  }
+});

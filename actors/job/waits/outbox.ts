@@ -17,7 +17,7 @@ import type { ItemOutcome } from "../../continuation/waits.ts";
 import type { ErrorReport } from "../../executor/port.ts";
 import { draftOfEntry, type Outbox, outboxBehaviour } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
-import type { JobState } from "../state.ts";
+import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
 import { isUndoing, type JobWaits } from "./state.ts";
 
@@ -85,6 +85,9 @@ export function withChildNews(
     if (itemPages !== undefined) news = { ...news, drop: { parent: id, itemPages } }; // (job.J25)
   } else if (waits !== undefined) {
     waits = withFailedCalls(waits, before.error);
+    if (waits === job.waits && !before.waits?.undos) {
+      step = withStayingErrorLogged(step, before, nowMs);
+    }
     const children = childrenOf(waits).map(({ id }) => id);
     const hasChildren = waits.open.some(({ child }) => child !== undefined);
     if (hasChildren) news = { retry: { parent: id, children }, fill: id }; // (waits.W12)
@@ -96,11 +99,25 @@ export function withChildNews(
 
 /** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
 function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
-  const { failedCalls = [], open } = waits;
-  if (!failedCalls.some(({ child }) => child === error?.details?.childId)) return waits;
+  const { open } = waits;
+  const list = (["failedCalls", "earlierFailedCalls"] as const)
+    .find((name) => waits[name]?.some(({ child }) => child === error?.details?.childId));
+  if (list === undefined) return waits;
+  const failedCalls = waits[list]!;
   const begun = waits.begun + failedCalls.length;
   if (begun > JOURNAL_LINES_MAX) return waits;
-  return { ...waits, open: [...open, ...failedCalls], begun, failedCalls: undefined };
+  return { ...waits, open: [...open, ...failedCalls], begun, [list]: undefined };
+}
+
+/** The retry `step`, with a line in the log if the job `before` has failed by a child that stays failed. */
+function withStayingErrorLogged(step: JobStep, { error }: JobState, nowMs: number): JobStep {
+  const childId = (error?.details ?? error?.cause?.details)?.childId;
+  if (childId === undefined) return step;
+  const line =
+    `${new Date(nowMs).toISOString()} the child job ${childId} is not retried, because ` +
+    "the handler has dealt with its error. To run it again, retry this job with fromStart: true";
+  const texts = [...step.carries?.lines?.texts ?? [], line];
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }
 
 /** The unfinished children that end with their parent. */

@@ -127,6 +127,8 @@ export interface JobWaits {
   readonly keys: readonly string[];
   /** The calls whose children have failed or were cancelled since a wait last began. */
   readonly failedCalls?: readonly OpenWait[] | undefined;
+  /** The ones before these, if the job has called no child since. */
+  readonly earlierFailedCalls?: readonly OpenWait[] | undefined;
   /** When the run before this one continued the job as new; absent: it didn't. */
   readonly continuedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */

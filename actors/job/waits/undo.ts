@@ -143,6 +143,7 @@ export function afterUndo(waits: JobWaits | undefined): JobPatch {
       undos: undefined,
       undone: undefined,
       failedCalls: undefined,
+      earlierFailedCalls: undefined,
       checkpointFinal: undefined,
       seen: undefined,
     },

@@ -165,7 +165,14 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     const dropped = change.waits.dropped?.filter((id) =>
       !added.some((wait) => waitId(wait) === id)
     );
-    change.set({ begun: begun + added.length, failedCalls: undefined, dropped });
+    const { failedCalls: earlier = change.waits.earlierFailedCalls } = change.waits;
+    const earlierFailedCalls = added.some(({ child }) => child) ? undefined : earlier;
+    change.set({
+      begun: begun + added.length,
+      failedCalls: undefined,
+      earlierFailedCalls,
+      dropped,
+    });
   }
   change.settle(true);
   for (const wait of change.waits.open) {

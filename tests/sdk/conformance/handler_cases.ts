@@ -111,15 +111,15 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
 
   async "a step that the handler retried itself isn't run again"(scene, worker) {
     const id = await scene.script([
-      { ...caught(step("pay", FAIL)), attempt: 1 },
+      caught(step("pay", say("declined"), FAIL)),
       step("pay", say("paid"), value("receipt")),
       FAIL_FIRST,
     ]);
-    assert.deepEqual((await scene.ends(id)).result, [["receipt"]]);
-    assert.deepEqual(texts(worker, id), ["paid"]);
+    assert.deepEqual((await scene.ends(id)).result, ["caught", ["receipt"]]);
+    assert.deepEqual(texts(worker, id), ["declined", "paid"]);
   },
 
-  async "stored steps that can't be matched fail the job"(scene, worker) {
+  async "a retry that leaves out a use of a step's name fails, and repeats no step"(scene, worker) {
     const id = await scene.script([
       step("send", say("one")),
       { ...caught(step("send", FAIL)), attempt: 1 },
@@ -127,8 +127,8 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
       FAIL_FIRST,
     ]);
     const job = await scene.ends(id, "failed");
-    assert.equal(job.error?.name, "StepRefusedError");
     assert.deepEqual([job.attempts.length, texts(worker, id)], [2, ["one", "three"]]);
+    assert.match((await scene.log(id)).join(), /step "send", but its replay doesn't/);
   },
 
   async "two steps of one name at once fail the job, even if that is caught"(scene) {
