@@ -128,7 +128,7 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     ]);
     const job = await scene.ends(id, "failed");
     assert.deepEqual([job.attempts.length, texts(worker, id)], [2, ["one", "three"]]);
-    assert.match((await scene.log(id)).join(), /step "send", but its replay doesn't/);
+    assert.match((await scene.log(id)).join(), /went on after the error of the step "send"/);
   },
 
   async "two steps of one name at once fail the job, even if that is caught"(scene) {
