@@ -41,11 +41,11 @@ export function flowBehaviourWith(
     cached: true,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
     adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
-    reindexes: {
+    reindexes: [{
       among: FLOW_STATES.map(flowStateLabel),
       isOld: isWithoutQueue,
       message: { kind: "reindex" },
-    },
+    }],
   };
 }
 

@@ -113,13 +113,17 @@ export function jobBehaviour(
       overdue: () => ({ kind: "overdue" }),
     },
     adopts: { label: "state=running", message: { kind: "adopted" } },
-    // Versions up to 0.2.0 took jobs without a handler out of the due index. Those up to 0.3.0 gave waits no labels.
-    reindexes: {
-      among: [LABEL_WAITS_FOR_HANDLER, "state=scheduled"],
-      isOld: (tally) => parseTally(tally)?.state === "pending" || lacksWaitLabels(tally),
-      isOldIndex: ({ wakeAtMs, tally }) => wakeAtMs === null || lacksWaitLabels(tally),
+    reindexes: [{
+      // Versions up to 0.2.0 took jobs without a handler out of the due index.
+      among: [LABEL_WAITS_FOR_HANDLER],
+      isOld: (tally) => parseTally(tally)?.state === "pending",
+      isOldIndex: ({ wakeAtMs }) => wakeAtMs === null,
+      message: { kind: "handler-known" },
+    }, {
+      among: ["state=scheduled"],
+      isOld: lacksWaitLabels,
       message: { kind: "adopted", reindex: true },
-    },
+    }],
   };
 }
 
@@ -213,7 +217,6 @@ function receive(
     case "signal":
       return receiveSignal(job, message, context);
     case "adopted":
-      if (message.reindex && job.finishedAtMs === null) return unchanged({ ...job });
       return message.reindex ? reindex(job) : adopted(job, context);
     case "supervise":
       return supervise(job, message, context);

@@ -125,7 +125,7 @@ type JobOrder =
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
   | {
     readonly kind: "adopted";
-    /** Instead: it failed on an earlier version, and is in no group. An owner of such a version does nothing. */
+    /** Instead: an earlier version has left out the labels of its group or its waits. An owner of such a version does nothing. */
     readonly reindex?: true;
   }
   /** One of its deadlines has passed, ms. */

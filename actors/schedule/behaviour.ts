@@ -65,7 +65,7 @@ export function scheduleBehaviour(
     receive: (state, message, context) =>
       receive(state, message, { context, timetableOf, report, beginTrace, quotas }),
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-    reindexes: { among: [LABEL_KEPT], isOld: isWithoutQueue, message: { kind: "reindex" } },
+    reindexes: [{ among: [LABEL_KEPT], isOld: isWithoutQueue, message: { kind: "reindex" } }],
   };
 }
 

@@ -111,7 +111,7 @@ export interface Behaviour<State, Message, Reply, Effect> {
   /** A new owner of a shard sends this message to every actor there that carries the label. */
   readonly adopts?: { readonly label: string; readonly message: Message };
   /** Absent: all versions have indexed these actors alike. */
-  readonly reindexes?: Reindexing<Message>;
+  readonly reindexes?: readonly Reindexing<Message>[];
 }
 
 /** What happened to a `tell`. */

@@ -37,7 +37,7 @@ export interface Reindexed extends Reindexing<unknown> {
 export interface AdoptedKind {
   readonly kind: string;
   readonly adopts?: Omit<Adopting, "kind">;
-  readonly reindexes?: Reindexing<unknown>;
+  readonly reindexes?: readonly Reindexing<unknown>[];
 }
 
 /** What adoption needs of its node. */
@@ -73,7 +73,7 @@ export class Adopter {
   /** Registers a kind. */
   register({ kind, adopts, reindexes }: AdoptedKind): void {
     if (adopts) this.#kinds.push({ kind, ...adopts });
-    if (reindexes) this.#reindexed.push({ kind, ...reindexes });
+    for (const one of reindexes ?? []) this.#reindexed.push({ kind, ...one });
   }
 
   /** Adopts the actors of `shards`, now or when the search under way has ended (system.A2). */

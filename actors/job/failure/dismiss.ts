@@ -19,7 +19,7 @@ export function undismissed({ dismissed: _, ...job }: JobState): JobState {
   return job;
 }
 
-/** Commits a failed job as it is, which gives it the label of its group. */
+/** Commits a failed or scheduled job as it is, which gives it the labels of its group or its waits. */
 export function reindex(job: JobState): JobStep {
-  return job.state === "failed" ? { state: { ...job }, reply: DONE, effects: [] } : unchanged(job);
+  return unchanged(job.state === "failed" || job.state === "scheduled" ? { ...job } : job);
 }
