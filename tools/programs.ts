@@ -101,6 +101,8 @@ export const DEPLOY_PROGRAMS = [
   { name: "systemd-analyze", package: "systemd", tests: "the systemd unit" },
   { name: "logrotate", package: "logrotate", tests: "rotating the audit log" },
   { name: "jaeger", tests: "traces in Jaeger" },
+  { name: "opensearch", tests: "logs in OpenSearch" },
+  { name: "java", package: "default-jre-headless", tests: "logs in OpenSearch" },
 ] as const satisfies readonly Program[];
 
 /** Those of `deno task test:sdk`. */
