@@ -75,8 +75,6 @@ class Attempt:
         self._steps: StepRuns | None = None
         self._next_payload: str | None = None
         """The job continues as new with it."""
-        self._held_end: dict[str, Any] | None = None
-        """Its end, while that waits for steps with `undo`."""
         self._calls: list[dict[str, Any]] = []
         self._calls_outside_steps = 0
         self._call_verdicts: list[Future[Verdict]] = []
@@ -231,10 +229,10 @@ class Attempt:
 
     def reach_deadline(self) -> None:
         self.deadline = math.inf
-        if (report := self.stop_report or self._held_end) is None:
+        if self.stop_report is None:
             self.stop({"kind": "timeout"})
         else:
-            self._end_now(report)
+            self._end_now(self.stop_report)
 
     def stop_event(self) -> threading.Event:
         with self.lock:
@@ -348,9 +346,9 @@ class Attempt:
     def _end_after_calls(self, report: dict[str, Any]) -> None:
         with self.lock:
             stores = [] if self._waits is None else self._waits.unsettled()
-            after(self._call_verdicts + stores, lambda _: self._end(self._completed(report)))
+            after(self._call_verdicts + stores, lambda _: self._end(self._final(report)))
 
-    def _completed(self, report: dict[str, Any]) -> dict[str, Any]:
+    def _final(self, report: dict[str, Any]) -> dict[str, Any]:
         """Adds to the end of a handler that has returned, or replaces it with a refusal."""
         if (refusal := self.refusal()) is not None:
             return failure_report(refusal)
@@ -379,9 +377,6 @@ class Attempt:
             undoable = [] if self._steps is None else list(self._steps.undoable.values())
             if not undoable or kind in ("completed", "continued", "stale"):
                 return self._end_now(report)
-            self._held_end = report
-            if self.stop_report is None:
-                self._session.set_deadline(self, time.monotonic() + self.handler.grace_seconds)
             after(undoable, lambda _: self._end_now(report))
 
     def _end_now(self, report: dict[str, Any]) -> None:
