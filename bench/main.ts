@@ -16,6 +16,7 @@ import { measureFanOut, measureSleepers, measureWorkflows } from "./application/
 import { run } from "./harness/command.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { measurePayloads } from "./payloads.ts";
+import { measurePostgresIdle } from "./postgres_idle.ts";
 import { measureSoak } from "./postgres_soak.ts";
 import { measureBrokerLag, measureBrokerStart, measureKafkaSource } from "./standalone/brokers.ts";
 import { measureDashboard } from "./standalone/dashboard.ts";
@@ -55,6 +56,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "payloads": measurePayloads,
   /** Whether tables and start lag stay level on PostgreSQL, also with an old snapshot open. */
   "soak": measureSoak,
+  /** The queries and bytes that an idle node costs PostgreSQL. */
+  "postgres-idle": measurePostgresIdle,
   /** How soon a cluster goes on after a fault. */
   "recovery": measureRecovery,
   /** How late jobs start during a rolling upgrade, and during a backup. */

@@ -38,6 +38,7 @@ const NODES = {
   dev: "dev.js",
   doctor: "doctor.js",
   "copy-store": "copy_store.js",
+  "prepare-store": "prepare_store.js",
 };
 
 function argumentsOf(words) {

@@ -59,6 +59,7 @@ const ELSEWHERE = [
   "node",
   "doctor",
   "copy-store",
+  "prepare-store",
   "restore",
   "vacuum",
 ];

@@ -29,6 +29,7 @@ const MODULES = [
   ...["deps.ts", "dev.ts", "main.ts", "mod.ts", "node.ts", "testing.ts", "version.ts"],
   "copy_store.ts",
   "doctor.ts",
+  "prepare_store.ts",
   "sim/world/virtual_time.ts",
 ];
 /** Where gateway/docs/deps.ts looks for Swagger UI. */

@@ -1,5 +1,5 @@
 /**
- * StartCommands: `node`, `dev`, `doctor` and `copy-store`, as far as the command line knows them: by name.
+ * StartCommands: `node`, `dev`, `doctor` and those for stores, as far as the command line knows them: by name.
  *
  * The program `orrery` starts nodes itself, with all that they may do (bin/orrery.cjs). Only where there is the command line
  * alone, in a checkout or as a binary, does anybody come here.
@@ -38,4 +38,9 @@ export const START_COMMANDS = {
   ),
   doctor: start("check a node's configuration and environment", "[FLAG…]", "doctor"),
   node: start("start a node; node --help lists its flags", "[FLAG…]", "node"),
+  "prepare-store": start(
+    "create or migrate a store without starting a node",
+    "[FLAG…]",
+    "prepare-store",
+  ),
 } as const;

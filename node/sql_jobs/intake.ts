@@ -20,7 +20,8 @@ const READER = actorId("orrery.inbox");
 const PAUSE_MS = 15;
 const BUSY_PAUSE_MS = 2;
 const BUSY_FOR_MS = 100;
-/** The pause while there is nothing to read: so installations that have never used SQL pay little. */
+/** While no row comes, the pause grows with the time since the last one, so that an idle database pays little. */
+const PAUSE_SHARE = 0.01;
 const IDLE_PAUSE_MS = 200;
 
 /** What the intake needs of the node. */
@@ -38,7 +39,6 @@ export class Intake {
   #round: Promise<void> | undefined;
   #stopped = false;
   #failing = false;
-  #wasUsed = false;
   #lastRowMs = -Infinity;
 
   constructor(private readonly deps: IntakeDeps) {}
@@ -66,14 +66,12 @@ export class Intake {
     const { inbox, admission, system, clock, log } = this.deps;
     if (!system.mayWork || !system.ownsShardOf(READER)) return IDLE_PAUSE_MS;
     try {
-      this.#wasUsed ||= await inbox.wasUsed();
-      const rows = this.#wasUsed ? await inbox.read(0) : [];
+      const rows = await inbox.read(0);
       const leftOver = await admission.admit(rows);
       if (leftOver.length > 0) await inbox.discard(leftOver);
       this.#failing = false;
       if (rows.length > 0) this.#lastRowMs = clock.monotonicMs();
-      if (!this.#wasUsed) return IDLE_PAUSE_MS;
-      return clock.monotonicMs() - this.#lastRowMs < BUSY_FOR_MS ? BUSY_PAUSE_MS : PAUSE_MS;
+      return pauseAfter(clock.monotonicMs() - this.#lastRowMs);
     } catch (error) {
       if (!this.#failing) {
         log("warn", "jobs from SQL can't be taken now; retrying", { event: "sql.delayed", error });
@@ -82,4 +80,10 @@ export class Intake {
       return IDLE_PAUSE_MS;
     }
   }
+}
+
+/** The pause when the last row came `quietMs` ago. */
+function pauseAfter(quietMs: number): number {
+  if (quietMs < BUSY_FOR_MS) return BUSY_PAUSE_MS;
+  return Math.min(IDLE_PAUSE_MS, Math.max(PAUSE_MS, Math.floor(quietMs * PAUSE_SHARE)));
 }

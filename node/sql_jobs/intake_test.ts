@@ -1,32 +1,31 @@
 import assert from "node:assert/strict";
+import type { InboxRow } from "../../runtime/store/inbox.ts";
 import { TestClock } from "../test_node/test_clock.ts";
 import { Intake } from "./intake.ts";
 
-/** The pauses between the first looks of a new node at an empty inbox, ms. */
-async function pausesOf(wasUsed: boolean): Promise<number[]> {
+Deno.test("an empty inbox is read ever less often, and often again after a row", async () => {
   const clock = new TestClock(0);
-  const pauses: number[] = [];
+  const rows: InboxRow[] = [];
+  let pauseMs = 0;
   const intake = new Intake({
-    inbox: {
-      wasUsed: () => Promise.resolve(wasUsed),
-      read: () => Promise.resolve([]),
-      discard: () => Promise.resolve(),
-    },
+    inbox: { read: () => Promise.resolve(rows.splice(0)), discard: () => Promise.resolve() },
     admission: { admit: () => Promise.resolve([]) },
     system: { mayWork: true, ownsShardOf: () => true },
     clock: {
       monotonicMs: () => clock.monotonicMs(),
-      after: (ms, fire) => (pauses.push(ms), clock.after(ms, fire)),
+      after: (ms, fire) => clock.after(pauseMs = ms, fire),
     },
     log: () => {},
   });
   intake.start();
-  while (pauses.length < 3) await clock.tick();
+  await clock.tick();
+  assert.equal(pauseMs, 200);
+  rows.push({} as InboxRow);
+  while (rows.length > 0) await clock.tick();
+  const rowMs = clock.monotonicMs();
+  for (const [quietMs, wantedMs] of [[50, 2], [1_000, 15], [10_000, 100], [30_000, 200]] as const) {
+    while (clock.monotonicMs() < rowMs + quietMs) await clock.tick();
+    assert.equal(pauseMs, wantedMs, `after ${quietMs} ms`);
+  }
   await intake.stop();
-  return pauses.slice(0, 3);
-}
-
-Deno.test("an inbox that was ever used is read often, however long it has been empty", async () => {
-  assert.deepEqual(await pausesOf(true), [15, 15, 15]);
-  assert.deepEqual(await pausesOf(false), [200, 200, 200]);
 });

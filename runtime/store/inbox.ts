@@ -38,8 +38,6 @@ export interface InboxRow {
 export interface Inbox {
   /** The first rows with a number above `after`, in their order: as many as fit one commit. */
   read(after: number): Promise<readonly InboxRow[]>;
-  /** False until the first call of `orrery.submit`, and true from then on. */
-  wasUsed(): Promise<boolean>;
   /** Tells whether a row with this id is waiting. */
   has(id: string): Promise<boolean>;
   /** Deletes rows that are taken or need no actor, if they are still there. */

@@ -241,6 +241,29 @@ Deno.test("a store in one PostgreSQL", { ignore }, async (test) => {
     assert.equal((await restored.tallies("job")).get("default/new"), 3);
   });
 
+  await test.step("a move that a pooler hides is noticed by the next commit", async () => {
+    const moves = {
+      serials: "alter sequence serials.actor_serial restart",
+      folds: "alter sequence folds.fold_n_seq restart",
+      transactions: `insert into transactions.fold (next_xid, open_xids)
+        values ((txid_current() + 50)::text::xid8, '{}')`,
+    };
+    for (const [schema, move] of Object.entries(moves)) {
+      await using store = await open(schema);
+      await store.apply([insert("a", { labels: ["l"] })]);
+      await store.fold();
+      await server.sql(move);
+      await store.apply([insert("b", { labels: ["l"] })]);
+      await server.sql(
+        "do $$ begin for n in 1..50 loop perform txid_current(); commit; end loop; end $$",
+      );
+      const found = await findAll(store, { ...ALL_JOBS, labels: ["l"] });
+      assert.deepEqual(idsOf(found), ["a", "b"], schema);
+      const isAhead = `select last_value >= (select max(n) from ${schema}.fold) and is_called`;
+      assert.deepEqual(await server.sql(`${isAhead} from ${schema}.fold_n_seq`), [[true]], schema);
+    }
+  });
+
   await test.step("a server that hangs gives a timeout for the write that was sent", async () => {
     await using store = await open("hang");
     server.signal("SIGSTOP");

@@ -26,13 +26,6 @@ Deno.test("the inbox of PostgreSQL", { ignore: !HAS_POSTGRES }, async (test) => 
   await using app = await Application.connect(server.url);
   const ids = async () => (await inbox.read(0)).map(({ id }) => id);
 
-  await test.step("it counts as used from the first call on, also when it is empty again", async () => {
-    assert.equal(await inbox.wasUsed(), false);
-    await app.submit("'a'");
-    await inbox.discard((await inbox.read(0)).map(({ n }) => n));
-    assert.deepEqual([await ids(), await inbox.wasUsed()], [[], true]);
-  });
-
   await test.step("a receipt counts once, also after its job is deleted (store.I1)", async () => {
     await app.submit("'a', id => 'plain'");
     await app.submit("'a', id => 'keyed', concurrency_key => 'k'");

@@ -8,12 +8,13 @@ import type { CredentialFiles, StoreSettings } from "../../runtime/store/kind.ts
 import { examineStore } from "../../runtime/store/open_driver.ts";
 import { Link } from "../../runtime/store/postgres/link/link.ts";
 import { Server } from "../../runtime/store/postgres/link/server.ts";
-import { migrate } from "../../runtime/store/postgres/schema.ts";
+import { migrate, type Migration, MIGRATIONS } from "../../runtime/store/postgres/schema.ts";
 import { insert, outcomes, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { APP_PASSWORD, HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
+import { Application } from "./application.ts";
 import { openPostgres } from "./postgres_store.ts";
 
 async function opens(url: string, credentials: CredentialFiles = {}): Promise<void> {
@@ -126,26 +127,42 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
     await assertRefused(as("guest"), /ALTER ROLE "guest" SET default_transaction_isolation/);
   });
 
-  await test.step("a migration runs once and whole, and older nodes then refuse the store", async () => {
+  const migrateWith = async (url: string, migrations: readonly Migration[]) => {
+    const target = new Server(url, {}, () => {});
+    const link = new Link(target);
+    const request = { server: target, shards: SHARDS, migrations, ...await link.open() };
+    await migrate(link, request).finally(() => link.close());
+  };
+
+  await test.step("a migration runs once and whole, and older nodes refuse a required one", async () => {
     const url = `${server.url}?schema=migrated`;
+    await Promise.all([opens(url), opens(url)]);
+    const text = "insert into session values (gen_random_uuid(), '', 0);";
+    const broken = { parts: [text, "select 1 / 0;"], isRequired: true };
+    await assert.rejects(migrateWith(url, [...MIGRATIONS, broken]), /division by zero/);
+    const later = [...MIGRATIONS, { parts: [text], isRequired: false }];
+    await Promise.all([1, 2, 3].map(() => migrateWith(url, later)));
     await opens(url);
-    const done = (await server.sql("select migrations from migrated.store_parameter"))[0]?.[0];
-    const migrateWith = async (migration: string) => {
-      const target = new Server(url, {}, () => {});
-      const link = new Link(target);
-      const request = {
-        server: target,
-        shards: SHARDS,
-        migrations: [...Array<string>(Number(done)).fill(""), migration],
-      };
-      await migrate(link, { ...request, ...await link.open() }).finally(() => link.close());
-    };
-    const migration = "insert into session values (gen_random_uuid(), '', 0);";
-    await assert.rejects(migrateWith(`${migration} select 1 / 0;`), /division by zero/);
-    await opens(url);
-    await Promise.all([migrateWith(migration), migrateWith(migration), migrateWith(migration)]);
+    await migrateWith(url, later);
     assert.equal((await server.sql("select from migrated.session")).length, 1);
+    await migrateWith(url, [...later, { parts: [], isRequired: true }]);
     await assertRefused(url, /a newer version of Orrery/);
+  });
+
+  await test.step("a migration lets the application's calls pass, and keeps the owner", async () => {
+    const url = `${server.url}?schema=busy`;
+    await migrateWith(url, MIGRATIONS.slice(0, 2));
+    await using slow = await Application.connect(server.url);
+    await using quick = await Application.connect(server.url);
+    await slow.run("begin; select busy.submit('a')");
+    const migrated = opens(`${as("postgres")}?schema=busy`);
+    const waiting = "select from pg_stat_activity where wait_event in ('PgSleep', 'relation')";
+    await eventually(async () => (await server.sql(waiting))[0], { what: "the migration waits" });
+    await quick.run("set lock_timeout = 20000; select busy.submit('a')");
+    await slow.run("commit");
+    await migrated.catch(() => opens(`${as("postgres")}?schema=busy`));
+    await opens(url);
+    assert.equal(await quick.value("select count(*)::int from busy.inbox"), 2);
   });
 
   await test.step("sslmode means what it means to libpq", async () => {
@@ -187,6 +204,8 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
     const risks = /synchronous_commit off|autovacuum is off|old snapshot|no standby/;
     assert.doesNotMatch(await findings(server.url), risks);
     assert.match(await findings(server.url), /^warning store: .* fsync off/m);
+    await server.sql("alter role plain set neon.tenant_id = 'f00d'");
+    assert.doesNotMatch(await findings(as("plain")), /fsync/);
     assert.match(await findings(server.url, { durability: "replicated" }), /^error .*no standby/m);
     await server.set("autovacuum", "off");
     await server.set("synchronous_commit", "off");

@@ -247,7 +247,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     ) {
       await assert.rejects(
         billing.run(statement),
-        /permission denied|row-level security/,
+        /permission denied/,
         statement,
       );
     }
@@ -263,6 +263,35 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await app.run("select orrery.revoke_submit('billing')");
     await assert.rejects(billing.run("insert into invoice values (8)"), /permission denied/);
     await server.sql("revoke all on invoice from billing");
+  },
+
+  async "a right follows its role, is replaced by the next, and comes from nothing else"(scene) {
+    const { server, app } = scene;
+    await server.sql(`create role one; create role other; create role member in role one;
+      create role reader in role pg_read_all_data; grant create on schema orrery to other`);
+    await app.run(
+      "select orrery.grant_submit('one'), orrery.grant_submit('other', '{other}'), " +
+        "orrery.grant_submit('reader', '{reader}')",
+    );
+    const submit = (role: string, queue: string) =>
+      server.sql(`set role ${role}; select orrery.submit('payload', queue => '${queue}')`);
+    const assertOnly = async (role: string, queue: string) => {
+      await submit(role, queue);
+      await assert.rejects(submit(role, "mail"), /may not submit to the queue mail/, role);
+    };
+    await submit("member", "mail");
+    await assertOnly("reader", "reader");
+    await server.sql(`set role other;
+      create view orrery.submit_to_mine as select null::text[] as namespaces;
+      grant select (namespaces) on orrery.submit_to_mine to other`);
+    await assertOnly("other", "other");
+    await server.sql("alter role one rename to first; alter role other rename to one");
+    await submit("first", "mail");
+    await assertOnly("one", "other");
+    await server.sql("select orrery.grant_submit('first', '{a,b}')");
+    await assertOnly("member", "b.c");
+    await app.run("select orrery.revoke_submit('first')");
+    await server.sql("drop role first");
   },
 
   async "a transaction that commits late is found, also a prepared one"({ server, app, client }) {

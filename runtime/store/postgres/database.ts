@@ -49,6 +49,7 @@ export class Database {
     try {
       const { facts } = await commits.open();
       await migrate(commits, { server, facts, shards });
+      await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
       await Promise.all([sessions.open(), searches.open()]);
       durabilityWarnings(facts).forEach(warn);
       return database;

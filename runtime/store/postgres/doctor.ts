@@ -50,8 +50,8 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
     yield* checkUpkeep(health);
     const serverMs = async () => 1_000 * Number(await read("select extract(epoch from now())"));
     yield* checkServerClock({ title: "PostgreSQL", serverMs, wallMs });
-    const done = await checkSchema(link, { server, facts, shards });
-    if (done === 0) return yield NO_STORE;
+    const { hasRows } = await checkSchema(link, { server, facts, shards });
+    if (!hasRows) return yield NO_STORE;
     const { holder, bytes } = health;
     if (holder !== null) {
       const estimate = `select ${server.schema}.store_seconds_since($1)`;

@@ -9,7 +9,6 @@ import type { Database, FunctionCall } from "./database.ts";
 // Not on the connection of searches, where a slow one would delay every job.
 const CALLS = {
   read: { op: "inbox", on: "commits", name: "store_inbox_read" },
-  wasUsed: { op: "inbox", on: "commits", name: "store_inbox_was_used" },
   has: { op: "inbox", on: "commits", name: "store_inbox_has" },
   discard: { op: "inbox", on: "commits", name: "store_inbox_discard", writes: true },
 } as const satisfies Record<string, FunctionCall>;
@@ -46,10 +45,6 @@ export class PostgresInbox implements Inbox {
       this.#seen = { snapshot, firstN: rows[0]?.n ?? null, fullAtMs, connections };
     }
     return rows;
-  }
-
-  wasUsed(): Promise<boolean> {
-    return this.database.call(CALLS.wasUsed, []);
   }
 
   has(id: string): Promise<boolean> {

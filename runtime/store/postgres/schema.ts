@@ -3,6 +3,9 @@
  *
  * Intuition: all missing migrations are sent as one text, which is one transaction. A node that dies, or a pooler,
  * can't leave half of them. When two nodes try at once, the second is refused, and looks again.
+ *
+ * The view `store_format` says how many migrations have run, and how many of them a node must know. As a view, it is
+ * also in a dump without data. Nodes of 0.3.0 read the second number from `store_parameter.migrations`.
  * @module
  */
 import { Fault } from "../../fault.ts";
@@ -14,23 +17,35 @@ import DUE from "./sql/due.sql" with { type: "text" };
 import FIND from "./sql/find.sql" with { type: "text" };
 import FOLD from "./sql/fold.sql" with { type: "text" };
 import INBOX from "./sql/inbox.sql" with { type: "text" };
+import LOCKS from "./sql/locks.sql" with { type: "text" };
 import MIGRATION_BEGIN from "./sql/migration_begin.sql" with { type: "text" };
 import MIGRATION_STATE from "./sql/migration_state.sql" with { type: "text" };
+import MOVES from "./sql/moves.sql" with { type: "text" };
 import READ from "./sql/read.sql" with { type: "text" };
+import RIGHTS from "./sql/rights.sql" with { type: "text" };
 import SESSIONS from "./sql/sessions.sql" with { type: "text" };
 import SETTINGS from "./sql/settings.sql" with { type: "text" };
 import SUBMIT from "./sql/submit.sql" with { type: "text" };
 import TABLES from "./sql/tables.sql" with { type: "text" };
 import WRITE from "./sql/write.sql" with { type: "text" };
 
+export interface Migration {
+  readonly parts: readonly string[];
+  /** Whether nodes that don't know it must refuse the store. If so, they can't restart during a rolling upgrade. */
+  readonly isRequired: boolean;
+}
+
 /**
  * The migrations in their order. One that was released never changes. They don't name the schema: it is their search
  * path, and sql/settings.sql makes it that of every function whose name begins with `store_`.
  */
-const MIGRATIONS: readonly string[] = [
-  [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE, CREATE].join("\n"),
-  [INBOX, SUBMIT].join("\n"),
+export const MIGRATIONS: readonly Migration[] = [
+  { parts: [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE], isRequired: true },
+  { parts: [INBOX, SUBMIT], isRequired: true },
+  { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
 ];
+/** What `store_format` would say in a store of 0.3.0, which lacks it. */
+const FIRST_FORMAT = [2, 2];
 
 /** The answer of sql/migration_state.sql. */
 interface Rights {
@@ -41,6 +56,18 @@ interface Rights {
   /** Of the store's tables; null if there are none. */
   readonly owner: string | null;
   readonly isOwner: boolean | null;
+  readonly ownerMayCreate: boolean | null;
+  readonly hasFormat: boolean;
+}
+
+/** What there is of a store. */
+export interface SchemaState {
+  /** How many migrations have run. */
+  readonly done: number;
+  /** False if there are no tables, or they come from a dump without data. */
+  readonly hasRows: boolean;
+  /** Of the tables; null if there are none. */
+  readonly owner: string | null;
 }
 
 export interface SchemaRequest {
@@ -48,14 +75,14 @@ export interface SchemaRequest {
   readonly facts: ServerFacts;
   readonly shards: number;
   /** Default: {@link MIGRATIONS}. */
-  readonly migrations?: readonly string[];
+  readonly migrations?: readonly Migration[];
 }
 
 /**
- * How many migrations have run; 0 if there is no store yet. Writes nothing. Throws a `mismatch` Fault if the store
- * doesn't suit this node, or the role lacks a right to create or migrate it.
+ * Writes nothing. Throws a `mismatch` Fault if the store doesn't suit this node, or the role lacks a right to create or
+ * migrate it.
  */
-export async function checkSchema(link: Link, request: SchemaRequest): Promise<number> {
+export async function checkSchema(link: Link, request: SchemaRequest): Promise<SchemaState> {
   const { server, facts: { role, database }, shards, migrations = MIGRATIONS } = request;
   const { schema } = server;
   const read = async (text: string, ...values: unknown[]) =>
@@ -73,50 +100,73 @@ export async function checkSchema(link: Link, request: SchemaRequest): Promise<n
         `as an administrator, run: GRANT USAGE, CREATE ON SCHEMA ${schema} TO "${role}"`,
     );
   }
-  if (rights.owner === null) return 0;
+  const { owner } = rights;
+  if (owner === null) return { done: 0, hasRows: false, owner };
   if (!rights.isOwner) {
     throw mismatch(
-      `the store in the schema ${schema} belongs to the role ${rights.owner}; connect as that ` +
-        `role, or as an administrator, run: GRANT "${rights.owner}" TO "${role}"`,
+      `the store in the schema ${schema} belongs to the role ${owner}; connect as that role, ` +
+        `or as an administrator, run: GRANT "${owner}" TO "${role}". If it comes from a dump ` +
+        `without owners, restore that as the role ${role}`,
     );
   }
-  const [done = 0, stored] =
-    (await read(`select migrations, shards from ${schema}.store_parameter`))
-      .map(Number);
-  if (done > migrations.length) {
+  const [done = 0, required = 0] = rights.hasFormat
+    ? (await read(`select migrations, required from ${schema}.store_format`)).map(Number)
+    : FIRST_FORMAT;
+  if (required > migrations.length) {
     throw mismatch(
       `a newer version of Orrery has migrated the schema ${schema}; upgrade this node`,
     );
   }
-  if (stored !== shards) {
+  if (done < migrations.length && !rights.ownerMayCreate) {
+    throw mismatch(
+      `the role ${owner} lacks a right to migrate the schema ${schema}; ` +
+        `as an administrator, run: GRANT CREATE ON SCHEMA ${schema} TO "${owner}"`,
+    );
+  }
+  const [stored] = (await read(`select shards from ${schema}.store_parameter`)).map(Number);
+  if (stored !== undefined && stored !== shards) {
     throw mismatch(`the store has ${stored} shards, and this node is configured for ${shards}`);
   }
-  return done;
+  return { done, hasRows: stored !== undefined, owner };
 }
 
-/** Runs the migrations that are missing; rejects with a `Fault` (`store.open`). */
+/** Runs the migrations that are missing, and adds a new store's rows; rejects with a `Fault` (`store.open`). */
 export async function migrate(link: Link, request: SchemaRequest): Promise<void> {
-  const { server, shards, migrations = MIGRATIONS } = request;
-  for (let done = await checkSchema(link, request); done < migrations.length;) {
-    // Names of schemas have no quotes or backslashes (link/address.ts).
-    const text = [
-      `set local search_path = ${server.schema}, pg_temp;`,
-      `set local orrery.schema = '${server.address.schema}';`,
-      `set local orrery.shards = ${shards};`,
-      `set local orrery.migrations = ${done};`,
-      MIGRATION_BEGIN,
-      ...migrations.slice(done),
-      SETTINGS,
-      `update store_parameter set migrations = ${migrations.length};`,
-    ].join("\n");
-    try {
-      return void await link.run({ op: "open", text, writes: true, answerMs: MIGRATION_MS });
-    } catch (error) {
-      const before = done;
-      done = await checkSchema(link, request);
-      if (done === before) throw error;
-    }
+  const { migrations = MIGRATIONS } = request;
+  let state = await checkSchema(link, request);
+  while (state.done < migrations.length || !state.hasRows) {
+    const before = state;
+    const text = migrationText(before, request);
+    const failure = await link.run({ op: "open", text, writes: true, answerMs: MIGRATION_MS })
+      .then(() => undefined, (error: Fault) => error);
+    state = await checkSchema(link, request);
+    if (failure !== undefined && state.done === before.done) throw failure;
   }
+}
+
+function migrationText({ done, owner }: SchemaState, request: SchemaRequest): string {
+  const { server, facts, shards, migrations = MIGRATIONS } = request;
+  const required = migrations.findLastIndex(({ isRequired }) => isRequired) + 1;
+  // Names of schemas have no quotes or backslashes (link/address.ts).
+  return [
+    // What a member of the owner's role or an administrator adds must be the owner's, too.
+    ...owner === null || owner === facts.role
+      ? []
+      : [`set local role "${owner.replaceAll('"', '""')}";`],
+    `set local search_path = ${server.schema}, pg_temp;`,
+    `set local orrery.schema = '${server.address.schema}';`,
+    `set local orrery.shards = ${shards};`,
+    `set local orrery.migrations = ${done};`,
+    MIGRATION_BEGIN,
+    ...done >= migrations.length ? [] : [
+      ...migrations.slice(done).flatMap(({ parts }) => parts),
+      SETTINGS,
+      `create or replace view store_format (migrations, required) as
+        values (${migrations.length}, ${required});`,
+      `update store_parameter set migrations = ${required};`,
+    ],
+    CREATE,
+  ].join("\n");
 }
 
 function mismatch(message: string): Fault {

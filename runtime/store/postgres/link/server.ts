@@ -19,6 +19,7 @@ export interface ServerFacts {
   readonly readOnly: boolean;
   readonly encoding: string;
   readonly isolation: string;
+  /** Whether commits reach a disk. */
   readonly fsync: boolean;
   readonly synchronousCommit: string;
   readonly standbyNames: string;

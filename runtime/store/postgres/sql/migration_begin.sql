@@ -7,14 +7,16 @@ set local client_min_messages = warning;
 select pg_advisory_xact_lock(hashtext('orrery migration'), hashtext(current_setting('orrery.schema')));
 
 do $$
+declare
+  seen constant int4 := current_setting('orrery.migrations');
+  is_stale boolean := seen = 0 and to_regclass('store_parameter') is not null;
 begin
   -- "if not exists" would need the right to create schemas even where there is one.
   if not exists (select from pg_namespace where nspname = current_setting('orrery.schema')) then
     execute format('create schema %I', current_setting('orrery.schema'));
   end if;
-  if to_regclass('store_parameter') is not null then
-    if (select migrations from store_parameter) <> current_setting('orrery.migrations')::int4 then
-      raise 'another node has just migrated the store';
-    end if;
+  if to_regclass('store_format') is not null then
+    is_stale := (select migrations from store_format) <> seen;
   end if;
+  if is_stale then raise 'another node has just migrated the store'; end if;
 end $$;

@@ -5,7 +5,9 @@ select json_build_object(
   'mayUse', has_schema_privilege(n.oid, 'usage'),
   'mayCreate', has_schema_privilege(n.oid, 'create'),
   'owner', pg_get_userbyid(c.relowner),
-  'isOwner', pg_has_role(c.relowner, 'usage')
+  'isOwner', pg_has_role(c.relowner, 'usage'),
+  'ownerMayCreate', has_schema_privilege(c.relowner, n.oid, 'create'),
+  'hasFormat', exists (select from pg_class where relnamespace = n.oid and relname = 'store_format')
 )
 from (select) one
 left join pg_namespace n on n.nspname = $1

@@ -5,7 +5,8 @@ select json_build_object(
   'readOnly', pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',
   'encoding', current_setting('server_encoding'),
   'isolation', current_setting('default_transaction_isolation'),
-  'fsync', current_setting('fsync') = 'on',
+  -- Neon turns fsync off, because its commits are made durable by other servers.
+  'fsync', current_setting('fsync') = 'on' or coalesce(current_setting('neon.tenant_id', true), '') <> '',
   'synchronousCommit', current_setting('synchronous_commit'),
   'standbyNames', current_setting('synchronous_standby_names'),
   'role', current_user,
