@@ -5,6 +5,7 @@
  * refusal with `--json`, which is an answer. cli.X2. No key is ever shown.
  * @module
  */
+import { certificateAdvice } from "../runtime/certificate_advice.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../sdk/typescript/client.ts";
 import { withoutPassword } from "../sdk/typescript/client/failures.ts";
 import { problemOf } from "../sdk/typescript/client/failures.ts";
@@ -87,8 +88,9 @@ async function guarded(
     }
     if (error instanceof UnreachableError) {
       const why = reasonOf(error.cause);
-      const hint = /UnknownIssuer|self.signed/i.test(why)
-        ? "To trust its certificate, set DENO_CERT=FILE to the CA certificate (PEM)."
+      const advice = certificateAdvice(why, "DENO_CERT");
+      const hint = advice !== undefined
+        ? `${advice[0]?.toUpperCase()}${advice.slice(1)}.`
         : "Is a node running there? Use --url or ORRERY_URL to choose another address.";
       world.complain(withoutPassword(`cannot reach ${url}: ${why}\n${hint}`));
       return EXIT.unreachable;

@@ -148,7 +148,7 @@ Deno.test("execute() asks a node below a path of a proxy, also for ids that prox
 Deno.test("execute() says what to do about a certificate that nobody knows", async () => {
   const cause = new Error("invalid peer certificate: UnknownIssuer");
   const { err } = await run(["get", "a"], { fetch: () => Promise.reject(cause) });
-  assert.match(err, /UnknownIssuer\nTo trust its certificate, set DENO_CERT=FILE/);
+  assert.match(err, /UnknownIssuer\nNo trusted authority signed .*: set DENO_CERT to/);
 });
 
 Deno.test("a node is asked below the path of its address, which needs no http://", async () => {

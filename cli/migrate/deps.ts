@@ -2,10 +2,13 @@
  * The clients of other schedulers' stores; each is loaded when its store is read.
  * @module
  */
+import type { ConnectionOptions } from "node:tls";
+
 export type { Redis } from "ioredis";
 
 /** What is used of a connection to PostgreSQL; the package has no types. */
 export interface Postgres {
+  readonly connection: { ssl: boolean | ConnectionOptions };
   connect(): Promise<unknown>;
   query<Row>(text: string, values?: readonly unknown[]): Promise<{ readonly rows: Row[] }>;
   escapeIdentifier(name: string): string;

@@ -13,6 +13,8 @@
 import type { LookupAddress } from "node:dns";
 import type { LookupFunction, Socket } from "node:net";
 import { builtinModule } from "../builtin_module_driver.ts";
+import { certificateAdvice } from "../certificate_advice.ts";
+import { serverCheck } from "../server_check_driver.ts";
 import { isAddress } from "./addresses.ts";
 import {
   bypassesProxy,
@@ -41,11 +43,15 @@ export interface ConnectionRules {
   readonly signal: AbortSignal;
   /** Certificates of trusted authorities, PEM; absent: the default ones. */
   readonly ca?: string | undefined;
+  /** Where the user names them, for messages. Default: `DENO_CERT`. */
+  readonly caSetting?: string;
   /** Absent: the defaults. */
   readonly egress?: EgressSettings | undefined;
   /** Absent: those of this process. */
   readonly env?: Variables;
 }
+
+type TlsRules = Pick<ConnectionRules, "signal" | "ca" | "caSetting">;
 
 /** An open connection. */
 export interface Connection {
@@ -56,13 +62,13 @@ export interface Connection {
 
 /** Rejects with {@link AddressRefusedError}, {@link ProxyError} or a connection error, also when the signal aborts. */
 export async function openConnection(url: URL, rules: ConnectionRules): Promise<Connection> {
-  const { allows, signal, ca, egress, env = builtinModule("node:process").env } = rules;
+  const { allows, egress, env = builtinModule("node:process").env } = rules;
   const host = hostOf(url);
   if (isAddress(host) && !allows(host)) throw refused(host, host); // (builtin.U1)
   const isDirect = !usesProxy(egress, env) || bypassesProxy(url, env);
   const proxy = isDirect ? null : proxyOf(url.protocol, env);
   if (proxy === null) {
-    return { socket: await connect(url, { signal, ca, lookup: checkedLookup(allows) }) };
+    return { socket: await connect(url, rules, { lookup: checkedLookup(allows) }) };
   }
   const byName = egress?.proxyChecksTargets === true;
   if (byName && /(^|\.)localhost\.?$/.test(host) && !allows("127.0.0.1")) throw refused(host, host);
@@ -72,7 +78,7 @@ export async function openConnection(url: URL, rules: ConnectionRules): Promise<
   const targets = byName || isAddress(host) ? [host] : await targetsOf(host, rules);
   const socket = await tunnel(proxy, { targets, port: portOf(url) }, rules);
   return {
-    socket: url.protocol === "https:" ? await connect(url, { signal, ca, socket }) : socket,
+    socket: url.protocol === "https:" ? await connect(url, rules, { socket }) : socket,
   };
 }
 
@@ -89,10 +95,8 @@ export function proxyRefusal(
 /** Connects to `url`'s host, with TLS for `https:`; over `socket` if there is one. */
 async function connect(
   url: URL,
-  { signal, ca, ...way }: Pick<ConnectionRules, "signal" | "ca"> & {
-    readonly lookup?: LookupFunction;
-    readonly socket?: Socket;
-  },
+  { signal, ca, caSetting = "DENO_CERT" }: TlsRules,
+  way: { readonly lookup?: LookupFunction; readonly socket?: Socket } = {},
 ): Promise<Socket> {
   const host = hostOf(url);
   const options = { host, port: portOf(url), ...way };
@@ -102,6 +106,7 @@ async function connect(
       ...options,
       ...(!isAddress(host) && { servername: host }),
       ...(ca !== undefined && { ca }),
+      checkServerIdentity: serverCheck(),
     })
     : builtinModule("node:net").connect(options);
   // An error while nobody listens would end the process; the socket's next user finds it closed.
@@ -114,6 +119,8 @@ async function connect(
   } catch (error) {
     socket.destroy();
     way.socket?.destroy();
+    const advice = certificateAdvice(error, caSetting);
+    if (advice !== undefined) (error as Error).message += `; ${advice}`;
     throw error;
   }
 }
@@ -121,9 +128,9 @@ async function connect(
 /** Connects to the proxy itself. The operator chose it, so its address may be private. */
 export function connectToProxy(
   proxy: ProxyServer,
-  { signal, ca }: Pick<ConnectionRules, "signal" | "ca">,
+  rules: TlsRules,
 ): Promise<Socket> {
-  return connect(proxy.url, { signal, ca }).catch((error) => {
+  return connect(proxy.url, rules).catch((error) => {
     const why = error.message || error.code;
     throw new ProxyError(
       `the proxy ${proxy.url.host} (${proxy.variable}) can't be reached: ${why}`,

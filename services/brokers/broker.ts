@@ -3,6 +3,8 @@
  * @module
  */
 import { SECRET_STORE, Secrets } from "../../actors/secret/secrets_driver.ts";
+import { withCertificateAdvice } from "../../runtime/certificate_advice.ts";
+import { serverCheck } from "../../runtime/server_check_driver.ts";
 import type {
   Access,
   Adapter,
@@ -42,7 +44,8 @@ export class Broker {
   /** The message of `error`, without the connection's secret. */
   describe(error: unknown): string {
     const message = error instanceof Error ? error.message || error.name : String(error);
-    return this.#secrets.clean(message).slice(0, ERROR_CHARS_MAX);
+    const advised = withCertificateAdvice(message, `connections.${this.name}.tls.caFile`);
+    return this.#secrets.clean(advised).slice(0, ERROR_CHARS_MAX);
   }
 
   /** Loads the client, unless it is loaded. */
@@ -58,6 +61,7 @@ export class Broker {
       ...rest,
       secret: await secrets.readIf(secret),
       tls: tls && {
+        checkServerIdentity: serverCheck(),
         ...(tls.caFile !== null && { ca: await secrets.text(tls.caFile) }),
         ...(tls.certFile !== null && { cert: await secrets.text(tls.certFile) }),
         ...(tls.keyFile !== null && { key: await secrets.text(tls.keyFile) }),

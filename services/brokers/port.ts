@@ -9,6 +9,7 @@
  * @module
  */
 import type { SecretSource } from "../../actors/secret/source.ts";
+import type { ServerCheck } from "../../runtime/server_check_driver.ts";
 
 export type BrokerType = "kafka" | "amqp" | "sqs";
 
@@ -42,6 +43,7 @@ export interface Access extends Omit<ConnectionSettings, "secret" | "tls"> {
     readonly cert?: string;
     readonly key?: string;
     readonly servername?: string;
+    readonly checkServerIdentity: ServerCheck;
   } | null;
 }
 

@@ -10,6 +10,7 @@ import { Link } from "../../runtime/store/postgres/link/link.ts";
 import { Server } from "../../runtime/store/postgres/link/server.ts";
 import { migrate, type Migration, MIGRATIONS } from "../../runtime/store/postgres/schema.ts";
 import { insert, outcomes, SHARDS } from "../../runtime/store/testing/fixtures.ts";
+import { certify, pemOf } from "../../runtime/testing/certificates.ts";
 import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
@@ -198,6 +199,18 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
       tls: { ...tls, serverName: "other.test" },
     });
     await assertRefused(`${url}?sslmode=require`, /client certificate/);
+  });
+
+  await test.step("a certificate of version 1 serves only where nothing relies on it", async () => {
+    const { key, ...old } = certify("localhost", { kind: "version 1" });
+    const [certFile, keyFile] = [`${stranger.dir}/old.pem`, `${stranger.dir}/old.key`];
+    await Deno.writeTextFile(certFile, pemOf(old));
+    await Deno.writeTextFile(keyFile, String(key.export({ type: "pkcs8", format: "pem" })));
+    await using other = await PostgresProcess.start({ tls: { certFile, keyFile, caFile } });
+    await opens(`${other.url}?sslmode=no-verify&keepalives=1`);
+    for (const query of [`sslmode=verify-ca&sslrootcert=${certFile}`, "channel_binding=require"]) {
+      await assertRefused(`${other.url}?${query}`, /version 1; issue it again/);
+    }
   });
 
   await test.step("the doctor names risky settings", async () => {

@@ -30,7 +30,7 @@ Deno.test(
     const node = await workspace.start();
     assert.match(node.url, /^https:/);
     const { err } = await runCli("nodes", "--url", node.url.replace("//", "//a:hunter2@"));
-    assert.match(err, /certificate.*\nTo trust its certificate, set DENO_CERT=/);
+    assert.match(err, /certificate.*\nNo trusted authority signed .*: set DENO_CERT to/);
     assert.doesNotMatch(err, /hunter2/);
     using stack = new DisposableStack();
     const trusting = ({ caFile }: Authority, http2 = true) => {

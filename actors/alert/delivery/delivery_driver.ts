@@ -27,7 +27,7 @@ import { slackMessage } from "../channels/slack.ts";
 import { webhookMessage } from "../channels/webhook.ts";
 import { type AlertNotification, linkOf } from "../notification.ts";
 import { sendToAlertmanagers } from "./alertmanager_driver.ts";
-import { DeliveryError, withHint } from "./delivery_error.ts";
+import { DeliveryError } from "./delivery_error.ts";
 import { post } from "./http_driver.ts";
 import type { Delivery } from "./job.ts";
 import { markOf } from "./key_mark_driver.ts";
@@ -228,5 +228,5 @@ function redacted(error: unknown, secrets: Secrets): unknown {
   }
   const clean = (text: string) => secrets.clean(text);
   if (error instanceof DeliveryError) return error.cleaned(clean);
-  return new DeliveryError(withHint(clean(error instanceof Error ? error.message : String(error))));
+  return new DeliveryError(clean(error instanceof Error ? error.message : String(error)));
 }

@@ -30,10 +30,5 @@ export class DeliveryError extends Error {
   }
 }
 
-/** `message`, and what to do where a certificate is not believed. */
-export function withHint(message: string): string {
-  const isUntrusted = /self.signed|unknown.?issuer|unable to (get|verify)/i.test(message);
-  return isUntrusted
-    ? `${message}; set the channel's caFile to the CA certificate to trust`
-    : message;
-}
+/** For the advice about a certificate that is refused. */
+export const CA_SETTING = "the channel's caFile";

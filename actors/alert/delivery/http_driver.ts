@@ -13,7 +13,7 @@ import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import type { Secrets } from "../../secret/secrets_driver.ts";
 import type { AlertChannel } from "../channel.ts";
 import type { HttpMessage } from "../channels/http_message.ts";
-import { DeliveryError } from "./delivery_error.ts";
+import { CA_SETTING, DeliveryError } from "./delivery_error.ts";
 
 /** How long a receiver may take, ms: one that is slow would be told twice. */
 const ANSWER_MS_MAX = 60_000;
@@ -49,6 +49,7 @@ export async function post(
       allows: (address) => allowPrivate || isPublicAddress(address),
       bodyBytesMax: ANSWER_BYTES_MAX,
       ca,
+      caSetting: CA_SETTING,
       egress,
       signal: AbortSignal.any([signal, overdue.signal]),
     });

@@ -8,10 +8,12 @@
  * @module
  */
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
+import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { isAddress } from "../../../runtime/http/addresses.ts";
 import { AddressRefusedError } from "../../../runtime/http/connection.ts";
+import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import type { MailMessage } from "../channels/email.ts";
-import { DeliveryError, withHint } from "./delivery_error.ts";
+import { CA_SETTING, DeliveryError } from "./delivery_error.ts";
 
 /** How long a server may take to be there and greet, ms. */
 const GREETING_MS_MAX = 60_000;
@@ -96,7 +98,11 @@ async function open({ url, password, requireTls, ca, allows }: SmtpRules) {
     port: url.port === "" ? (secure ? 465 : 587) : Number(url.port),
     secure,
     requireTLS: requireTls,
-    tls: { servername: isAddress(host) ? "" : host, ...(ca !== null && { ca }) },
+    tls: {
+      servername: isAddress(host) ? "" : host,
+      ...(ca !== null && { ca }),
+      checkServerIdentity: serverCheck(),
+    },
     ...(user !== "" && { auth: { user, pass: password ?? "" } }),
     connectionTimeout: GREETING_MS_MAX,
     greetingTimeout: GREETING_MS_MAX,
@@ -114,7 +120,9 @@ function refusedBy(error: SmtpError): RefusedRecipient {
 function failureOf(error: SmtpError): DeliveryError {
   const { message, code } = error;
   const what = code === "EAUTH" ? "the mail server refused the login: " : "";
-  return new DeliveryError(what + withHint(message), { retryable: !isFinal(error) });
+  return new DeliveryError(what + withCertificateAdvice(message, CA_SETTING), {
+    retryable: !isFinal(error),
+  });
 }
 
 /** 5yz: the same would be refused again, and a login that fails too often locks the account. */

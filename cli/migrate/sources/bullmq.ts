@@ -9,6 +9,8 @@
  */
 import { Buffer } from "node:buffer";
 import { isIP } from "node:net";
+import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
+import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type Redis, redisClient } from "../deps.ts";
 import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
 import { ranked } from "../fields.ts";
@@ -37,7 +39,7 @@ export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGene
     lazyConnect: true,
     retryStrategy: () => null,
     commandTimeout: ANSWER_MS_MAX,
-    ...(url.protocol === "rediss:" && { tls }),
+    ...(url.protocol === "rediss:" && { tls: { ...tls, checkServerIdentity: serverCheck() } }),
   });
   let failure: Error | undefined;
   redis.on("error", (error: Error) => failure ??= error);
@@ -49,7 +51,9 @@ export async function* bullMqEntries(url: URL, options: StoreOptions): AsyncGene
   } catch (error) {
     const { name, message } = failure ?? error as Error;
     const isLost = name !== "ReplyError" && (redis.status !== "ready" || /timed out/.test(message));
-    throw new (isLost ? SourceUnreachable : Error)(`Redis at ${url.host}: ${message}`);
+    throw new (isLost ? SourceUnreachable : Error)(
+      `Redis at ${url.host}: ${withCertificateAdvice(message, "DENO_CERT")}`,
+    );
   } finally {
     if (redis.status !== "end") redis.disconnect();
   }

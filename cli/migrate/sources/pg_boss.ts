@@ -7,6 +7,8 @@
  * Not here: what they become (pg_boss_entries.ts).
  * @module
  */
+import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
+import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type Postgres, postgresClient } from "../deps.ts";
 import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
 import { ranked } from "../fields.ts";
@@ -35,6 +37,12 @@ export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGene
     connectionTimeoutMillis: CONNECT_MS_MAX,
     query_timeout: ANSWER_MS_MAX,
   });
+  // The client has read the URL's sslmode and files into these options, unless it will do without TLS.
+  const { connection } = db;
+  if (connection.ssl === true) connection.ssl = {};
+  if (connection.ssl) {
+    connection.ssl.checkServerIdentity = serverCheck(connection.ssl.checkServerIdentity);
+  }
   let isConnected = false;
   db.on("error", () => isConnected = false);
   try {
@@ -52,7 +60,8 @@ export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGene
     }
     // Class 57 is a server that starts or stops.
     const isLost = severity === undefined ? !isConnected : code.startsWith("57");
-    throw new (isLost ? SourceUnreachable : Error)(`PostgreSQL at ${url.host}: ${message || code}`);
+    const why = withCertificateAdvice(message || code, "sslrootcert in the URL");
+    throw new (isLost ? SourceUnreachable : Error)(`PostgreSQL at ${url.host}: ${why}`);
   } finally {
     await db.end();
   }

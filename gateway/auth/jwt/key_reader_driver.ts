@@ -5,6 +5,7 @@
  * one that is believed.
  * @module
  */
+import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { TextError, TextReader } from "../../../runtime/files/text.ts";
 import { readTextFile } from "../../../runtime/files/text_file_driver.ts";
 import { JWKS_BYTES_MAX, JWKS_FETCH_MS } from "../../limits.ts";
@@ -36,6 +37,8 @@ function reasonOf(cause: unknown): string {
     return `there was no answer within ${JWKS_FETCH_MS} ms`;
   }
   if (cause instanceof TextError) return `it ${cause.message}`;
+  const advice = certificateAdvice(cause, "DENO_CERT");
+  if (advice !== undefined) return `its server's certificate is refused; ${advice}`;
   return cause instanceof TypeError ? "its server cannot be reached" : "it cannot be read";
 }
 

@@ -7,6 +7,7 @@
  * Invariant: auth.O1. The client's secret and tokens are in no message.
  * @module
  */
+import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import type { openid } from "./deps.ts";
 import type { Tokens } from "./oidc_client_driver.ts";
 
@@ -73,6 +74,10 @@ export async function providerErrorOf(
     const about =
       `${host} reports its issuer as ${body.issuer}: security.oidc.issuer must match it exactly.`;
     return new ProviderError("away", about, error);
+  }
+  const advice = certificateAdvice(error, "DENO_CERT");
+  if (advice !== undefined) {
+    return new ProviderError("away", `The certificate of ${host} is refused; ${advice}.`, error);
   }
   const isSilent = code === undefined || code === "OAUTH_TIMEOUT";
   const about = isSilent

@@ -5,6 +5,7 @@
 import { builtinModule } from "../../builtin_module_driver.ts";
 import { Fault } from "../../fault.ts";
 import { readCertificates, readCredential, readKeyPair } from "../../files/credentials_driver.ts";
+import { serverCheck } from "../../server_check_driver.ts";
 import { redactText } from "../../telemetry/redact.ts";
 import type { CredentialFiles } from "../kind.ts";
 import { MongoClient, type MongoClientOptions } from "./deps.ts";
@@ -66,12 +67,34 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
     };
     const client = new MongoClient(withPassword(url, password), options);
     client.db(databaseOf(url));
+    adjust(client.options);
     return client;
   } catch (error) {
+    if (error instanceof Fault) throw error;
     const reason = redactText((error as Error).message.replaceAll(url, "store.url"));
     const message = `store.url is not a valid MongoDB connection string: ${reason}`;
     throw new Fault("store.open", "mismatch", { message });
   }
+}
+
+/** Changes what the driver has made of the URL. Throws a `mismatch` Fault for what needs a package that we lack. */
+function adjust(options: MongoClient["options"]): void {
+  const { credentials, proxyHost, compressors, checkServerIdentity } = options;
+  const refuse = (message: string) => new Fault("store.open", "mismatch", { message });
+  if (credentials && ["MONGODB-AWS", "GSSAPI"].includes(credentials.mechanism)) {
+    throw refuse(
+      `store.url has authMechanism=${credentials.mechanism}, which Orrery doesn't support: ` +
+        "use a password, or a client certificate with authMechanism=MONGODB-X509",
+    );
+  }
+  if (proxyHost) {
+    throw refuse("store.url has proxyHost, but Orrery can't use a SOCKS proxy: connect directly");
+  }
+  Object.assign(options, {
+    // The list is an offer to the server, and zstd and snappy need native packages.
+    compressors: compressors.filter((name) => name === "zlib" || name === "none"),
+    checkServerIdentity: serverCheck(checkServerIdentity),
+  });
 }
 
 function tlsOptions({ servername, ...pem }: NonNullable<Secrets["tls"]>): MongoClientOptions {

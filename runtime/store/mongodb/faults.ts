@@ -5,6 +5,7 @@
  * cause, because the driver's errors hold the documents that were sent.
  * @module
  */
+import { certificateAdvice } from "../../certificate_advice.ts";
 import { Fault, type FaultCode } from "../../fault.ts";
 import { redactText } from "../../telemetry/redact.ts";
 import { SERVER_VERSION_MIN } from "./limits.ts";
@@ -40,10 +41,6 @@ const SERVER_ERRORS = /^Mongo(Server|BulkWrite|WriteConcern)Error$/;
 /** What to do about some errors of connections. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/altnames|NotValidForName/, "set store.tls.serverName to the name in its certificate"],
-  [
-    /self.signed|unable to (verify|get)|UnknownIssuer/,
-    "set store.tls.caFile to its CA certificate",
-  ],
   [
     /alert.*(certificate|unknown.?ca)/i,
     "MongoDB needs a different client certificate: check store.tls.certFile",
@@ -128,7 +125,8 @@ function unreachable({ message, reason }: DriverError): string {
     return "no server in store.url is a member of the replica set that it names: check " +
       "replicaSet=, or leave it out";
   }
-  const remedy = REMEDIES.find(([text]) => text.test(message))?.[1];
+  const remedy = REMEDIES.find(([text]) => text.test(message))?.[1] ??
+    certificateAdvice(message, "store.tls.caFile");
   return `MongoDB is unreachable: ${message}${remedy === undefined ? "" : `; ${remedy}`}`;
 }
 

@@ -60,3 +60,16 @@ Deno.test("a password with an @ that is not escaped is refused, and no part of i
     "top@secret",
   ]);
 });
+
+Deno.test("what needs a package that we lack is not offered to the server, or is refused", () => {
+  const optionsOf = (query: string) => clientFor(`mongodb://me:pw@127.0.0.1/?${query}`, {}).options;
+  assert.deepEqual(optionsOf("compressors=zstd,zlib,snappy").compressors, ["zlib"]);
+  const refusals = {
+    "authMechanism=MONGODB-AWS": /MONGODB-AWS, which Orrery doesn't support: use a password/,
+    "authMechanism=GSSAPI": /GSSAPI, which Orrery doesn't support/,
+    "proxyHost=127.0.0.1": /can't use a SOCKS proxy/,
+  };
+  for (const [query, message] of Object.entries(refusals)) {
+    assert.throws(() => optionsOf(query), { code: "mismatch", message });
+  }
+});

@@ -6,8 +6,9 @@
  * @module
  */
 import { context, diag, DiagLogLevel, propagation, SpanKind, trace } from "../../../deps.ts";
-import { builtinModule } from "../../builtin_module_driver.ts";
+import { withCertificateAdvice } from "../../certificate_advice.ts";
 import type { Log } from "../log.ts";
+import { adjustGrpcConnections, agentOptions } from "./collector_tls.ts";
 import { contextManager, overrideProviders, redirectDenoSpans } from "./deno_telemetry.ts";
 import {
   AlwaysOffSampler,
@@ -105,28 +106,14 @@ export async function startSdk(
 
 async function exporterOf({ protocol }: TraceSettings): Promise<SpanExporter> {
   if (protocol === "console") return new ConsoleSpanExporter();
-  if (protocol === "grpc") allowTlsToAddresses();
+  if (protocol === "grpc") adjustGrpcConnections();
   // The launchers move the compression to this variable, because Deno exits at its start if it sees one.
   const compression = Deno.env.get("OTEL_ORRERY_COMPRESSION");
   const { OTLPTraceExporter } = await OTLP_EXPORTERS[protocol]();
-  // The option's type is an enum of a package that is not our own dependency.
-  return new OTLPTraceExporter(compression === "gzip" ? { compression: compression as never } : {});
-}
-
-/**
- * grpc-js gives an IP address as the server's name, which TLS refuses. Without a name, the certificate is checked
- * against the address.
- */
-function allowTlsToAddresses(): void {
-  const tls = builtinModule("node:tls");
-  const { isIP } = builtinModule("node:net");
-  tls.connect = new Proxy(tls.connect, {
-    apply(connect, self, [first, ...rest]) {
-      const options = isIP(first?.servername ?? "")
-        ? { ...first, host: first.servername, servername: undefined }
-        : first;
-      return Reflect.apply(connect, self, [options, ...rest]);
-    },
+  return new OTLPTraceExporter({
+    // The option's type is an enum of a package that is not our own dependency.
+    ...(compression === "gzip" && { compression: compression as never }),
+    ...(protocol !== "grpc" && { httpAgentOptions: agentOptions() }),
   });
 }
 
@@ -172,7 +159,8 @@ class ExportProblems {
 
   dropped(error: unknown): void {
     const { message, code } = Object(error) as { message?: string; code?: unknown };
-    const why = [code, message].filter(Boolean).join(" ") || String(error);
+    const said = [code, message].filter(Boolean).join(" ") || String(error);
+    const why = withCertificateAdvice(said, "OTEL_EXPORTER_OTLP_CERTIFICATE");
     this.#warn(
       { event: "traces.dropped" },
       `spans were dropped: check the OpenTelemetry collector (${why})`,

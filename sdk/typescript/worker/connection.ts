@@ -6,6 +6,9 @@
  */
 import * as http from "node:http";
 import * as https from "node:https";
+import { checkServerIdentity } from "node:tls";
+import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
+import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
 import type { Answer } from "./protocol.ts";
 
@@ -41,8 +44,14 @@ export class Connection {
   constructor({ urls, key, worker }: Endpoint) {
     this.#targets = urls.map((url) => {
       const address = new URL(`${url.replace(/\/+$/, "")}/work`);
-      const { Agent, request } = address.protocol === "https:" ? https : http;
-      return { url, address, request, agent: new Agent({ keepAlive: true }) };
+      if (address.protocol !== "https:") {
+        return { url, address, request: http.request, agent: new http.Agent({ keepAlive: true }) };
+      }
+      const agent = new https.Agent({
+        keepAlive: true,
+        checkServerIdentity: serverCheck(checkServerIdentity),
+      });
+      return { url, address, request: https.request, agent };
     });
     this.#headers = {
       "content-type": "application/json",
@@ -104,6 +113,8 @@ export class Connection {
 
 /** When all addresses of a host refuse, Node's error has a code but no message. */
 function causeOf(error: unknown): unknown {
+  const advice = certificateAdvice(error, "NODE_EXTRA_CA_CERTS");
+  if (advice) return new Error(`${(error as Error).message}; ${advice}`, { cause: error });
   return error instanceof AggregateError && error.message === "" ? error.errors[0] : error;
 }
 

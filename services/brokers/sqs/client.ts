@@ -2,6 +2,7 @@
  * Client: makes SQS clients, finds queues, and tells what their errors mean.
  * @module
  */
+import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type Access, BrokerError } from "../port.ts";
 import { SQS } from "./deps.ts";
 
@@ -14,7 +15,7 @@ export function clientOf({ region, endpoint, user, secret, tls }: Access): SQS {
     useQueueUrlAsEndpoint: false,
     requestHandler: {
       connectionTimeout: 5_000,
-      httpsAgent: { ...tls, keepAlive: true },
+      httpsAgent: { ...(tls ?? { checkServerIdentity: serverCheck() }), keepAlive: true },
     },
   });
 }

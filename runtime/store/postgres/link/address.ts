@@ -10,6 +10,13 @@ import { Fault } from "../../../fault.ts";
 import { CONNECT_MS } from "../limits.ts";
 
 const SSL_MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"] as const;
+const BINDINGS = ["disable", "prefer", "require"];
+/** What `ssl` and `sslmode` mean to node-postgres, whose URLs and variables an application may share with a node. */
+const SSL_SYNONYMS = new Map([["true", "verify-full"], ["false", "disable"], [
+  "no-verify",
+  "require",
+]]);
+const KEEP_ALIVE_MS = 30_000;
 
 /** A host name, an IP address, or the folder of a Unix socket. */
 export interface Host {
@@ -33,6 +40,8 @@ export interface Address {
   readonly applicationName: string;
   readonly options: string | undefined;
   readonly connectMs: number;
+  /** After how much silence TCP asks whether the server is still there; null: never. */
+  readonly keepAliveMs: number | null;
 }
 
 const URL_PARTS =
@@ -43,11 +52,12 @@ const ENCODE_ADVICE = "write characters such as / ? @ % in the password as %2F %
 /** The parameters, each with its possible values if there are few. */
 const PARAMETERS: Readonly<Record<string, readonly string[] | null>> = {
   schema: null,
-  sslmode: SSL_MODES,
+  sslmode: [...SSL_MODES, "no-verify"],
+  ssl: ["true", "false"],
   sslrootcert: null,
   sslcert: null,
   sslkey: null,
-  channel_binding: ["disable", "prefer", "require"],
+  channel_binding: BINDINGS,
   host: null,
   port: null,
   user: null,
@@ -56,9 +66,24 @@ const PARAMETERS: Readonly<Record<string, readonly string[] | null>> = {
   application_name: null,
   options: null,
   connect_timeout: null,
+  keepalives: ["0", "1"],
+  keepalives_idle: null,
+  // A node gives up a silent connection sooner than these would.
+  keepalives_interval: null,
+  keepalives_count: null,
   // A node always looks for the host that takes writes, and always works behind a pooler.
   target_session_attrs: ["any", "read-write", "primary"],
   pgbouncer: ["true", "false"],
+};
+
+/** libpq's variables for protections that a node lacks, each with the values that ask for one. */
+const UNMET_VARIABLES: Readonly<Record<string, RegExp>> = {
+  PGSSLCRL: /./,
+  PGSSLCRLDIR: /./,
+  PGREQUIREAUTH: /./,
+  PGREQUIREPEER: /./,
+  PGGSSENCMODE: /^require$/,
+  PGSSLMINPROTOCOLVERSION: /^TLSv1\.3$/i,
 };
 
 /** Throws a `mismatch` Fault (`store.open`). `variable` reads the environment. */
@@ -68,19 +93,34 @@ export function parseAddress(url: string, variable: (name: string) => string | u
   const [, user, password, authority = "", database, query = ""] = parts;
   const hosts = authority.split(",").map(hostOf);
   const given = parametersOf(query);
-  const setting = (name: string) => given.get(name) ?? variable(`PG${name.toUpperCase()}`);
-  const sslMode = SSL_MODES.find((mode) => mode === setting("sslmode"));
-  if (setting("sslmode") && sslMode === undefined) {
+  const setting = (name: string) =>
+    given.get(name) ?? variable(`PG${name.toUpperCase().replace("_", "")}`);
+  for (const [name, asks] of Object.entries(UNMET_VARIABLES)) {
+    if (!asks.test(variable(name) ?? "")) continue;
+    const message = `${name} asks for a protection that Orrery can't give; unset it for the node`;
+    throw new Fault("store.open", "mismatch", { message });
+  }
+  const asked = given.get("sslmode") ?? given.get("ssl") ?? variable("PGSSLMODE") ??
+    (variable("PGREQUIRESSL") === "1" ? "require" : "");
+  const sslMode = SSL_MODES.find((mode) => mode === (SSL_SYNONYMS.get(asked) ?? asked));
+  if (asked && sslMode === undefined) {
     throw invalid(`has no sslmode, and PGSSLMODE is not one of ${SSL_MODES.join(", ")}`);
+  }
+  const binding = setting("channel_binding") ?? "prefer";
+  if (!BINDINGS.includes(binding)) {
+    throw invalid(
+      `has no channel_binding, and PGCHANNELBINDING is not one of ${BINDINGS.join(", ")}`,
+    );
   }
   const schema = given.get("schema") ?? "orrery";
   if (!/^[A-Za-z_][\w-]{0,62}$/.test(schema)) {
     throw invalid("needs a schema of 1 to 63 letters, digits, _ and -");
   }
-  const seconds = Number(given.get("connect_timeout") ?? 0);
-  if (!(seconds >= 0 && seconds <= 600)) {
-    throw invalid("needs a connect_timeout of 0 to 600 seconds");
-  }
+  const msOf = (name: string, secondsMax: number) => {
+    const seconds = Number(given.get(name) ?? 0);
+    if (seconds >= 0 && seconds <= secondsMax) return seconds * 1_000;
+    throw invalid(`needs a ${name} of 0 to ${secondsMax} seconds`);
+  };
   return {
     hosts: (given.get("host")?.split(",").map((host) => ({ host, port: hosts[0]?.port })) ?? hosts)
       .map(({ host, port }, at) => {
@@ -98,10 +138,13 @@ export function parseAddress(url: string, variable: (name: string) => string | u
     sslRootCert: setting("sslrootcert"),
     sslCert: setting("sslcert"),
     sslKey: setting("sslkey"),
-    channelBinding: given.get("channel_binding") === "require",
+    channelBinding: binding === "require",
     applicationName: given.get("application_name") ?? "orrery",
     options: given.get("options"),
-    connectMs: seconds * 1_000 || CONNECT_MS,
+    connectMs: msOf("connect_timeout", 600) || CONNECT_MS,
+    keepAliveMs: given.get("keepalives") === "0"
+      ? null
+      : msOf("keepalives_idle", 32_767) || KEEP_ALIVE_MS,
   };
 }
 

@@ -30,14 +30,43 @@ Deno.test("parseAddress() takes from libpq's variables what the URL leaves out",
   assert.deepEqual([given.hosts, given.sslMode], [[{ host: "/run/pg", port: 2 }], "disable"]);
 });
 
+Deno.test("parseAddress() takes the ways of node-postgres to ask for TLS, and libpq's keepalives", () => {
+  const mode = (query: string, variables = {}) =>
+    parse(`postgres://h/db?${query}`, variables).sslMode;
+  assert.equal(mode("ssl=true", { PGSSLMODE: "disable" }), "verify-full");
+  assert.equal(mode("ssl=true&sslmode=require"), "require");
+  assert.equal(mode("ssl=false"), "disable");
+  assert.equal(mode("sslmode=no-verify"), "require");
+  assert.equal(mode("", { PGSSLMODE: "no-verify" }), "require");
+  assert.equal(mode("", { PGREQUIRESSL: "1" }), "require");
+  const idle = (query: string) => parse(`postgres://h/db?${query}`).keepAliveMs;
+  assert.equal(idle("keepalives=1"), 30_000);
+  assert.equal(idle("keepalives_idle=5&keepalives_interval=10&keepalives_count=5"), 5_000);
+  assert.equal(idle("keepalives=0"), null);
+});
+
+Deno.test("parseAddress() ignores no variable that asks for a protection", () => {
+  const binds = (query: string, PGCHANNELBINDING: string) =>
+    parse(`postgres://h/db?${query}`, { PGCHANNELBINDING }).channelBinding;
+  assert.deepEqual([binds("", "require"), binds("channel_binding=prefer", "require")], [
+    true,
+    false,
+  ]);
+  assert.throws(() => binds("", "required"), /PGCHANNELBINDING is not one of/);
+  assert.throws(() => parse("postgres://h/db", { PGSSLCRL: "a" }), /PGSSLCRL asks for.*unset it/);
+  assert.throws(() => parse("postgres://h/db", { PGGSSENCMODE: "require" }), /PGGSSENCMODE asks/);
+  parse("postgres://h/db", { PGGSSENCMODE: "disable", PGSSLMINPROTOCOLVERSION: "TLSv1.2" });
+});
+
 Deno.test("parseAddress() says what is wrong with a URL, and never quotes its password", () => {
   const problems = {
     "postgres://u:se/cret@h/db": /%2F/,
     "postgres://u:se?cret@h/db": /%3F/,
     "postgres://u:secret%@h/db": /%25/,
     "postgres://u:secret@h:70000/db": /port from 1 to 65535/,
-    "postgres://u:secret@h/db?sslmode=yes": /verify-full for sslmode/,
-    "postgres://u:secret@h/db?ssl=true": /the parameter ssl, which Orrery doesn't take/,
+    "postgres://u:secret@h/db?sslmode=yes": /no-verify for sslmode/,
+    "postgres://u:secret@h/db?sslcrl=a": /the parameter sslcrl, which Orrery doesn't take/,
+    "postgres://u:secret@h/db?keepalives_idle=x": /keepalives_idle of 0 to/,
     "postgres://u:secret@h/db?schema=a'b": /needs a schema of/,
     "postgres://u:secret@h/db?target_session_attrs=standby": /read-write/,
   };

@@ -11,6 +11,7 @@ import {
   readKeyPair,
   rereading,
 } from "../../../files/credentials_driver.ts";
+import { serverCheck } from "../../../server_check_driver.ts";
 import type { CredentialFiles } from "../../kind.ts";
 import type { Address } from "./address.ts";
 
@@ -41,6 +42,11 @@ export function credentialsOf(address: Address, files: CredentialFiles, warn: Wa
 function encryptionsOf(address: Address, { tls }: CredentialFiles): (ConnectionOptions | false)[] {
   const authority = tls?.caFile ?? address.sslRootCert;
   const mode = address.sslMode ?? (tls || authority === "system" ? "verify-full" : "prefer");
+  if (tls && ["disable", "allow", "prefer"].includes(mode)) {
+    throw new Error(
+      `store.tls needs TLS, but PGSSLMODE or store.url says ${mode}: add sslmode=verify-full to store.url`,
+    );
+  }
   if (mode === "disable") return [false];
   const [certFile, keyFile] = [tls?.certFile ?? address.sslCert, tls?.keyFile ?? address.sslKey];
   if ((certFile === undefined) !== (keyFile === undefined)) {
@@ -52,10 +58,10 @@ function encryptionsOf(address: Address, { tls }: CredentialFiles): (ConnectionO
     rejectUnauthorized: mode.startsWith("verify") || authority !== undefined,
     ...(ca && { ca }),
     ...(certFile && keyFile && readKeyPair({ certFile, keyFile })),
-    // Any owner of a domain has a certificate of the public authorities, so with them the name always counts.
-    ...(mode !== "verify-full" && ca && { checkServerIdentity: () => undefined }),
-    ...(mode === "verify-full" && serverName && {
-      checkServerIdentity: (_host, certificate) => checkServerIdentity(serverName, certificate),
+    checkServerIdentity: serverCheck((host, certificate) => {
+      if (mode === "verify-full") return checkServerIdentity(serverName ?? host, certificate);
+      // Any owner of a domain has a certificate of the public authorities, so with them the name always counts.
+      return ca ? undefined : checkServerIdentity(host, certificate);
     }),
   };
   if (mode === "allow") return [false, options];

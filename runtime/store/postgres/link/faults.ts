@@ -6,6 +6,7 @@
  * postgres.PF2. No fault holds an error's detail or context, which can quote stored data.
  * @module
  */
+import { certificateAdvice } from "../../../certificate_advice.ts";
 import { Fault, type FaultCode } from "../../../fault.ts";
 import type { ServerMessage } from "../deps.ts";
 
@@ -38,14 +39,12 @@ const TEXTS: readonly (readonly [RegExp, FaultCode, string])[] = [
   ],
   [/no such database/, "mismatch", "correct the database's name in store.url"],
   [/does not support SSL/, "mismatch", "turn on ssl in the server, or change sslmode in store.url"],
-  // A server may be about to get its new certificate, so these are tried again.
+  // A server may be about to get its new certificate, so this is tried again, like every refused certificate.
   [/altnames/, "unavailable", "set store.tls.serverName to the name in its certificate"],
-  [
-    /self.signed|unable to (verify|get)|UnknownIssuer/,
-    "unavailable",
-    "set sslrootcert in store.url, or store.tls.caFile, to its CA certificate",
-  ],
 ];
+
+/** Where the authorities to trust are named. */
+export const CA_SETTING = "sslrootcert in store.url, or store.tls.caFile,";
 
 /** The SQLSTATE of `error`, if a server sent it. */
 export function stateOf(error: unknown): string | undefined {
@@ -73,7 +72,7 @@ export function faultOf(op: string, error: unknown, mayHaveWritten = false): Fau
   }
   const state = stateOf(error) ?? "";
   const known = STATES[state] ?? STATES[state.slice(0, 2)];
-  const [code = "unavailable", advice] = known ??
+  const [code = "unavailable", advice = certificateAdvice(text, CA_SETTING)] = known ??
     TEXTS.find(([pattern]) => pattern.test(text))?.slice(1) as [FaultCode, string] | undefined ??
     [];
   return new Fault(name, code, { message: `PostgreSQL: ${text}${advice ? `; ${advice}` : ""}` });

@@ -2,7 +2,9 @@
  * Server: finds the host of a URL that takes writes, and connects to it.
  * @module
  */
-import type { ConnectionOptions } from "node:tls";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
+import { certificateAdvice } from "../../../certificate_advice.ts";
+import { encodingProblem } from "../../../certificate_encoding.ts";
 import { Fault, type FaultCode } from "../../../fault.ts";
 import type { CredentialFiles } from "../../kind.ts";
 import { Client, type PgClient } from "../deps.ts";
@@ -10,7 +12,7 @@ import { NEXT_HOST_MS, SERVER_VERSION_MIN } from "../limits.ts";
 import SERVER from "../sql/server.sql" with { type: "text" };
 import { type Address, type Host, hostName, parseAddress } from "./address.ts";
 import { type Credentials, credentialsOf } from "./credentials.ts";
-import { faultOf, stateOf } from "./faults.ts";
+import { CA_SETTING, faultOf, stateOf } from "./faults.ts";
 
 /** The answer of sql/server.sql. */
 export interface ServerFacts {
@@ -39,6 +41,10 @@ export interface Connection {
 
 const UNBOUND = "store.url requires channel binding, but the server offers no SCRAM login over TLS";
 
+const IN_PUBLIC =
+  "store.url has schema=public, as Prisma's URLs do, so the store's tables are among the " +
+  "application's, whose migrations may drop them; for a new store, remove that parameter";
+
 const JSON_TYPE = 114;
 /** Our own parsers, because inline handlers share the package's table of them. All but JSON stays text. */
 const TYPES = { getTypeParser: (type: number) => type === JSON_TYPE ? JSON.parse : String };
@@ -52,6 +58,7 @@ export class Server {
   constructor(url: string, files: CredentialFiles, warn: (message: string) => void) {
     this.address = parseAddress(url, (name) => Deno.env.get(name) || undefined);
     this.#credentials = credentialsOf(this.address, files, warn);
+    if (this.address.schema === "public") warn(IN_PUBLIC);
   }
 
   /** The schema's name as it is written in a statement. */
@@ -105,9 +112,12 @@ export class Server {
     // The client binds the channel if it can, and otherwise goes on without.
     let isBound = false;
     const checkBinding = () => {
-      if (channelBinding && !isBound) {
-        throw new Fault("store.open", "mismatch", { message: UNBOUND });
-      }
+      if (!channelBinding) return;
+      if (!isBound) throw new Fault("store.open", "mismatch", { message: UNBOUND });
+      // The login is bound to the certificate, which proves nothing unless the server has its key (tls.SC1).
+      const socket = client.connection.stream as TLSSocket;
+      const problem = encodingProblem(socket.getPeerCertificate().raw);
+      if (problem !== undefined) throw new Error(problem);
     };
     const client = new Client({
       ...host,
@@ -121,8 +131,8 @@ export class Server {
       },
       application_name: applicationName,
       enableChannelBinding: channelBinding,
-      keepAlive: true,
-      keepAliveInitialDelayMillis: 30_000,
+      keepAlive: this.address.keepAliveMs !== null,
+      keepAliveInitialDelayMillis: this.address.keepAliveMs ?? 0,
       types: TYPES,
     });
     client.connection.on("authenticationSASL", ({ mechanisms }) => {
@@ -207,7 +217,8 @@ async function oneSucceedsSoon(attempts: readonly Promise<unknown>[]): Promise<b
 
 /** Tells whether the other way to connect, with or without TLS, could succeed. */
 function mayBeAboutTls(error: unknown): boolean {
-  if (error instanceof Fault) return false;
+  // A server whose certificate is refused must not get the password without TLS instead.
+  if (error instanceof Fault || certificateAdvice(error, CA_SETTING)) return false;
   const state = stateOf(error);
   if (state !== undefined) return state === "28000" || /SSL/.test((error as Error).message);
   return !["connect", "getaddrinfo"].includes((error as { syscall?: string }).syscall ?? "");

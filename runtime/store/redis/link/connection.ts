@@ -8,6 +8,7 @@
  * @module
  */
 import type { Socket } from "node:net";
+import { serverCheck } from "../../../server_check_driver.ts";
 import { systemClock } from "../../../system/system_clock.ts";
 import { deadline } from "../../../async.ts";
 import { exponentialBackoff } from "../../../backoff.ts";
@@ -76,11 +77,15 @@ Object.defineProperty(Redis.prototype, "stream", {
 
 /** A client for `address`, not yet connected. */
 export function clientFor(address: RedisAddress, fromFiles: CredentialOptions = {}): RedisClient {
+  const secure = () => ({ tls: fromFiles.tls ?? { checkServerIdentity: serverCheck() } });
   switch (address.kind) {
     case "single": {
       const redis = new Redis(address.url, OPTIONS);
       // Afterwards: the empty password of `redis://USER@HOST` would win over an option.
       Object.assign(redis.options, fromFiles);
+      // The client may have taken authorities from the URL.
+      const { tls } = redis.options;
+      if (tls && !fromFiles.tls) redis.options.tls = { ...tls, ...secure().tls };
       return redis;
     }
     case "sentinel": {
@@ -97,7 +102,7 @@ export function clientFor(address: RedisAddress, fromFiles: CredentialOptions = 
         // A Sentinel that hangs must not delay the next one.
         sentinelCommandTimeout: REDIS_SENTINEL_MS,
         sentinelRetryStrategy: pauseMs,
-        ...(tls && { tls: {}, sentinelTLS: fromFiles.tls ?? {}, enableTLSForSentinelMode: true }),
+        ...(tls && { ...secure(), sentinelTLS: secure().tls, enableTLSForSentinelMode: true }),
         ...fromFiles,
       });
     }
@@ -114,7 +119,7 @@ export function clientFor(address: RedisAddress, fromFiles: CredentialOptions = 
           redisOptions: {
             ...address.credentials,
             ...CONNECTION,
-            ...(address.tls && { tls: {} }),
+            ...(address.tls && secure()),
             ...fromFiles,
           },
           // Certificates are issued for names.

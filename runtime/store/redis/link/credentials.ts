@@ -15,6 +15,7 @@ import {
   readKeyPair,
   rereading,
 } from "../../../files/credentials_driver.ts";
+import { serverCheck } from "../../../server_check_driver.ts";
 import type { CredentialFiles, TlsFiles } from "../../kind.ts";
 
 /** They take the place of what the address says. */
@@ -57,6 +58,7 @@ function tlsOptions(
     }), warn);
   return {
     ...(serverName !== null && { servername: serverName }),
+    checkServerIdentity: serverCheck(),
     get secureContext() {
       return context();
     },

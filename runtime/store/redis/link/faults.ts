@@ -4,6 +4,7 @@
  * The texts of every version are in testing/answers.ts.
  * @module
  */
+import { certificateAdvice } from "../../../certificate_advice.ts";
 import { Fault, type FaultCode } from "../../../fault.ts";
 
 /** The meaning of refusals with a code: nothing was applied in all of these cases. */
@@ -57,10 +58,6 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     "Redis needs a different client certificate: check store.tls.certFile",
   ],
   [/altnames/, "set store.tls.serverName to the name in its certificate"],
-  [
-    /self.signed|unable to (verify|get)|UnknownIssuer/,
-    "set store.tls.caFile to its CA certificate",
-  ],
   [/DB capacity quota exceeded/, "raise the database's size limit in the Upstash console"],
   [
     /requests? limit exceeded|rate-limited/,
@@ -70,7 +67,8 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 ];
 
 function withRemedy(message: string): string {
-  const remedy = REMEDIES.find(([text]) => text.test(message))?.[1];
+  const remedy = REMEDIES.find(([text]) => text.test(message))?.[1] ??
+    certificateAdvice(message, "store.tls.caFile");
   return remedy === undefined ? message : `${message}; ${remedy}`;
 }
 

@@ -1,0 +1,55 @@
+/**
+ * CertificateAdvice: why a server's certificate was refused, and what to do, for the errors of `node:tls`, of `fetch`
+ * and of our own check.
+ * @module
+ */
+
+/** The messages of our own check. */
+export const REFUSALS = {
+  version1: "the server's certificate is of X.509 version 1",
+  version1Issuer: "the server's certificate was issued with one of X.509 version 1",
+  unsigned: "no trusted authority signed the server's certificate",
+  unsignedByP521: "no trusted authority signed the server's certificate, or one with a P-521 key " +
+    "did so with SHA-256, which Deno can't verify (sign with -sha512)",
+  expired: "a certificate of the server has expired",
+  unreadable: "the server sent a malformed certificate",
+} as const;
+
+const REISSUE = "issue it again as version 3, see docs/tls.md";
+
+/** The advice for `error` or one of its causes. `setting` is where the user names the authorities to trust. */
+export function certificateAdvice(error: unknown, setting: string): string | undefined {
+  const trust = `set ${setting} to its CA certificate`;
+  const advice: readonly (readonly [RegExp, string])[] = [
+    [/X\.509 version 1/, REISSUE],
+    [/UnsupportedCertVersion/, `a certificate of the server is of X.509 version 1: ${REISSUE}`],
+    [/malformed certificate/, "check the server's certificate file"],
+    [
+      /certificate (of the server )?(has )?expired|peer certificate: Expired/,
+      "renew the server's expired certificate, or correct this machine's clock",
+    ],
+    // Deno has this one message for all three.
+    [
+      /unable to verify the first/,
+      "the server's certificate has expired, is of X.509 version 1, or was signed by an authority " +
+      `that isn't trusted: renew it, or ${trust}`,
+    ],
+    [/no trusted authority signed/, trust],
+    [
+      /self.signed cert|unable to get (local )?issuer|UnknownIssuer|certificate: BadSignature/,
+      `${REFUSALS.unsigned}: ${trust}`,
+    ],
+  ];
+  const text = textOf(error);
+  return advice.find(([pattern]) => pattern.test(text))?.[1];
+}
+
+/** `message`, followed by the advice if it is about a refused certificate. */
+export function withCertificateAdvice(message: string, setting: string): string {
+  const advice = certificateAdvice(message, setting);
+  return advice === undefined ? message : `${message}; ${advice}`;
+}
+
+function textOf(error: unknown): string {
+  return error instanceof Error ? `${error.message}\n${textOf(error.cause ?? "")}` : String(error);
+}
