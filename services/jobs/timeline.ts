@@ -4,7 +4,12 @@
  */
 import type { FanOutResult, WaitKind } from "../../actors/continuation/waits.ts";
 import { inOrder } from "../../actors/dispatch/history.ts";
-import { decodeLine, type HistoryLine, stepStream } from "../../actors/dispatch/step_journal.ts";
+import {
+  decodeLine,
+  type HistoryLine,
+  stepStream,
+  withoutValues,
+} from "../../actors/dispatch/step_journal.ts";
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -142,12 +147,6 @@ async function undoEntries(
     childId: jobId,
     ...known.get(jobId),
   }));
-}
-
-function withoutValues(line: HistoryLine): HistoryLine {
-  if ("wait" in line) return { wait: { ...line.wait, result: undefined, error: undefined } };
-  const [name, , turn, effects] = line.step;
-  return { ...line, step: [name, "", turn, effects && { ...effects, submitted: [] }] };
 }
 
 function stepEntry({ step, atMs }: Extract<HistoryLine, { step: unknown }>): TimelineEntry {
