@@ -66,6 +66,9 @@ export interface StepEffects {
 /** One try of one use of a step. */
 export type StepTry = readonly [name: string, turn: number, tries: number];
 
+/** What the next attempt does again: stored steps, and the sleeps with these ids. */
+export type Rerun = readonly (StepTry | string)[];
+
 /** A signal that a wait has taken from the mailbox; `body` is JSON text. */
 export interface TakenSignal {
   readonly name: string;
@@ -159,8 +162,7 @@ export type AttemptOutcome =
   }
   /**
    * The handler threw, or broke a rule of its sandbox. `retryAfterMs` replaces the backoff; with `retryNoSooner` it is
-   * only a minimum, requested by a receiver; `retry` are the handler's rules, for a job without its own. `rerun`: the
-   * stored steps that the next attempt runs again.
+   * only a minimum, requested by a receiver; `retry` are the handler's rules, for a job without its own.
    */
   | {
     readonly kind: "error";
@@ -168,7 +170,7 @@ export type AttemptOutcome =
     readonly retryable: boolean;
     readonly retryAfterMs?: number;
     readonly retryNoSooner?: true;
-    readonly rerun?: readonly StepTry[];
+    readonly rerun?: Rerun;
     readonly retry?: HandlerRetry;
   }
   /** It exceeded its time-out; `retry` as above. */
@@ -193,7 +195,7 @@ export type AttemptOutcome =
     readonly noWorker?: true;
     readonly postponedToMs?: number;
     /** With `postponedToMs`: as for an error. */
-    readonly rerun?: readonly StepTry[];
+    readonly rerun?: Rerun;
     readonly waits?: WaitReport;
     /** With `waits`, from the dispatcher: how many steps the job has stored. */
     readonly storedSteps?: number;

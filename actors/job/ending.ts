@@ -23,12 +23,18 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import type { AttemptKey, AttemptOutcome, ErrorReport, TakenSignal } from "../executor/port.ts";
+import type {
+  AttemptKey,
+  AttemptOutcome,
+  ErrorReport,
+  Rerun,
+  TakenSignal,
+} from "../executor/port.ts";
 import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
 import { refusedWaits, WAITING, type WaitReport } from "../continuation/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor } from "./waits/signals.ts";
-import { suspend, whyNoSuspension } from "./waits/waiting.ts";
+import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
 import { withBody } from "./commands/respec.ts";
@@ -70,8 +76,6 @@ const OVER: JobPatch = { running: null };
 const AGAIN: JobPatch = { ...OVER, state: "pending" };
 
 type End<Kind extends AttemptOutcome["kind"]> = Extract<AttemptOutcome, { kind: Kind }>;
-
-type Rerun = End<"error">["rerun"];
 
 /** A job whose attempt has just ended. */
 interface Ending {
@@ -408,8 +412,8 @@ function laneAfter({ running }: Ending): JobPatch {
   return running.worker === undefined ? {} : { waiting: "handler" };
 }
 
-function withRerun({ job }: Ending, rerun: Rerun): JobPatch {
-  return rerun === undefined ? {} : { waits: { ...job.waits ?? NO_WAITS, rerun } };
+function withRerun({ job }: Ending, rerun: Rerun | undefined): JobPatch {
+  return rerun === undefined ? {} : { waits: toRerun(job.waits ?? NO_WAITS, rerun) };
 }
 
 /** Reverts the start: neither counted nor recorded. */

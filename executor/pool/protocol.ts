@@ -14,6 +14,7 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import {
   SIGNAL_NAME,
   type StoredWaits,
+  WAIT_NAME_CHARS_MAX,
   type WaitAnswer,
   WAITING,
   type WaitRequest,
@@ -312,7 +313,12 @@ function isOutcome(value: unknown): value is AttemptOutcome {
       (value.continues === undefined ||
         isRecord(value.continues) && isHistoryList(value.continues.unread, isTakenSignal));
   }
-  if (!isHistoryList(value.rerun ?? [], (use) => isStepUse(use, 3))) return false;
+  if (
+    !isHistoryList(
+      value.rerun ?? [],
+      (use) => isStepUse(use, 3) || isText(use, WAIT_NAME_CHARS_MAX),
+    )
+  ) return false;
   if (value.kind === "interrupted") {
     return value.begun === undefined && value.noWorker === undefined &&
       isRecord(value.error) &&

@@ -42,6 +42,8 @@ interface Trail {
   hasWork: boolean;
   hasWorkSinceChange: boolean;
   hadWorkBeforeChange: boolean;
+  hasWait: boolean;
+  hadWaitBeforeChange: boolean;
   hasStoredWork: boolean;
 }
 
@@ -66,6 +68,8 @@ export class Checkpoints {
       hasWork: false,
       hasWorkSinceChange: false,
       hadWorkBeforeChange: false,
+      hasWait: false,
+      hadWaitBeforeChange: false,
       hasStoredWork: false,
     };
     return (this.#parsed ??= { value: this.#parts.parse(this.#text) }).value;
@@ -76,8 +80,12 @@ export class Checkpoints {
     const trail = this.#trail;
     if (trail !== undefined && text !== this.#text) {
       trail.changes++;
+      trail.hadWaitBeforeChange = trail.hasWait;
       trail.hadWorkBeforeChange = trail.hasWorkSinceChange;
       trail.hasWorkSinceChange = false;
+    }
+    if (trail?.hadWaitBeforeChange && trail.hasWork && !this.#isFinal) {
+      await this.#replayInOrder(trail, false);
     }
     if (!isRepeated && !this.#isFinal) await this.#parts.store(text);
     this.#text = text;
@@ -88,21 +96,27 @@ export class Checkpoints {
   before({ kind, name, isStored }: Use): Promise<void> | undefined {
     const trail = this.#trail;
     if (trail === undefined || this.#isFinal) return undefined;
-    const { start, store, restart, refuse } = this.#parts;
+    const { start, refuse } = this.#parts;
     const key = `${kind}:${name}`;
     const firstAt = trail.changesAt.get(key) ?? trail.changes;
     trail.changesAt.set(key, firstAt);
     trail.base ??= this.#text;
     trail.hasStoredWork ||= isStored && kind !== "sleep";
     if (kind !== "sleep") trail.hasWork = trail.hasWorkSinceChange = true;
-    const isRepeatedName = firstAt < trail.changes && trail.hasWork;
+    trail.hasWait ||= kind !== "step";
+    const isInLoop = (firstAt < trail.changes || trail.hadWaitBeforeChange) && trail.hasWork;
     const waitsInLoop = kind !== "step" && trail.hadWorkBeforeChange;
     const isPastItsHistory = isStored && start !== "null" && this.#text !== start;
-    if (!isRepeatedName && !waitsInLoop && !isPastItsHistory) return undefined;
+    if (!isInLoop && !waitsInLoop && !isPastItsHistory) return undefined;
     if (!trail.hasWork) return void refuse(new ReplayMismatchError(SKIPPED_SLEEP));
+    return this.#replayInOrder(trail, isPastItsHistory);
+  }
+
+  #replayInOrder(trail: Trail, isPastItsHistory: boolean): Promise<void> | undefined {
+    const { start, store, restart } = this.#parts;
     this.#isFinal = true;
     const mayHaveSkipped = isPastItsHistory || start !== "null" && trail.hasStoredWork;
-    if (!mayHaveSkipped) return store(trail.base, true);
+    if (!mayHaveSkipped) return store(trail.base!, true);
     restart(store("null", true));
   }
 }

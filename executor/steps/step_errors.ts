@@ -7,7 +7,8 @@
  * if it has waited, the job is not retried; if it has only run steps, the job's log says so.
  * @module
  */
-import type { StepTry } from "../../actors/executor/port.ts";
+import { waitId, type WaitKey } from "../../actors/continuation/waits.ts";
+import type { Rerun, StepTry } from "../../actors/executor/port.ts";
 import { read } from "../attempt/error_report.ts";
 import { JSON } from "../attempt/primordials.ts";
 import type { Listeners } from "../waits/watched.ts";
@@ -32,24 +33,29 @@ interface Tracked {
   reaction?: string;
   /** It has waited since. */
   hasWaited?: true;
+  /** The ids of the unnamed sleeps since. If the step succeeds in a retry, other sleeps get their turns. */
+  readonly sleeps: string[];
   /** A later use of its name has completed. */
   isSuperseded?: true;
 }
 
 /** What the end of an attempt means for its steps. */
 export interface Verdict {
-  readonly rerun: readonly StepTry[];
+  readonly rerun: Rerun;
   readonly mayRetry: boolean;
   /** A line for the job's log. */
   readonly note: string | undefined;
 }
+
+/** Getters may make up ever new causes. */
+const ERRORS_MAX = 2_000;
 
 export class StepErrors {
   readonly #tracked: Tracked[] = [];
   #hasWork = false;
 
   add(step: ThrownStep): void {
-    this.#tracked.push({ step, hadWork: this.#hasWork });
+    this.#tracked.push({ step, hadWork: this.#hasWork, sleeps: [] });
   }
 
   /** A step begins. Returns the function to call if it completes. */
@@ -64,11 +70,12 @@ export class StepErrors {
     };
   }
 
-  /** `child`: the name of the wait, if it is for children. */
-  waitBegins(child: string | undefined): void {
+  waitBegins(wait: WaitKey): void {
+    const { kind, name } = wait;
     for (const one of this.#received()) {
       one.hasWaited = true;
-      if (child !== undefined) one.reaction ??= child;
+      if (kind === "call" || kind === "each") one.reaction ??= name;
+      else if (kind === "sleep" && name === "sleep") one.sleeps.push(waitId(wait));
     }
   }
 
@@ -78,8 +85,7 @@ export class StepErrors {
 
   /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
   judge(thrown: unknown, isEarly: (step: string) => boolean): Verdict {
-    const gathered = read(thrown, "errors");
-    const errors = new Set([thrown, ...Array.isArray(gathered) ? gathered : []]);
+    const errors = errorsIn(thrown);
     const hasEscaped = ({ step }: Tracked) => errors.has(step.error);
     const isBuiltOn = ({ reaction, hasWaited }: Tracked) => (reaction ?? hasWaited) !== undefined;
     const escaped = this.#tracked.filter(hasEscaped);
@@ -92,7 +98,10 @@ export class StepErrors {
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = risky.find(({ hasWaited }) => hasWaited);
     return {
-      rerun: rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
+      rerun: [
+        ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
+        ...new Set(rerun.flatMap(({ sleeps }) => sleeps)),
+      ],
       mayRetry: unsafe === undefined && !escaped.some(({ step }) => step.isSpent),
       note: unsafe ? unsafeNote(unsafe) : risky[0] && riskyNote(risky[0]),
     };
@@ -101,6 +110,18 @@ export class StepErrors {
   #received(): Tracked[] {
     return this.#tracked.filter(({ step }) => step.listeners.count > 0);
   }
+}
+
+/** `thrown`, its causes, and the errors that these have gathered. */
+function errorsIn(thrown: unknown): ReadonlySet<unknown> {
+  const errors = new Set([thrown]);
+  for (const error of errors) {
+    if (errors.size > ERRORS_MAX) break;
+    const gathered = read(error, "errors");
+    for (const inner of Array.isArray(gathered) ? gathered : []) errors.add(inner);
+    errors.add(read(error, "cause") ?? thrown);
+  }
+  return errors;
 }
 
 function riskyNote(one: Tracked): string {

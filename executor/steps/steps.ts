@@ -188,7 +188,7 @@ export class Steps {
     if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };
     return {
       ...verdict,
-      rerun: [...verdict.rerun, ...this.#ledger.toRerun()].slice(0, JOURNAL_LINES_MAX),
+      rerun: [...this.#ledger.toRerun(), ...verdict.rerun].slice(0, JOURNAL_LINES_MAX),
     };
   }
 

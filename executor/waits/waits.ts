@@ -155,11 +155,11 @@ export class Waits {
   }
 
   /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
-  #announce({ kind, name }: WaitKey, { isStored }: { readonly isStored: boolean }): void {
+  #announce(key: WaitKey, { isStored }: { readonly isStored: boolean }): void {
     const { timeline, steps, checkpoints, fail } = this.#parts;
     timeline.signals?.used();
-    steps.errors.waitBegins(kind === "call" || kind === "each" ? name : undefined);
-    checkpoints.before({ kind, name, isStored })?.catch((error) => fail(failureOf(error)));
+    steps.errors.waitBegins(key);
+    checkpoints.before({ ...key, isStored })?.catch((error) => fail(failureOf(error)));
   }
 
   #deliver(

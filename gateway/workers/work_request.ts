@@ -198,7 +198,9 @@ const waitsShape = {
   revision: z.literal(REVISION).optional(),
 };
 
-const rerunSchema = z.array(z.tuple([stepName, counter(1), counter(1)])).max(JOURNAL_LINES_MAX)
+const rerunSchema = z.array(z.union([z.tuple([stepName, counter(1), counter(1)]), stepName])).max(
+  JOURNAL_LINES_MAX,
+)
   .optional();
 
 const submittedSchema = z.array(callSchema)

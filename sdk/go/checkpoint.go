@@ -24,6 +24,13 @@ func Checkpoint(ctx context.Context, value any) error {
 		return ErrSuspended
 	}
 	a.mu.Lock()
+	if c := a.checkpoints; c != nil && text != orNull(a.Checkpoint) {
+		c.changes++
+		c.workedInRound, c.workedInLastRound, c.passedWait = false, c.workedInRound, c.waited
+		if c.passedWait && c.worked && !a.CheckpointFinal {
+			a.replayInOrder(false)
+		}
+	}
 	var r *report
 	if !a.CheckpointFinal && !a.isRepeating(ctx) {
 		r = a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text})
@@ -36,10 +43,6 @@ func Checkpoint(ctx context.Context, value any) error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if c := a.checkpoints; c != nil && text != orNull(a.Checkpoint) {
-		c.changes++
-		c.workedInRound, c.workedInLastRound = false, c.workedInRound
-	}
 	a.Checkpoint = text
 	return nil
 }
@@ -74,10 +77,11 @@ type checkpointWatch struct {
 	changes   int
 	firstUses map[[2]string]int // by kind and name: how many changes came before
 	base      string            // the checkpoint at the first use
-	served    bool              // a use was stored
+	served    bool              // a use that is no sleep was stored
 	final     *report           // stores the checkpoint that the job keeps
 
 	worked, workedInRound, workedInLastRound bool // a use was no sleep
+	waited, passedWait                       bool // a use was a wait; before the last change
 }
 
 // use is one use of a step outside of others, or of a wait.
@@ -100,24 +104,30 @@ func (a *attempt) checkUse(u use) {
 	if _, isUsed := c.firstUses[key]; !isUsed {
 		c.firstUses[key] = c.changes
 	}
-	c.served = c.served || u.isStored
+	c.served = c.served || u.isStored && u.kind != "sleep"
+	c.waited = c.waited || u.kind != "step"
 	if u.kind != "sleep" {
 		c.worked, c.workedInRound = true, true
 	}
-	repeatsName := c.worked && c.firstUses[key] < c.changes
+	isInLoop := c.worked && (c.firstUses[key] < c.changes || c.passedWait)
 	endsRound := u.kind != "step" && c.workedInLastRound
 	hasSkipped := u.isStored && start != "null" && inForce != start
 	switch {
 	case hasSkipped && !c.worked:
 		a.beginFailure(Permanent(Named("ReplayMismatchError", errors.New(
 			"a checkpoint has skipped a sleep that the replay needs: in a handler that waits, do the work of each round in a step"))))
-	case !repeatsName && !endsRound && !hasSkipped:
-	case start != "null" && c.served:
-		a.keepCheckpoint("null")
-		a.beginHalt(restart())
-	default:
-		a.keepCheckpoint(c.base)
+	case isInLoop || endsRound || hasSkipped:
+		a.replayInOrder(hasSkipped)
 	}
+}
+
+func (a *attempt) replayInOrder(hasSkipped bool) {
+	if !hasSkipped && (orNull(a.firstCheckpoint) == "null" || !a.checkpoints.served) {
+		a.keepCheckpoint(a.checkpoints.base)
+		return
+	}
+	a.keepCheckpoint("null")
+	a.beginHalt(restart())
 }
 
 func (a *attempt) keepCheckpoint(text string) {

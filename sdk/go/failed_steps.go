@@ -34,7 +34,8 @@ type failedStep struct {
 	reaction          string // the first step or child since
 	handlerReaction   string // the first of those on the handler's goroutine
 	waited            bool
-	superseded        bool // a later use of its name has completed
+	superseded        bool  // a later use of its name has completed
+	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
 }
 
 // noteUse returns the number of a step or wait that begins.
@@ -70,6 +71,14 @@ func (c *course) noteWait(child string) {
 	for _, f := range c.failed {
 		f.waited = true
 		f.noteReaction(child, theHandler)
+	}
+}
+
+func (c *course) noteUnnamedSleep(id string) {
+	for _, f := range c.failed {
+		if f.from.onHandler {
+			f.sleeps = append(f.sleeps, id)
+		}
 	}
 }
 
@@ -171,7 +180,10 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		_ = a.storeFailedSteps(d.staying)
 	}
 	a.mu.Lock()
-	end.Rerun = append(d.rerun, a.openStepLedger().again...)
+	for _, try := range append(d.rerun, a.openStepLedger().again...) {
+		end.Rerun = append(end.Rerun, try)
+	}
+	end.Rerun = append(end.Rerun, d.sleeps...)
 	a.mu.Unlock()
 	end.Rerun = end.Rerun[:min(len(end.Rerun), rerunMax)]
 	if end.Kind == "failed" && d.forbidsRetry {
@@ -189,6 +201,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 // rerunDecision says what becomes of the errors of an attempt's steps at its end.
 type rerunDecision struct {
 	rerun         []stepTry // only stored ones: the others run again anyway
+	sleeps        []any
 	staying       []*failedStep
 	forbidsRetry  bool
 	mayHaveUndone bool
@@ -220,6 +233,7 @@ func decideRerun(failed, escaped []*failedStep, isReplaying bool) (d rerunDecisi
 			d.staying = append(d.staying, f)
 		} else if f.isStored {
 			d.rerun = append(d.rerun, stepTry{f.key(), f.try})
+			d.sleeps = append(d.sleeps, f.sleeps...)
 		}
 	}
 	return d

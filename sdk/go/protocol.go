@@ -194,7 +194,7 @@ type reportBody struct {
 	Revision     int           `json:"revision,omitempty"`
 	Try          int           `json:"try,omitempty"`
 	BackoffMs    *int64        `json:"backoffMs,omitempty"`
-	Rerun        []stepTry     `json:"rerun,omitempty"`
+	Rerun        []any         `json:"rerun,omitempty"` // tries of steps, and ids of sleeps
 	Final        bool          `json:"final,omitempty"`
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`

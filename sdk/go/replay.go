@@ -66,6 +66,9 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	} else {
 		a.course.noteWait("")
 	}
+	if terms.Kind == "sleep" && terms.Name == "sleep" {
+		a.course.noteUnnamedSleep(w.id)
+	}
 	if terms.Kind == "signal" {
 		l.undelivered[w.id] = terms.Signal
 	}

@@ -42,7 +42,6 @@ func TestOldNodeGetsNoNewFields(t *testing.T) {
 		return nil, Sleep(ctx, "", time.Hour)
 	})
 	equal(t, node.expect("step").Name, "b")
-	node.expect("checkpoint")
 	kept := node.expect("checkpoint")
 	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",false]`)
 	equal(t, node.expect("step").Retryable, nil)

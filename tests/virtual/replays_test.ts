@@ -236,3 +236,19 @@ Deno.test("a step that awaits a wait ends with the attempt when that wait is ref
   });
   await assert.rejects(job.result(), /the child job was refused: priority/);
 });
+
+Deno.test("a loop that fails between a checkpoint and its next wait goes on with that wait", async () => {
+  const { job } = await start({
+    main: async (ctx) => {
+      const bodies = [];
+      for (let at = resumed(ctx); at < 2; at++) {
+        bodies.push(await ctx.waitFor("next"));
+        await ctx.checkpoint(at + 1);
+        if (ctx.attempt === 1) throw new Error("once");
+      }
+      return bodies;
+    },
+  });
+  for (const body of ["a", "b"]) await job.signal("next", body);
+  assert.deepEqual(await job.result(), ["a", "b"]);
+});

@@ -291,3 +291,32 @@ Deno.test("a wrong option fails the job before the step runs, even if it is caug
   await assert.rejects(job.result(), /give the option to the outer step/);
   assert.deepEqual(done, []);
 });
+
+Deno.test("a sleep of a catch block doesn't stand in for one that follows the step's success", async () => {
+  const { effect } = effects();
+  const { job, node } = await start({
+    main: async (ctx) => {
+      try {
+        await ctx.step("pay", effect("pay", 2));
+      } catch (cause) {
+        await ctx.sleep("1h");
+        throw new Error("gave up", { cause });
+      }
+      await ctx.sleep("14d");
+    },
+  });
+  await job.result();
+  assert.equal(node.now.toISOString().slice(0, 13), "2030-01-15T02");
+});
+
+Deno.test("a child whose error was wrapped is retried with its parent", async () => {
+  const { effect } = effects();
+  const { job } = await start({
+    main: (ctx) =>
+      ctx.call("pay").catch((cause) => Promise.reject(new Error("gave up", { cause }))),
+    pay: effect("pay", 3),
+  });
+  await assert.rejects(job.result(), /gave up/);
+  await job.retry();
+  assert.equal(await job.result(), "pay");
+});

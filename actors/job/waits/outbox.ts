@@ -101,7 +101,7 @@ export function withChildNews(
 function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
   const { open } = waits;
   const list = (["failedCalls", "earlierFailedCalls"] as const)
-    .find((name) => waits[name]?.some(({ child }) => child === error?.details?.childId));
+    .find((name) => waits[name]?.some(({ child }) => child === childIdIn(error)));
   if (list === undefined) return waits;
   const failedCalls = waits[list]!;
   const begun = waits.begun + failedCalls.length;
@@ -109,9 +109,14 @@ function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
   return { ...waits, open: [...open, ...failedCalls], begun, [list]: undefined };
 }
 
+/** The child whose error this is, or has caused it. */
+function childIdIn(error: ErrorReport | null | undefined): string | number | boolean | undefined {
+  return error ? error.details?.childId ?? childIdIn(error.cause) : undefined;
+}
+
 /** The retry `step`, with a line in the log if the job `before` has failed by a child that stays failed. */
 function withStayingErrorLogged(step: JobStep, { error }: JobState, nowMs: number): JobStep {
-  const childId = (error?.details ?? error?.cause?.details)?.childId;
+  const childId = childIdIn(error);
   if (childId === undefined) return step;
   const line =
     `${new Date(nowMs).toISOString()} the child job ${childId} is not retried, because ` +

@@ -115,7 +115,7 @@ export interface JobWaits {
   readonly undone?: UndoneHistory | undefined;
   /** How often it was retried after its steps were undone. */
   readonly undoRounds?: number | undefined;
-  /** The ids of the waits whose outcomes such a retry has discarded, until they begin again. */
+  /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
   readonly dropped?: readonly string[] | undefined;
   /** It keeps its checkpoint for good. */
   readonly checkpointFinal?: true | undefined;

@@ -20,12 +20,13 @@ import {
   type WaitKey,
   type WaitReport,
 } from "../../continuation/waits.ts";
+import type { Rerun } from "../../executor/port.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { beginChildren } from "./children.ts";
-import { awaitedOf, nextTimeMs, NO_WAITS, type OpenWait } from "./state.ts";
+import { awaitedOf, type JobWaits, nextTimeMs, NO_WAITS, type OpenWait } from "./state.ts";
 
 type Moment = Pick<ReducerContext, "id" | "nowMs">;
 
@@ -124,6 +125,21 @@ export function suspend(
     : { state: "scheduled", runAtMs: nextTimeMs(waits), waits: { ...waits, suspended: true } };
   const { carries } = change;
   return { patch, ...(carries && { carries }) };
+}
+
+/** The waits of a job whose next attempt is to do `rerun` again. */
+export function toRerun(waits: JobWaits, rerun: Rerun): JobWaits {
+  const sleeps = rerun.filter((one) => typeof one === "string").filter((id) =>
+    id.startsWith("sleep:")
+  );
+  return {
+    ...waits,
+    rerun: rerun.filter((one) => typeof one !== "string"),
+    ...(sleeps.length > 0 && {
+      open: waits.open.filter((wait) => !sleeps.includes(waitId(wait))),
+      dropped: [...new Set([...waits.dropped ?? [], ...sleeps])].slice(-JOURNAL_LINES_MAX),
+    }),
+  };
 }
 
 /** The step of `start` for a job with waits: those whose time has come end in the same commit. */

@@ -4060,7 +4060,7 @@ export interface components {
                 string,
                 number,
                 number
-            ])[];
+            ] | string)[];
         } | {
             readonly token: string;
             /** @constant */
@@ -4072,7 +4072,7 @@ export interface components {
                 string,
                 number,
                 number
-            ])[];
+            ] | string)[];
         } | {
             readonly token: string;
             /** @constant */

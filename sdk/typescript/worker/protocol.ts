@@ -11,8 +11,8 @@ import type {
 import type { HandlerRetry } from "../../../actors/executor/define.ts";
 import type {
   ErrorReport,
+  Rerun,
   StepEffects,
-  StepTry,
   TakenSignal,
 } from "../../../actors/executor/port.ts";
 
@@ -85,13 +85,13 @@ export type End =
     readonly error: ErrorReport;
     readonly retryable: boolean;
     readonly retryAfterMs?: number | undefined;
-    readonly rerun?: readonly StepTry[] | undefined;
+    readonly rerun?: Rerun | undefined;
   }
   | { readonly kind: "waiting" } & WaitReport
   | {
     readonly kind: "postponed";
     readonly untilMs: number;
-    readonly rerun?: readonly StepTry[] | undefined;
+    readonly rerun?: Rerun | undefined;
   }
   | { readonly kind: "timeout" | "cancelled" | "interrupted" };
 

@@ -40,7 +40,7 @@ class Checkpoints:
         self._has_worked = self._was_served = False
         self._before_change: set[tuple[str, str]] = set()
         self._since_change: set[tuple[str, str]] = set()
-        self._last_change_follows_work = False
+        self._last_change_follows_work = self._has_passed_wait = False
 
     def read(self) -> str:
         self._is_read = True
@@ -56,6 +56,10 @@ class Checkpoints:
                 used, self._since_change = self._since_change, set()
                 self._last_change_follows_work = any(kind != "sleep" for kind, _ in used)
                 self._before_change |= used
+                self._has_passed_wait |= any(kind != "step" for kind, _ in used)
+                if self._has_passed_wait and self._has_worked:
+                    self._replay_in_order(is_misplaced=False)
+                    return None
             self._in_force = text
             if attempt.is_repeating:
                 return None
@@ -72,16 +76,20 @@ class Checkpoints:
         self._since_change.add((kind, name))
         has_resumed = self._start != "null"
         is_misplaced = is_stored and has_resumed and _differ(self._in_force, self._start)
-        is_repeated = (kind, name) in self._before_change and self._has_worked
+        is_passed = self._has_passed_wait or (kind, name) in self._before_change
+        is_repeated = is_passed and self._has_worked
         if is_misplaced and not self._has_worked:
             error = JobError(_SKIPPED_SLEEP, name="ReplayMismatchError", retryable=False)
             attempt.leave(failure_report(error))
         elif is_misplaced or is_repeated or (kind != "step" and self._last_change_follows_work):
-            if is_misplaced or (has_resumed and self._was_served):
-                self._keep_for_good("null")
-                attempt.restart()
-            else:
-                self._keep_for_good(self._base)
+            self._replay_in_order(is_misplaced)
+
+    def _replay_in_order(self, is_misplaced: bool) -> None:
+        if is_misplaced or (self._start != "null" and self._was_served):
+            self._keep_for_good("null")
+            self._attempt.restart()
+        else:
+            self._keep_for_good(self._base or "null")
 
     def _keep_for_good(self, text: str) -> None:
         attempt = self._attempt

@@ -29,6 +29,8 @@ class _Failure:
     """The first step or child that the handler has run since."""
     waited: bool = False
     superseded: bool = False
+    sleeps: list[str] = field(default_factory=list)
+    """The ids of the unnamed sleeps since. If the step succeeds, other sleeps get their turns."""
 
     @property
     def is_cancellation(self) -> bool:
@@ -55,6 +57,7 @@ class Ruling:
     """What follows from the steps' errors when the attempt fails or is postponed."""
 
     rerun: list[Step] = field(default_factory=list)
+    sleeps: set[str] = field(default_factory=set)
     is_retryable: bool = True
     is_explained_in_log: bool = False
     """The job would be retried, but for what `message` says."""
@@ -99,11 +102,13 @@ class StepErrors:
         for failure in self._failures.values():
             failure.superseded |= failure.step.name == step.name
 
-    def note_wait(self, kind: str, name: str) -> None:
+    def note_wait(self, kind: str, name: str, wait_id: str) -> None:
         for failure in self._received_by(self.note_use()):
             failure.waited = True
             if kind in ("call", "each"):
                 failure.reaction = failure.reaction or name
+            elif kind == name == "sleep":
+                failure.sleeps.append(wait_id)
 
     def note_completed_child(self) -> None:
         self._has_work = True
@@ -111,7 +116,7 @@ class StepErrors:
     def rule(self, thrown: BaseException | None, is_behind: Callable[[Step], bool]) -> Ruling:
         """`is_behind`: after this step, an earlier attempt came further than the replay has."""
         ruling = Ruling()
-        thrown_ids = set() if thrown is None else {id(error) for error in _with_members(thrown)}
+        thrown_ids = _ids_in(thrown)
         cause = None if thrown is None else thrown.__cause__
         escaped = [
             failure
@@ -133,6 +138,7 @@ class StepErrors:
                 stays = is_handled and failure not in escaped
             if not stays:
                 ruling.rerun.append(step)
+                ruling.sleeps.update(() if failure.is_cancellation else failure.sleeps)
             if failure in escaped:
                 self._rule_escaped(failure, stays, ruling)
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
@@ -156,10 +162,15 @@ class StepErrors:
                 yield failure
 
 
-def _with_members(error: BaseException) -> Iterator[BaseException]:
-    yield error
-    for member in grouped_errors(error):
-        yield from _with_members(member)
+def _ids_in(thrown: BaseException | None) -> set[int]:
+    """Those of the error, of its causes, and of the members of their groups."""
+    ids: set[int] = set()
+    errors = [thrown]
+    while errors:
+        if (error := errors.pop()) is not None and id(error) not in ids:
+            ids.add(id(error))
+            errors += [error.__cause__, *grouped_errors(error)]
+    return ids
 
 
 def _may_be_undone(failure: _Failure) -> str:

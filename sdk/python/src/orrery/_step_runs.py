@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
 current_step: ContextVar[Step | None] = ContextVar("orrery_step", default=None)
 
+_RERUN_MAX = 1000
+
 
 class StepRuns:
     """Its methods may be called from any thread."""
@@ -36,7 +38,7 @@ class StepRuns:
         self.stored = Steps(data.get("steps", ()), data.get("waits", {}).get("ended", ()))
         self.errors = StepErrors()
         self.under_way: set[str] = set()
-        self.rerun = self.stored.again
+        self.rerun: list[tuple[str, int, int] | str] = [*self.stored.again]
         """The stored tries that the next attempt runs again, if this one fails."""
         self.undoable: dict[Step, Future[Verdict]] = {}
         """The running steps with `undo`. Each future ends when its step is stored or has failed."""
@@ -156,6 +158,7 @@ class StepRuns:
         ruling = self.errors.rule(thrown, is_behind)
         unstored = self._waits.forget_failures(ruling.rerun)
         self.rerun += [step.stored_try for step in ruling.rerun if step not in unstored]
+        self.rerun += sorted(ruling.sleeps)[: _RERUN_MAX - len(self.rerun)]
         self._waits.store_failures()
         if ruling.message is not None:
             attempt.explain(ruling.message)

@@ -105,7 +105,7 @@ class Waits:
         attempt = self._attempt
         turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
         wait = self._find(kind, name, turn)
-        attempt.steps.errors.note_wait(kind, name)
+        attempt.steps.errors.note_wait(kind, name, wait.id)
         attempt.checkpoints.note_use(kind, name, not wait.is_new)
         stored = wait.outcome or self._open.get(wait.id)
         if check is not None and stored is None:
