@@ -7,10 +7,19 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { AttemptView } from "../../support/client.ts";
-import { laneBeside } from "./places.ts";
-import { type Block, type Program, type Statement, statementsOf } from "./program.ts";
+import { laneBeside, mayKeepChildError } from "./places.ts";
+import { has, type Program, type Statement, statementsOf } from "./program.ts";
 import type { Job, Outcome } from "./real_run.ts";
-import { blamedBy, type Ending, type Event, faultOf, isSleep, undoOf } from "./world.ts";
+import {
+  blamedBy,
+  type Ending,
+  type Event,
+  faultOf,
+  isOfSecondRun,
+  isSleep,
+  isUndo,
+  undoOf,
+} from "./world.ts";
 
 export interface Runs {
   readonly program: Program;
@@ -40,13 +49,15 @@ const REFUSALS: readonly (readonly [RegExp, (statement: Statement) => boolean])[
 ];
 /** The answer to a retry by hand that would pass over work which came after an undone step. */
 const RETRY_REFUSAL = /a retry would build on an undone step/;
+/** What the job's log says if a retry by hand leaves a child failed. */
+const KEPT_CHILD = /is not retried, because the handler has dealt with its error/;
 /** What the job's log says if a retry goes on after code that has handled the error. */
 const WARNING = /A retry runs .* again, but not the steps before it|may have undone earlier steps/;
 /** The node's clock and this one are read at different moments. */
 const CLOCK_SLACK_MS = 2;
 
 export function judge(all: Runs): Verdict {
-  const events = all.real.events.filter((event) => !all.real.undone.has(event));
+  const events = all.real.events.filter((event) => !isVoid(event, all.real));
   const runs = { ...all, real: { ...all.real, events } };
   const { program, real } = runs;
   const error = "error" in real.ending ? real.ending.error : "";
@@ -56,7 +67,7 @@ export function judge(all: Runs): Verdict {
   const harms = [extras, repetitions, disorders, undos, replays];
   const checks = refusal ? harms : [endings, retries, omissions, ...harms];
   const advice = refusal?.[0].exec(error) ?? RETRY_REFUSAL.exec(real.refusal ?? "") ??
-    WARNING.exec(real.log);
+    KEPT_CHILD.exec(real.log) ?? WARNING.exec(real.log);
   return {
     differences: checks.flatMap((check) => check(runs)),
     advice: advice?.[0].replaceAll(/"[^"]*"/g, '"…"'),
@@ -64,7 +75,7 @@ export function judge(all: Runs): Verdict {
 }
 
 function endings(runs: Runs): string[] {
-  const { real: { ending, refusal }, reference } = runs;
+  const { real: { ending, refusal, log }, reference } = runs;
   if ("isStuck" in ending) return ["stuck: the job waits for what will never come"];
   if ("value" in ending) {
     return isDeepStrictEqual(ending, reference.ending) ? [] : ["wrong result: see below"];
@@ -72,7 +83,9 @@ function endings(runs: Runs): string[] {
   const cause = causeOf(ending.error, runs);
   if (cause === undefined) return [`unexpected error: ${ending.error}`];
   if (refusal !== undefined && !RETRY_REFUSAL.test(refusal)) return [`retry refused: ${refusal}`];
-  if (faultOf(cause)?.times !== Infinity && refusal === undefined && !isKeptChildError(cause)) {
+  const isExplained = refusal !== undefined ||
+    KEPT_CHILD.test(log) && mayKeepChildError(cause.place);
+  if (faultOf(cause)?.times !== Infinity && !isExplained) {
     return [`never retried: ${cause.id}, even by hand`];
   }
   const isSame = "error" in reference.ending &&
@@ -161,7 +174,7 @@ function undos(runs: Runs): string[] {
     if (statement.op !== "step" || !statement.hasUndo || hasFailed || isUndo(event)) return [];
     const isUndone = ids.get(undoOf(id))?.some((undo) => events.indexOf(undo) > at) ?? false;
     if (!("error" in ending)) return isUndone ? [`undone without a failure: ${id}`] : [];
-    const isOfLastRun = id.includes("/next") || !events.some((one) => one.id.includes("/next"));
+    const isOfLastRun = isOfSecondRun(event) || !events.some(isOfSecondRun);
     return isUndone || !isOfLastRun || mayBeLost(event, runs) ? [] : [`not undone: ${id}`];
   });
 }
@@ -174,6 +187,15 @@ function replays({ real }: Runs): string[] {
 function isOrdered({ place: one }: Event, { place: other }: Event): boolean {
   const areInOneFanOut = one.child?.op === "each" && one.child === other.child;
   return !areInOneFanOut && laneBeside(one, other) === undefined;
+}
+
+/** It was undone before a retry by hand, or done by an unfinished child which that retry has replaced. */
+function isVoid(event: Event, { events, undone }: Outcome): boolean {
+  if (undone.has(event)) return true;
+  if (undone.size === 0 || event.place.child === undefined || event.hasFailed) return false;
+  const later = events.slice(events.indexOf(event) + 1);
+  const again = later.findLastIndex(({ id }) => id === event.id);
+  return later.slice(0, Math.max(0, again)).some(isUndo);
 }
 
 /** Its worker was killed, or its attempt lost its lease, before anything later was done. */
@@ -203,29 +225,15 @@ function isCleanUp(event: Event, { real: { events, log } }: Runs): boolean {
   if (failed === undefined) return false;
   if (handles.part === "finally" || isSleep(event) || WARNING.test(log)) return true;
   const hadWork = events.slice(0, events.indexOf(failed))
+    .filter((one) => isOfSecondRun(one) === isOfSecondRun(failed))
     .some((one) => !one.hasFailed && !isSleep(one) && isOrdered(one, failed));
   return handles.part === "undoing" && !hadWork;
-}
-
-/** A retry by hand doesn't retry a failed child if the parent has begun a wait since. */
-function isKeptChildError({ place: { child, lanes, guards } }: Event): boolean {
-  const cleanUps = guards.flatMap(({ caught, last = [] }) => [...caught?.body ?? [], ...last]);
-  const waits = has(cleanUps, "sleep", "call", "time-out", "due");
-  return child !== undefined && (waits || lanes.length > 0);
 }
 
 function causeOf(message: string, { real }: Runs): Event | undefined {
   return real.events.find(({ id }) => id === blamedBy(message));
 }
 
-function isUndo({ id }: Event): boolean {
-  return id.startsWith(undoOf(""));
-}
-
 function byId(events: readonly Event[]): Map<string, Event[]> {
   return Map.groupBy(events, ({ id }) => id);
-}
-
-function has(block: Block, ...ops: readonly Statement["op"][]): boolean {
-  return statementsOf(block).some(({ op }) => ops.includes(op));
 }

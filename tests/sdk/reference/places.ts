@@ -2,7 +2,14 @@
  * Places: what a program's text says about its actions and sleeps: which run beside each other, and which clean up.
  * @module
  */
-import { type Block, partsOf, type Program, type Statement, TRACED_MS_MIN } from "./program.ts";
+import {
+  type Block,
+  has,
+  partsOf,
+  type Program,
+  type Statement,
+  TRACED_MS_MIN,
+} from "./program.ts";
 
 /** One of several parts of a statement that run at the same time. */
 interface Lane {
@@ -56,6 +63,13 @@ export function laneBeside(one: Place, other: Place): Lane | undefined {
   return one.lanes.find(({ of, index }) =>
     other.lanes.some((lane) => lane.of === of && lane.index !== index)
   );
+}
+
+/** A retry by hand doesn't retry a failed child if its parent has called another since, or has thrown its own error. */
+export function mayKeepChildError({ child, lanes, guards }: Place): boolean {
+  const mayDealWithIt = ({ caught, last = [] }: Try) =>
+    caught?.then === "wrap" || has([...caught?.body ?? [], ...last], "call");
+  return child !== undefined && (lanes.length > 0 || guards.some(mayDealWithIt));
 }
 
 function nameOf(statement: Statement): string | undefined {

@@ -170,6 +170,10 @@ export function statementsOf(block: Block): Statement[] {
   return block.flatMap((statement) => [statement, ...statementsOf(partsOf(statement))]);
 }
 
+export function has(block: Block, ...ops: readonly Statement["op"][]): boolean {
+  return statementsOf(block).some(({ op }) => ops.includes(op));
+}
+
 /** The functions that a program consists of: its own, and those of its children. */
 export function functionsOf({ name, body }: Program): Program[] {
   const children = statementsOf(body).flatMap((one) =>

@@ -2,6 +2,7 @@
  * RealRun: runs one program as a job, and retries it by hand for as long as that can help.
  * @module
  */
+import type { createClient } from "../../../sdk/typescript/client.ts";
 import {
   type Client,
   FINAL_STATES,
@@ -9,8 +10,8 @@ import {
   type ProblemView,
   untilAvailable,
 } from "../../support/client.ts";
-import { eventually } from "../../support/eventually.ts";
-import type { Place } from "./places.ts";
+import { eventually, pause } from "../../support/eventually.ts";
+import { mayKeepChildError, type Place } from "./places.ts";
 import { CHILD_ATTEMPTS, type Program } from "./program.ts";
 import type { Payload } from "./questions.ts";
 import { blamedBy, type Ending, type Event, faultOf, RealWorld, type SentSignal } from "./world.ts";
@@ -44,30 +45,35 @@ export interface Outcome {
   readonly log: string;
 }
 
+export interface RealRunOptions {
+  readonly client: Client;
+  /** The library's client, which waits for the ends of all jobs on one connection. */
+  readonly waiter: ReturnType<typeof createClient>;
+  /** A child whose error has failed the job is retried before the job is. */
+  readonly isChildFirst: boolean;
+}
+
 /** A job is stuck when so many looks in a row find that it waits for what will never come. */
-const STUCK_LOOKS = 30;
+const STUCK_LOOKS = 6;
+const LOOK_MS = 1_500;
 /** A wait that ends later than this from now stands for one that never does. */
 const NEVER_MS = 60_000;
 
 export class RealRun {
   readonly world: RealWorld;
   readonly #id: string;
+  readonly #options: RealRunOptions;
   /** The tries after which it was retried by hand. */
   readonly #retried = new Set<Event>();
 
-  /** `isChildFirst`: a child whose error has failed the job is retried before the job is. */
-  constructor(
-    private readonly client: Client,
-    program: Program,
-    places: ReadonlyMap<string, Place>,
-    private readonly isChildFirst: boolean,
-  ) {
+  constructor(program: Program, places: ReadonlyMap<string, Place>, options: RealRunOptions) {
+    this.#options = options;
     this.#id = program.name;
     this.world = new RealWorld(places, (signal) => this.#send(signal));
   }
 
   async run(): Promise<Outcome> {
-    const { world, client } = this;
+    const [{ world }, { client }] = [this, this.#options];
     const payload: Payload = { run: this.#id, at: [] };
     const retry = { attempts: CHILD_ATTEMPTS + 1, base: "2ms" };
     await client.submit({ id: this.#id, name: "run", payload, retry });
@@ -114,8 +120,10 @@ export class RealRun {
   /** Resolves with the reason if it is refused. */
   async #retry({ id, error }: Job): Promise<string | undefined> {
     const childId = error?.details?.childId;
-    // After an undo, a job gets new children.
-    if (childId !== undefined && this.isChildFirst && this.world.undone.length === 0) {
+    const { place } = this.world.triesOf(blamedBy(error!.message)!)[0]!;
+    // Otherwise the parent would have no use for the child: after an undo it gets a new one.
+    const isAwaited = !mayKeepChildError(place) && this.world.undone.length === 0;
+    if (childId !== undefined && isAwaited && this.#options.isChildFirst) {
       await this.#post(`/job/${encodeURIComponent(childId)}/retry`);
       await this.#settled(childId);
     }
@@ -123,15 +131,22 @@ export class RealRun {
   }
 
   /** Waits until a job has ended or is stuck. */
-  #settled(id: string): Promise<Job> {
+  async #settled(id: string): Promise<Job> {
+    const over = new AbortController();
+    const ended = this.#options.waiter.job(id).ended({ signal: over.signal }).catch(() => {});
     let [version, looks] = [-1, 0];
-    return eventually(async () => {
-      await this.world.sent;
-      const job = await this.client.job(id) as Job;
-      looks = job.version === version && await this.#waitsInVain(job) ? looks + 1 : 0;
-      version = job.version;
-      return FINAL_STATES.has(job.state) || looks === STUCK_LOOKS ? job : undefined;
-    }, { what: `the end of job ${id}`, everyMs: 250 });
+    try {
+      return await eventually(async () => {
+        await Promise.race([ended, pause(LOOK_MS)]);
+        await this.world.sent;
+        const job = await this.#options.client.job(id) as Job;
+        looks = job.version === version && await this.#waitsInVain(job) ? looks + 1 : 0;
+        version = job.version;
+        return FINAL_STATES.has(job.state) || looks === STUCK_LOOKS ? job : undefined;
+      }, { what: `the end of job ${id}` });
+    } finally {
+      over.abort();
+    }
   }
 
   async #waitsInVain({ state, waitingFor }: Job): Promise<boolean> {
@@ -139,7 +154,9 @@ export class RealRun {
     for (const { kind, until, childId } of waitingFor) {
       const endsSoon = until !== null && Date.parse(until) < Date.now() + NEVER_MS;
       if (kind === "each" || endsSoon) return false;
-      if (childId && !await this.#waitsInVain(await this.client.job(childId) as Job)) return false;
+      if (childId && !await this.#waitsInVain(await this.#options.client.job(childId) as Job)) {
+        return false;
+      }
     }
     return waitingFor.length > 0;
   }
@@ -152,7 +169,9 @@ export class RealRun {
   }
 
   async #timeline(): Promise<readonly WaitView[]> {
-    const { body } = await this.client.get<{ entries: WaitView[] }>(`/job/${this.#id}/timeline`);
+    const { body } = await this.#options.client.get<{ entries: WaitView[] }>(
+      `/job/${this.#id}/timeline`,
+    );
     return body.entries;
   }
 
@@ -165,7 +184,7 @@ export class RealRun {
   /** Resolves with the reason of a 409. */
   async #post(path: string, options?: Parameters<Client["send"]>[1]) {
     const { status, body } = await untilAvailable(() =>
-      this.client.send<ProblemView>(path, options)
+      this.#options.client.send<ProblemView>(path, options)
     );
     if (status === 409) return body.detail;
     if (status >= 300) throw new Error(`${path}: ${JSON.stringify(body)}`);

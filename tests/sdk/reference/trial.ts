@@ -3,6 +3,7 @@
  * judges it.
  * @module
  */
+import { createClient } from "../../../sdk/typescript/client.ts";
 import { Random } from "../../../sim/world/random.ts";
 import type { Client } from "../../support/client.ts";
 import { ROOT } from "../../support/node_process.ts";
@@ -15,7 +16,7 @@ import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
 import type { Program } from "./program.ts";
 import type { Answer, Question } from "./questions.ts";
-import { RealRun } from "./real_run.ts";
+import { RealRun, type RealRunOptions } from "./real_run.ts";
 import { type RealWorld, ReferenceWorld } from "./world.ts";
 
 export interface TrialOptions {
@@ -61,6 +62,7 @@ interface Parts {
 
 class Trial implements AsyncDisposable {
   readonly #parts: Parts;
+  readonly #waiter: RealRunOptions["waiter"];
   readonly #processes = new AsyncDisposableStack();
   readonly #crash = Promise.withResolvers<never>();
   /** By the names of the programs that are running. */
@@ -73,6 +75,7 @@ class Trial implements AsyncDisposable {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#waiter = createClient({ url: parts.url });
   }
 
   async run(programs: readonly Program[]): Promise<Runs[]> {
@@ -107,7 +110,8 @@ class Trial implements AsyncDisposable {
     const { client, random } = this.#parts;
     const { name } = program;
     const places = placesOf(program);
-    const run = new RealRun(client, program, places, random.fork(name).chance(0.5));
+    const isChildFirst = random.fork(name).chance(0.5);
+    const run = new RealRun(program, places, { client, waiter: this.#waiter, isChildFirst });
     const { world } = run;
     this.#real.set(name, { world, kills: 0 });
     const real = await run.run();

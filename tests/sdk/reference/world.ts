@@ -168,6 +168,15 @@ export function undoOf(id: string): string {
   return `undo ${id}`;
 }
 
+export function isUndo({ id }: Event): boolean {
+  return id.startsWith(undoOf(""));
+}
+
+/** It came after its job had continued as new. */
+export function isOfSecondRun({ id }: Event): boolean {
+  return id.includes("/next");
+}
+
 export function isSleep({ place }: Event): boolean {
   return place.statement.op === "sleep";
 }
