@@ -238,7 +238,6 @@ class Drawer {
     const caught: Catch | undefined = then && { body: this.#block(cleanup, 0, 1), then, isRead };
     return {
       op: "try",
-      name: this.#name("attempt"),
       body,
       ...(caught && { caught }),
       ...((!caught || random.chance(0.3)) && { last: this.#block(cleanup, 1, 1) }),

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AttemptView } from "../../support/client.ts";
 import { laneBeside, mayKeepChildError } from "./places.ts";
-import { has, type Program, type Statement, statementsOf } from "./program.ts";
+import { cleanUpOf, has, type Program, type Statement, statementsOf } from "./program.ts";
 import type { Job, Outcome } from "./real_run.ts";
 import {
   blamedBy,
@@ -32,8 +32,10 @@ export interface Runs {
 export interface Verdict {
   /** Each begins with its kind and a colon. */
   readonly differences: readonly string[];
+  /** The documented limit that it has met. Nothing else of it is judged then. */
+  readonly limit?: string;
   /** The message with which the job was rightly refused or warned. */
-  readonly advice: string | undefined;
+  readonly advice?: string | undefined;
 }
 
 export type Judged = Runs & Verdict;
@@ -46,7 +48,19 @@ const REFUSALS: readonly (readonly [RegExp, (statement: Statement) => boolean])[
     /is still running, and concurrent steps need different names/,
     (one) => one.op === "loop" && has(one.body, "try") && has(one.body, "all", "late"),
   ],
+  // A retry takes another way than the failed attempt, and the calls on both have no names.
+  [
+    /the replay doesn't fit this job's history/,
+    (one) => one.op === "try" && cleanUpOf(one).some((last) => last.op === "call" && !last.isNamed),
+  ],
 ];
+/** The loops that skip something if their worker dies right after a checkpoint, as the manual says. */
+const LIMITS: Readonly<Record<string, (loop: Statement & { op: "resume" }) => boolean>> = {
+  "a loop of only checkpoints and sleeps skips a sleep": ({ body }) => !has(body, "step"),
+  "a loop of two rounds with one step name and no wait skips a step": ({ body, rounds }) =>
+    rounds === 2 &&
+    body.every((one) => one.op === "checkpoint" || one.op === "step" && !one.isNamedByItem),
+};
 /** The answer to a retry by hand that would pass over work which came after an undone step. */
 const RETRY_REFUSAL = /a retry would build on an undone step/;
 /** What the job's log says if a retry by hand leaves a child failed. */
@@ -59,6 +73,8 @@ const CLOCK_SLACK_MS = 2;
 export function judge(all: Runs): Verdict {
   const events = all.real.events.filter((event) => !isVoid(event, all.real));
   const runs = { ...all, real: { ...all.real, events } };
+  const limit = limitOf(runs);
+  if (limit !== undefined) return { differences: [], limit };
   const { program, real } = runs;
   const error = "error" in real.ending ? real.ending.error : "";
   const refusal = REFUSALS.find(([message, fits]) =>
@@ -72,6 +88,13 @@ export function judge(all: Runs): Verdict {
     differences: checks.flatMap((check) => check(runs)),
     advice: advice?.[0].replaceAll(/"[^"]*"/g, '"…"'),
   };
+}
+
+function limitOf(runs: Runs): string | undefined {
+  const loop = runs.program.body.find((one) => one.op === "resume");
+  const skipped = skippedBy(runs).filter(({ place }) => loop?.body.includes(place.statement));
+  if (skipped.length === 0 || runs.losses.length === 0) return undefined;
+  return Object.keys(LIMITS).find((name) => LIMITS[name]!(loop!));
 }
 
 function endings(runs: Runs): string[] {
@@ -104,15 +127,19 @@ function retries(runs: Runs): string[] {
   });
 }
 
-function omissions({ real, losses, reference }: Runs): string[] {
+function omissions(runs: Runs): string[] {
+  return skippedBy(runs).map((one) => `skipped ${isSleep(one) ? "sleep" : "action"}: ${one.id}`);
+}
+
+function skippedBy({ real, losses, reference }: Runs): Event[] {
   const found = byId(real.events);
   return [...byId(reference.events)].flatMap(([id, wanted]) => {
     const event = wanted[0]!;
-    if ((found.get(id)?.length ?? 0) >= (isSleep(event) ? wanted.length : 1)) return [];
     // The program itself skips a sleep if it is killed between its checkpoint and that sleep.
-    if (isSleep(event) && event.place.isAfterCheckpoint && losses.length > 0) return [];
-    if (isInterrupted(event, reference.events)) return [];
-    return [`${isSleep(event) ? "skipped sleep" : "skipped action"}: ${id}`];
+    const excused = event.place.isAfterCheckpoint ? losses.length : 0;
+    const least = isSleep(event) ? wanted.length - excused : 1;
+    const isMissing = (found.get(id)?.length ?? 0) < least;
+    return isMissing && !isInterrupted(event, reference.events) ? [event] : [];
   });
 }
 

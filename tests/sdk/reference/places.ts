@@ -4,11 +4,13 @@
  */
 import {
   type Block,
+  cleanUpOf,
   has,
   partsOf,
   type Program,
   type Statement,
   TRACED_MS_MIN,
+  type Try,
 } from "./program.ts";
 
 /** One of several parts of a statement that run at the same time. */
@@ -18,8 +20,6 @@ interface Lane {
   /** An error in it can end the statement while the other lanes are under way. */
   readonly mayInterrupt: boolean;
 }
-
-type Try = Extract<Statement, { op: "try" }>;
 
 interface Surroundings {
   readonly lanes: readonly Lane[];
@@ -67,8 +67,7 @@ export function laneBeside(one: Place, other: Place): Lane | undefined {
 
 /** A retry by hand doesn't retry a failed child if its parent has called another since, or has thrown its own error. */
 export function mayKeepChildError({ child, lanes, guards }: Place): boolean {
-  const mayDealWithIt = ({ caught, last = [] }: Try) =>
-    caught?.then === "wrap" || has([...caught?.body ?? [], ...last], "call");
+  const mayDealWithIt = (one: Try) => one.caught?.then === "wrap" || has(cleanUpOf(one), "call");
   return child !== undefined && (lanes.length > 0 || guards.some(mayDealWithIt));
 }
 

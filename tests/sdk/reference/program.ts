@@ -118,13 +118,14 @@ export type Statement =
   | { readonly op: "continue"; readonly body: Block }
   /** Only in its second run. */
   | { readonly op: "if-continued"; readonly body: Block }
-  | {
-    readonly op: "try";
-    readonly name: string;
-    readonly body: Block;
-    readonly caught?: Catch;
-    readonly last?: Block;
-  };
+  | Try;
+
+export interface Try {
+  readonly op: "try";
+  readonly body: Block;
+  readonly caught?: Catch;
+  readonly last?: Block;
+}
 
 export interface Catch {
   readonly body: Block;
@@ -159,10 +160,15 @@ export function partsOf(statement: Statement): Block {
     case "close-race":
       return statement.racers;
     case "try":
-      return [...statement.body, ...statement.caught?.body ?? [], ...statement.last ?? []];
+      return [...statement.body, ...cleanUpOf(statement)];
     default:
       return [];
   }
+}
+
+/** What is in its `catch` and `finally`. */
+export function cleanUpOf({ caught, last = [] }: Try): Block {
+  return [...caught?.body ?? [], ...last];
 }
 
 /** All statements of a block, at any depth. */

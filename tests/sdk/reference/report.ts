@@ -25,6 +25,7 @@ export function summaryOf(all: readonly Judged[]): string {
     `${count(({ real }) => real.failures.length > 0)} were retried by hand; ` +
     `${actions.length} actions on ${workers.size} workers`,
     ...groups(({ advice }) => advice && `told: ${advice}`),
+    ...groups(({ limit }) => limit && `known limit: ${limit}`),
     ...groups(kindOf),
   ].join("\n");
 }

@@ -12,6 +12,7 @@ import {
   type Statement,
   type Step,
   type Task,
+  type Try,
   waitsOf,
 } from "../program.ts";
 import { inLoop, keyOf, type Lines, placeOf, quoted, type Scope, textOf } from "../source.ts";
@@ -153,7 +154,7 @@ function statement(one: Statement, scope: Scope): Lines {
 }
 
 /** `catch` is a test of the body's error, and `finally` a deferred function. */
-function attempt({ body, caught, last }: Statement & { op: "try" }, scope: Scope): Lines {
+function attempt({ body, caught, last }: Try, scope: Scope): Lines {
   const endings = {
     "go on": `seen.note(${caught?.isRead ? "reasonOf(failure)" : '"caught"'})`,
     rethrow: "return failure",
