@@ -125,7 +125,7 @@ for (const line of skipped()) console.log(line);
 const startedMs = performance.now();
 // A few files gain nothing by a bundle, and their stack traces should name the source.
 if (runs.length >= BUNDLE_FROM_RUNS) {
-  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(".cache/node"));
+  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suite?.name ?? "test"}`));
 }
 const [only, ...others] = runs;
 const totals = only !== undefined && others.length === 0

@@ -25,7 +25,7 @@ Deno.test("planAll() leaves out the heavy suites, and each has a task and a line
   for (const { name } of HEAVY_SUITES) {
     assert.equal(planAll([`tests/${name}/a_test.ts`], { unit: [] }).length, 1);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
-    assert.ok(Deno.readTextFileSync(".ci/run").includes(`\nsuite test:${name} `));
+    assert.ok(Deno.readTextFileSync(".ci/run").includes(`suite test:${name} `));
   }
 });
 

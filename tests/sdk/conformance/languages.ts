@@ -39,6 +39,10 @@ export async function pythonWithTools(): Promise<string> {
     .update(await run(["python3", "--version"])).digest("hex");
   const folder = `${ROOT}.cache/python-${hash.slice(0, 12)}`;
   const python = `${folder}/bin/python`;
+  await Deno.mkdir(`${ROOT}.cache`, { recursive: true });
+  // Other test files may want it at the same time.
+  using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
+  await lock.lock(true);
   if (!existsSync(`${folder}/complete`)) {
     await run(["python3", "-m", "venv", "--clear", folder]);
     await run([python, "-m", "pip", "install", "--quiet", "--requirement", requirements]);
