@@ -5,13 +5,13 @@
 
 /** The lease of a worker that names none, and the range of those that do, ms. */
 export const LEASE_MS = { standard: 15_000, min: 1_000, max: 3_600_000 } as const;
-/** The longest that a poll waits, ms: less than the 30 s after which many proxies give up. */
+/** The longest that a poll waits, ms: the libraries ask for 10 s, and those up to 0.3.0 for this. */
 export const POLL_WAIT_MS_MAX = 20_000;
 /** Attempts in the answer to one poll. */
 export const POLL_ATTEMPTS_MAX = 256;
-/** Polls that wait at one node. Beyond it: 503. */
+/** Polls of one key that wait at one node; fewer while other keys have many (key_shares.ts). Beyond it: 503. */
 export const POLLS_MAX = 10_000;
-/** Workers that a node knows, and the characters of their declarations together. Beyond either: 503. */
+/** The same for the workers of one key, and for the characters of their declarations together. */
 export const WORKERS_MAX = 10_000;
 export const DECLARATIONS_CHARS_MAX = 64 * 1024 * 1024;
 /** An answer takes no further attempt once it has this many characters, so that it fits into a message between nodes. */

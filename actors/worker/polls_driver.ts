@@ -10,7 +10,8 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
-import { POLL_ATTEMPTS_MAX } from "./limits.ts";
+import { KeyShares } from "./key_shares.ts";
+import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
 import { type HandedAttempt, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
 import type { TakeRequest } from "./takes_driver.ts";
 
@@ -61,15 +62,16 @@ export class Polls {
   readonly #idle = new Set<Poll>();
   /** Announcements that no poll has followed yet, oldest first. */
   readonly #announced = new Map<string, Announcement>();
+  readonly #open = new KeyShares(POLLS_MAX);
   #takes = 0;
 
   constructor(options: PollsOptions) {
     this.#options = options;
   }
 
-  /** Polls that wait. */
-  get size(): number {
-    return this.#idle.size;
+  /** Tells whether another poll of the worker's key may wait. */
+  hasRoom({ key }: WorkerInfo): boolean {
+    return this.#open.hasRoom(key.name);
   }
 
   open({ worker, number, free }: PollRequest): OpenPoll {
@@ -77,6 +79,8 @@ export class Polls {
       readonly HandedAttempt[]
     >();
     const poll: Poll = { worker, number, free, answer, takesLeft: Infinity, take: null };
+    this.#open.add(worker.key.name, 1);
+    void attempts.then(() => this.#open.add(worker.key.name, -1));
     this.#continue(poll);
     return {
       attempts,

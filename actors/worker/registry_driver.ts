@@ -8,6 +8,7 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import { KeyShares } from "./key_shares.ts";
 import { DECLARATIONS_CHARS_MAX, POLL_WAIT_MS_MAX, WORKERS_MAX } from "./limits.ts";
 import type { Channel, Nodes } from "./nodes_driver.ts";
 import {
@@ -66,7 +67,8 @@ export class WorkerRegistry {
   readonly #informed = new Set<InstanceId>();
   readonly #listeners: ((changed: ConnectedWorker) => void)[] = [];
   readonly #sightings: Channel<readonly Sighting[], void>;
-  #chars = 0;
+  readonly #workers = new KeyShares(WORKERS_MAX);
+  readonly #chars = new KeyShares(DECLARATIONS_CHARS_MAX);
   #isLooking = false;
 
   constructor(private readonly clock: Clock, private readonly nodes: Nodes) {
@@ -119,8 +121,7 @@ export class WorkerRegistry {
   requestBegan(worker: WorkerInfo, state: WorkerState = "working"): "ok" | "id-taken" | "full" {
     const known = this.#entries.get(worker.id);
     if (known !== undefined && known.worker.key.name !== worker.key.name) return "id-taken";
-    const isFull = this.#entries.size >= WORKERS_MAX || this.#chars >= DECLARATIONS_CHARS_MAX;
-    if (known === undefined && isFull) return "full";
+    if (!this.#hasRoom(worker, known)) return "full";
     const nowMs = this.clock.wallMs();
     const { entry, changed } = this.#update({
       worker,
@@ -148,6 +149,20 @@ export class WorkerRegistry {
     this.#seenHere(entry);
   }
 
+  /** A known worker needs room only for a longer declaration. */
+  #hasRoom(worker: WorkerInfo, known: Entry | undefined): boolean {
+    const { name } = worker.key;
+    if (known === undefined) return this.#workers.hasRoom(name) && this.#chars.hasRoom(name);
+    return this.#chars.hasRoom(name) || known.worker === worker ||
+      JSON.stringify(worker).length <= known.text.length;
+  }
+
+  /** Adds the entry to its key's shares, or takes it from them. */
+  #count({ worker: { key }, text }: Entry, sign: 1 | -1): void {
+    this.#workers.add(key.name, sign);
+    this.#chars.add(key.name, sign * text.length);
+  }
+
   #seenHere(entry: Entry): void {
     entry.untilMs.set(this.nodes.self, this.clock.monotonicMs() + entry.worker.leaseMs);
     entry.hasNews = true;
@@ -169,8 +184,9 @@ export class WorkerRegistry {
     const isLater = STATES.indexOf(state) > STATES.indexOf(entry.state);
     if (text === entry.text && !isLater) return { entry, changed: false };
     this.#unindex(entry);
-    this.#chars += text.length - entry.text.length;
+    this.#count(entry, -1);
     Object.assign(entry, { worker, text, state: isLater ? state : entry.state });
+    this.#count(entry, 1);
     for (const { name } of entry.state === "working" ? worker.handlers : []) {
       this.#byHandler.set(name, (this.#byHandler.get(name) ?? new Set()).add(entry));
     }
@@ -191,6 +207,7 @@ export class WorkerRegistry {
       sharedAtMs: -Infinity,
     };
     this.#entries.set(worker.id, entry);
+    this.#count(entry, 1);
     this.#lookLater();
     return entry;
   }
@@ -198,7 +215,7 @@ export class WorkerRegistry {
   #remove(entry: Entry): void {
     this.#unindex(entry);
     this.#entries.delete(entry.worker.id);
-    this.#chars -= entry.text.length;
+    this.#count(entry, -1);
     if (entry.state === "stopped") return;
     entry.state = "stopped";
     this.#changed(entry);

@@ -13,7 +13,6 @@ import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec
 import { covers } from "../../actors/ownership/ownership.ts";
 import type { VersionGate } from "../../actors/versions/version_gate.ts";
 import type { LeasedJob, LocalVerdict, Sender } from "../../actors/worker/leases_driver.ts";
-import { POLLS_MAX } from "../../actors/worker/limits.ts";
 import type { OpenPoll } from "../../actors/worker/polls_driver.ts";
 import {
   type HandedAttempt,
@@ -162,14 +161,22 @@ export class WorkerService {
     const { registry, polls } = this.#deps.workers;
     const { id } = worker;
     if (poll !== undefined && !isRunning) {
-      if (polls.size >= POLLS_MAX) {
-        throw new Refused("busy", "too many polls are waiting at this node");
+      if (!polls.hasRoom(worker)) {
+        throw new Refused(
+          "busy",
+          `too many polls of the key ${worker.key.name} are waiting at this node`,
+        );
       }
       const why = this.#whyNoPoll(id, poll.number);
       if (why !== null) throw new Refused("worker-conflict", why);
     }
     const admitted = registry.requestBegan(worker, heartbeat?.state);
-    if (admitted === "full") throw new Refused("busy", "too many workers are connected");
+    if (admitted === "full") {
+      const why =
+        `the key ${worker.key.name} has too many workers, or their declarations are too large: ` +
+        "stop some; a worker counts until its lease has run out";
+      throw new Refused("busy", why);
+    }
     if (admitted === "id-taken") {
       throw new Refused("worker-conflict", `a worker with another key has the id ${id}`);
     }
