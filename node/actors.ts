@@ -130,6 +130,7 @@ export function hostActors(options: ActorsOptions): {
     self: claimant,
     slots: options.slots,
     link: cluster?.link,
+    quotas,
     mayEndWithLog: mayEndWithLog(cluster),
     whyNoWaits: whyNoWaitsIn(cluster),
     hasRevision: hasRevision(cluster),
@@ -286,11 +287,12 @@ export function permitsOf(
 }
 
 function dispatcherOf(
-  { clock, slots, log, cluster }: ActorsOptions,
+  { clock, slots, log, cluster, quotas }: ActorsOptions,
   { events, system }: { readonly events: JobEvents; readonly system: () => NodeSystem },
 ): Dispatcher {
   return new Dispatcher({
     clock,
+    quotas,
     slots,
     log,
     events,

@@ -30,6 +30,7 @@ import type { WaitAnswer, WaitRequest } from "../continuation/waits.ts";
 import type { AttemptKey, AttemptOutcome } from "../executor/port.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { LOG_STREAM } from "../job/state.ts";
+import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { WaitRequests } from "./wait_requests_driver.ts";
 
 /** A write that takes this long has waited for the store, even if it never failed, ms. */
@@ -59,6 +60,8 @@ export interface AttemptWriterOptions {
   readonly isProvisional: (token: string) => boolean;
   /** False while the job's owner may be a node that would drop the lines of an end; absent: never. */
   readonly mayEndWithLog?: (() => boolean) | undefined;
+  /** Absent: there are none. */
+  readonly quotas?: FanOutQuotas | undefined;
   /** Called once, when the attempt is found not to be its job's current one. */
   readonly outdated: (key: AttemptKey) => void;
   readonly logLost: (key: AttemptKey, error: unknown) => void;
@@ -81,6 +84,7 @@ type ReportEnd = (outcome: AttemptOutcome, log?: readonly string[]) => void;
 export class AttemptWriter {
   readonly #options: AttemptWriterOptions;
   readonly #stepStream: string;
+  readonly #queue: string | undefined;
   /** Lines in the journal of steps, including those on their way: beyond its bound it would drop the oldest. */
   #steps = 0;
   /** Waits that the job has begun: each has a line there, or will have. */
@@ -111,9 +115,14 @@ export class AttemptWriter {
 
   constructor(
     readonly key: AttemptKey,
-    { stepStream, options }: { stepStream: string; options: AttemptWriterOptions },
+    { stepStream, queue, options }: {
+      stepStream: string;
+      queue?: string | undefined;
+      options: AttemptWriterOptions;
+    },
   ) {
     this.#stepStream = stepStream;
+    this.#queue = queue;
     this.#options = options;
   }
 
@@ -133,6 +142,8 @@ export class AttemptWriter {
     this.#waitRequests ??= new WaitRequests({
       token: this.key.token,
       stepStream: this.#stepStream,
+      queue: this.#queue,
+      quotas: this.#options.quotas,
       nowMs: () => this.#options.clock.wallMs(),
       steps: () => this.#steps,
       begun: (waits) => this.#waits = waits,

@@ -75,6 +75,7 @@ export interface DispatcherOptions {
   readonly remote?: RemoteExecutors | undefined;
   /** See {@link AttemptWriterOptions}. */
   readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
+  readonly quotas?: AttemptWriterOptions["quotas"];
   /** Why jobs can't wait at present: another node is too old. Absent, or null: they can. */
   readonly whyNoWaits?: (() => string | null) | undefined;
   /** False while a node doesn't know the worker protocol's present revision; absent: never. */
@@ -120,6 +121,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
       system,
       signal,
       mayEndWithLog: options.mayEndWithLog,
+      quotas: options.quotas,
       isProvisional: (token) => this.#provisional.has(token),
       outdated: ({ token }) => this.abort(token, "lost"), // (dispatch.X7)
       logLost: ({ jobId }, error) =>
@@ -328,7 +330,11 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   #run({ order, lane, repeated }: AttemptDispatch): void {
     const { token, jobId } = order.key;
     this.#options.slots.began(jobId, { token, lane });
-    const parts = { stepStream: stepStream(order.run), options: this.#writerOptions };
+    const parts = {
+      stepStream: stepStream(order.run),
+      queue: order.submitter?.queue,
+      options: this.#writerOptions,
+    };
     this.#writers.set(token, new AttemptWriter(order.key, parts));
     if (this.#options.remote !== undefined) this.#checkLater();
     if (!repeated && order.waitSummary === undefined) {

@@ -3,10 +3,12 @@
  * @module
  */
 import { invariant } from "../../runtime/fault.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
 import type { JournalLine } from "../../runtime/store/port.ts";
-import { outcomesStream } from "../continuation/child_ids.ts";
+import { itemsStream, outcomesStream } from "../continuation/child_ids.ts";
 import type { WaitAnswer, WaitOutcome, WaitReport, WaitRequest } from "../continuation/waits.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
+import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { outcomeOf } from "./history.ts";
 import { decodeLine } from "./step_journal.ts";
 
@@ -17,6 +19,9 @@ const ASK_EVERY_MS = 200;
 export interface JobLink {
   readonly token: string;
   readonly stepStream: string;
+  /** The job's; undefined: its owner is too old to tell. */
+  readonly queue: string | undefined;
+  readonly quotas: FanOutQuotas | undefined;
   readonly nowMs: () => number;
   /** The steps that the job has stored. */
   readonly steps: () => number;
@@ -43,11 +48,8 @@ export class WaitRequests {
     switch (request.kind) {
       case "wait":
         return await this.#report(request);
-      case "items": {
-        const { batch = "", page, payloads } = request;
-        const line = JSON.stringify(payloads);
-        return refusalIn(await ask({ kind: "items", token, batch, page, line })) ?? {};
-      }
+      case "items":
+        return await this.#storeItems(request);
       case "undo": {
         const { name, turn, try: tries = 1, child } = request;
         invariant(child !== undefined, "the node reads an undo before it reaches the job");
@@ -59,6 +61,35 @@ export class WaitRequests {
         const lines = await read(outcomesStream(request.batch, request.page), request.after);
         return { outcomes: lines.map(({ text }) => JSON.parse(text)) };
       }
+    }
+  }
+
+  async #storeItems(
+    { batch = "", page, payloads }: Extract<WaitRequest, { kind: "items" }>,
+  ): Promise<WaitAnswer> {
+    const { token, ask, queue, quotas } = this.job;
+    const line = JSON.stringify(payloads);
+    let noRoom: string | undefined;
+    if (queue !== undefined && quotas?.holds({ queue })) {
+      // What an earlier attempt has stored must not take the room for itself.
+      if (await this.#lastLineOf(itemsStream(batch, page)) === line) return {};
+      // If the count fails, the previous one is used.
+      await quotas.count().catch(() => {});
+      const full = quotas.takeItems(queue, utf8Bytes(line));
+      if (full !== null) noRoom = `the items of the fan-out can't be stored: ${full.detail}`;
+    }
+    const { refusal } = refusalIn(await ask({ kind: "items", token, batch, page, line, noRoom })) ??
+      {};
+    return refusal === undefined
+      ? {}
+      : { refusal: { ...refusal, retryable: refusal.message === noRoom } };
+  }
+
+  async #lastLineOf(stream: string): Promise<string | undefined> {
+    for (let last: JournalLine | undefined;;) {
+      const lines = await this.job.read(stream, last?.n ?? 0);
+      if (lines.length === 0) return last?.text;
+      last = lines.at(-1);
     }
   }
 

@@ -76,6 +76,8 @@ type JobOrder =
     readonly batch: string;
     readonly page: number;
     readonly line: string;
+    /** Why the storage quota has no room for it; absent: it has. */
+    readonly noRoom?: string | undefined;
   }
   /** The attempt `token` is about to store a step that the job `child` undoes. */
   | {

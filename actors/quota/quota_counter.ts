@@ -7,7 +7,8 @@
  * Invariants: quota.QB1. Jobs without a quota are accepted without a count. quota.QB2. Of jobs in one request all are
  * accepted, or none. quota.QB3. Jobs accepted while a count was under way are added to it, whether it includes them or
  * not.
- * quota.QB4. A change is refused only by a namespace that it makes larger.
+ * quota.QB4. A change is refused only by a namespace that it makes larger. quota.QB5. What jobs hold that wait or run
+ * never keeps a fan-out from its next child: they may hold it until that has run.
  * Not here: the timing of counts (quotas_driver.ts).
  * @module
  */
@@ -42,6 +43,14 @@ export interface QuotaCheck {
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null;
 }
 
+/** Checks quotas for fan-outs. */
+export interface FanOutQuotas extends QuotaCheck {
+  /** Accepts items that are stored with a job of `queue`, or returns the quota that they exceed. */
+  takeItems(queue: string, bytes: number): QuotaExceeded | null;
+  /** As `take`, for the child of a fan-out that has no other (quota.QB5). */
+  takeOnlyChild(job: SizedJob): QuotaExceeded | null;
+}
+
 /** A stored job, as far as its size counts. */
 export type SizedJob = Pick<JobSpec, "queue" | "payload">;
 
@@ -56,6 +65,8 @@ export interface QuotaAccount extends QuotaCheck {
 interface QueueLoad {
   waiting: number;
   bytes: number;
+  /** Of `bytes`, those of jobs that run, or wait for a sleep, a signal or a child. */
+  underWay?: number;
 }
 
 const MIB = 2 ** 20;
@@ -93,9 +104,14 @@ export class QuotaCounter {
     for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
       if (parsed === undefined) continue;
-      const { queue, state, bytesEach } = parsed;
+      const { queue, state, bytesEach, waits } = parsed;
       const waiting = WAITING.has(state) ? count : 0;
-      add(this.#loads, queue, { waiting, bytes: count * bytesEach });
+      const bytes = count * bytesEach;
+      add(this.#loads, queue, {
+        waiting,
+        bytes,
+        underWay: waits || state === "running" ? bytes : 0,
+      });
     }
     for (const [queue, load] of this.#since) add(this.#loads, queue, load); // (quota.QB3)
     this.#sums.clear();
@@ -104,10 +120,25 @@ export class QuotaCounter {
   /** Accepts the jobs of one request, or returns the quota that they exceed (quota.QB1, quota.QB2). */
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     if (!jobs.some((job) => this.holds(job))) return null;
-    const full = this.#fullStorage(jobs) ?? this.#fullWaiting(jobs);
+    const full = this.#fullStorage((namespace) => bytesIn(namespace, jobs)) ??
+      this.#fullWaiting(jobs);
     if (full === null) {
       for (const job of jobs) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
     }
+    return full;
+  }
+
+  /** See {@link FanOutQuotas.takeItems}. */
+  takeItems(queue: string, bytes: number): QuotaExceeded | null {
+    const full = this.#fullStorage((namespace) => covers([namespace], queue) ? bytes : 0);
+    if (full === null) this.#add(queue, { waiting: 0, bytes, underWay: bytes });
+    return full;
+  }
+
+  /** See {@link FanOutQuotas.takeOnlyChild}. */
+  takeOnlyChild(job: SizedJob): QuotaExceeded | null {
+    const full = this.#fullStorage((namespace) => bytesIn(namespace, [job]), { atRest: true });
+    if (full === null) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
     return full;
   }
 
@@ -119,7 +150,9 @@ export class QuotaCounter {
 
   /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
   change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
-    const full = this.#fullStorage([after], [before]);
+    const full = this.#fullStorage((namespace) =>
+      bytesIn(namespace, [after]) - bytesIn(namespace, [before])
+    );
     if (full !== null) return full;
     const stays = this.storage.every(({ namespace }) =>
       covers([namespace], before.queue) || !covers([namespace], after.queue)
@@ -129,15 +162,16 @@ export class QuotaCounter {
     return null;
   }
 
+  /** `comingTo`: the bytes that a namespace would gain. `atRest`: those of jobs under way don't count. */
   #fullStorage(
-    jobs: readonly SizedJob[],
-    replaced: readonly SizedJob[] = [],
+    comingTo: (namespace: string) => number,
+    { atRest = false } = {},
   ): QuotaExceeded | null {
     for (const { namespace, mib } of this.storage) {
-      const coming = bytesIn(namespace, jobs) - bytesIn(namespace, replaced);
+      const coming = comingTo(namespace);
       if (coming <= 0) continue;
-      const there = this.#sumOf([namespace]).bytes;
-      if (there + coming <= mib * MIB) continue;
+      const { bytes: there, underWay = 0 } = this.#sumOf([namespace]);
+      if (there - (atRest ? underWay : 0) + coming <= mib * MIB) continue;
       const detail =
         `the namespace ${namespace} has a storage quota of ${mib} MiB and uses about ` +
         `${Math.ceil(there / MIB)}: delete finished jobs (POST /jobs/purge), or shorten their ` +
@@ -164,10 +198,8 @@ export class QuotaCounter {
     const known = this.#sums.get(key);
     if (known !== undefined) return known;
     const sum = { namespaces, waiting: 0, bytes: 0 };
-    for (const [queue, { waiting, bytes }] of this.#loads) {
-      if (!covers(namespaces ?? null, queue)) continue;
-      sum.waiting += waiting;
-      sum.bytes += bytes;
+    for (const [queue, load] of this.#loads) {
+      if (covers(namespaces ?? null, queue)) addTo(sum, load);
     }
     this.#sums.set(key, sum);
     return sum;
@@ -176,9 +208,7 @@ export class QuotaCounter {
   #add(queue: string, load: QueueLoad): void {
     for (const loads of [this.#loads, this.#since]) add(loads, queue, load);
     for (const sum of this.#sums.values()) {
-      if (!covers(sum.namespaces ?? null, queue)) continue;
-      sum.waiting += load.waiting;
-      sum.bytes += load.bytes;
+      if (covers(sum.namespaces ?? null, queue)) addTo(sum, load);
     }
   }
 }
@@ -191,7 +221,14 @@ function bytesIn(namespace: string, jobs: readonly SizedJob[]): number {
   return jobs.reduce((sum, job) => sum + (covers([namespace], job.queue) ? bytesOf(job) : 0), 0);
 }
 
-function add(loads: Map<string, QueueLoad>, queue: string, { waiting, bytes }: QueueLoad): void {
-  const load = loads.get(queue) ?? { waiting: 0, bytes: 0 };
-  loads.set(queue, { waiting: load.waiting + waiting, bytes: load.bytes + bytes });
+function add(loads: Map<string, QueueLoad>, queue: string, load: QueueLoad): void {
+  const sum = loads.get(queue);
+  if (sum === undefined) loads.set(queue, { ...load });
+  else addTo(sum, load);
+}
+
+function addTo(sum: QueueLoad, { waiting, bytes, underWay = 0 }: QueueLoad): void {
+  sum.waiting += waiting;
+  sum.bytes += bytes;
+  sum.underWay = (sum.underWay ?? 0) + underWay;
 }

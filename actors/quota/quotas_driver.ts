@@ -7,6 +7,7 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import {
+  type FanOutQuotas,
   type QuotaAccount,
   QuotaCounter,
   type QuotaExceeded,
@@ -25,7 +26,7 @@ export interface QuotasOptions {
   readonly tallies: () => Promise<ReadonlyMap<string, number>>;
 }
 
-export class Quotas implements QuotaAccount {
+export class Quotas implements QuotaAccount, FanOutQuotas {
   readonly #options: QuotasOptions;
   readonly #counter: QuotaCounter;
   #counting: Promise<void> = Promise.resolve();
@@ -53,6 +54,14 @@ export class Quotas implements QuotaAccount {
 
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     return this.#counter.take(jobs);
+  }
+
+  takeItems(queue: string, bytes: number): QuotaExceeded | null {
+    return this.#counter.takeItems(queue, bytes);
+  }
+
+  takeOnlyChild(job: SizedJob): QuotaExceeded | null {
+    return this.#counter.takeOnlyChild(job);
   }
 
   giveBack(jobs: readonly RequestedJob[]): void {

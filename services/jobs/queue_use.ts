@@ -2,7 +2,7 @@
  * QueueUse: what of a queue's limits is in use, on all nodes, as the store has it.
  * @module
  */
-import { JOB_KIND, tallyOf } from "../../actors/job/codec.ts";
+import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import { decodeLimiter } from "../../actors/limiter/codec.ts";
 import { limiterId } from "../../actors/limiter/ids.ts";
 import { startsWithin } from "../../actors/limiter/rate_window.ts";
@@ -18,7 +18,11 @@ export async function readQueueUse(
     readonly nowMs: number;
   },
 ): Promise<QueueUse> {
-  const running = (await system.tallies(JOB_KIND)).get(tallyOf(name, "running")) ?? 0;
+  let running = 0;
+  for (const [tally, count] of await system.tallies(JOB_KIND)) {
+    const parsed = parseTally(tally);
+    if (parsed?.queue === name && parsed.state === "running") running += count;
+  }
   if (rate === null) return { running, starts: null };
   const snapshot = await system.read(limiterId(name, null));
   const gate = snapshot && ifReadable(() => decodeLimiter(snapshot))?.gates.get("");

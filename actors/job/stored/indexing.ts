@@ -147,14 +147,22 @@ export function tallyOf(queue: string, state: string): string {
 /** Jobs of up to 2^10 bytes are small. */
 const SMALL_EXPONENT = 10;
 
-/** A job's size, rounded up to a power of two. Running jobs count as small, because they are few, and change soon. */
+/**
+ * A job's size, rounded up to a power of two. Of running jobs only the journals count, which may grow for hours: the rest
+ * is little, and changes soon.
+ */
 function sizeExponentOf({ state, spec, result, checkpoint, waits }: JobState): number {
-  if (state === "running") return SMALL_EXPONENT;
+  const journals = waits?.journalBytes ?? 0;
+  if (state === "running") return exponentOf(journals);
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;
   const bytes = signals + utf8Bytes(payload) + utf8Bytes(parents) + utf8Bytes(result) +
     utf8Bytes(checkpoint);
-  return bytes <= 2 ** SMALL_EXPONENT ? SMALL_EXPONENT : 32 - Math.clz32(bytes - 1);
+  return exponentOf(bytes + journals);
+}
+
+function exponentOf(bytes: number): number {
+  return bytes <= 2 ** SMALL_EXPONENT ? SMALL_EXPONENT : Math.ceil(Math.log2(bytes));
 }
 
 const SCHEDULED_MARK = "0";

@@ -7,6 +7,7 @@
  * @module
  */
 import type { AtomicWrites } from "../../../runtime/actor/behaviour.ts";
+import { utf8Bytes } from "../../../runtime/json/text.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import { encodeEndedWait, stepStream } from "../../dispatch/step_journal.ts";
 import type { JobReply } from "../messages.ts";
@@ -52,6 +53,12 @@ export class WaitsChange {
 
   write(stream: string, text: string): void {
     (this.#lines ??= { stream, texts: [] }).texts.push(text);
+  }
+
+  /** Writes a line that counts for the storage quota. */
+  writeCounted(stream: string, text: string): void {
+    this.write(stream, text);
+    this.set({ journalBytes: (this.waits.journalBytes ?? 0) + utf8Bytes(text) });
   }
 
   /** (waits.W1) */

@@ -151,7 +151,7 @@ function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown"
     if (index === undefined || !fanOut.active.includes(index)) continue;
     const stream = outcomesStream(batchOf(wait.child), Math.floor(index / OUTCOMES_PER_PAGE));
     if (!change.mayWrite(stream)) return "later";
-    change.write(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
+    change.writeCounted(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
     const active = fanOut.active.filter((one) => one !== index);
     const failed = fanOut.failed + Number(end.state !== "completed");
     change.replace(wait, { ...wait, fanOut: { ...fanOut, active, failed } });

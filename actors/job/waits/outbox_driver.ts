@@ -19,7 +19,7 @@ import {
   type OutboxDriverOptions,
   type OutboxSystem,
 } from "../../outbox/outbox_driver.ts";
-import type { QuotaCheck } from "../../quota/quota_counter.ts";
+import type { FanOutQuotas } from "../../quota/quota_counter.ts";
 import { decodeJob, JOB_KIND } from "../codec.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
@@ -54,7 +54,7 @@ const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 export interface ChildNewsOptions extends Omit<OutboxDriverOptions, "system"> {
   readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
   /** Absent: there are none. */
-  readonly quotas?: QuotaCheck | undefined;
+  readonly quotas?: FanOutQuotas | undefined;
 }
 
 export class ChildNewsDriver {
@@ -184,10 +184,7 @@ export class ChildNewsDriver {
     return { kind: "fill", base, created, payloads, endsPage: payloads.length === rest.length };
   }
 
-  /**
-   * The first of the payloads, as far as the quotas allow them. A limit on waiting jobs always
-   * allows a fan-out one child, because the waiting parents themselves may have filled it.
-   */
+  /** The first of the payloads, as far as the quotas allow them. Waiting parents never block one child (quota.QB5). */
   async #withinQuotas(
     payloads: readonly string[],
     { job, isIdle }: Vacancy,
@@ -195,9 +192,10 @@ export class ChildNewsDriver {
     const { quotas } = this.#options;
     if (!quotas?.holds(job)) return payloads;
     await quotas.count();
-    const { limits: _, ...unlimited } = job;
     const full = payloads.findIndex((payload, at) =>
-      quotas.take([{ ...isIdle && at === 0 ? unlimited : job, payload }]) !== null
+      (isIdle && at === 0
+        ? quotas.takeOnlyChild({ ...job, payload })
+        : quotas.take([{ ...job, payload }])) !== null
     );
     return full < 0 ? payloads : payloads.slice(0, full);
   }

@@ -133,6 +133,8 @@ export interface JobWaits {
   readonly continuedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */
   readonly itemPages?: Readonly<Record<string, number>>;
+  /** The size of its fan-outs' items and outcomes, and of its undos, for the storage quota; absent: 0. */
+  readonly journalBytes?: number | undefined;
 }
 
 export const NO_WAITS: JobWaits = { open: [], begun: 0, ended: 0, mailbox: [], keys: [] };

@@ -47,7 +47,7 @@ export function storeUndo(
   const line = undoLines + 1;
   const undo: StepUndo = { name, turn, try: tries, check, line, state: "ready" };
   change.set({ undos: [...undos, undo], undoLines: line });
-  change.write(undoStream(job.run), JSON.stringify(child));
+  change.writeCounted(undoStream(job.run), JSON.stringify(child));
   return change.step();
 }
 

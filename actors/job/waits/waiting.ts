@@ -11,6 +11,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemsStream } from "../../continuation/child_ids.ts";
 import {
@@ -88,21 +89,27 @@ export function reportWaits(
   return change.step(reply);
 }
 
+/** A job may store so many items in a full namespace, as it may a checkpoint: its fan-out then waits for room. */
+const ALWAYS_STORED_BYTES = 64 * 1024;
+
 /** `items`: stores a page of a fan-out's items. */
 export function storeItems(
   job: JobState,
-  { token, batch, page, line }: Extract<JobMessage, { kind: "items" }>,
+  { token, batch, page, line, noRoom }: Extract<JobMessage, { kind: "items" }>,
   { nowMs }: Moment,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
   const change = new WaitsChange(job, nowMs);
-  const { itemPages = {} } = change.waits;
+  const { itemPages = {}, journalBytes = 0 } = change.waits;
   const pages = itemPages[batch];
   if (pages === undefined && Object.keys(itemPages).length >= JOURNAL_LINES_MAX) {
     return unchanged(job, { kind: "done", refusal: TOO_MANY });
   }
+  if (noRoom !== undefined && journalBytes + utf8Bytes(line) > ALWAYS_STORED_BYTES) {
+    return unchanged(job, { kind: "done", refusal: noRoom });
+  }
   change.set({ itemPages: { ...itemPages, [batch]: Math.max(pages ?? 0, page + 1) } });
-  change.write(itemsStream(batch, page), line);
+  change.writeCounted(itemsStream(batch, page), line);
   return change.step();
 }
 
