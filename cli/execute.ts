@@ -7,8 +7,7 @@
  */
 import { certificateAdvice } from "../runtime/certificate_advice.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../sdk/typescript/client.ts";
-import { withoutPassword } from "../sdk/typescript/client/failures.ts";
-import { problemOf } from "../sdk/typescript/client/failures.ts";
+import { isTransient, problemOf, withoutPassword } from "../sdk/typescript/client/failures.ts";
 import { didYouMean } from "./arguments/suggestions.ts";
 import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./command.ts";
 import { helpText, planCommand } from "./commands.ts";
@@ -84,7 +83,7 @@ async function guarded(
     if (error instanceof RefusedError) {
       if (json) world.print(JSON.stringify(error.problem));
       else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan));
-      return [429, 502, 503, 504].includes(error.status) ? EXIT.unreachable : EXIT.refused;
+      return isTransient(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {
       const why = reasonOf(error.cause);

@@ -59,7 +59,9 @@ Deno.test("execute() shows refusals with their fields, and repeats none of it to
 });
 
 Deno.test("execute() tells what may work later from what will not", async () => {
-  for (const [status, code] of [[404, 1], [409, 1], [429, 3], [503, 3], [504, 3]] as const) {
+  for (
+    const [status, code] of [[404, 1], [409, 1], [429, 3], [503, 3], [504, 3], [524, 3]] as const
+  ) {
     assert.equal((await run(["get", "a"], answering(() => problem(status)))).code, code);
   }
   const none = await run(["get", "a"]);

@@ -217,7 +217,7 @@ export function hostActors(options: ActorsOptions): {
 export function remoteWorkersOf(
   { slots, system, permits, ...options }:
     & Pick<RemoteWorkersOptions, "clock" | "log" | "self" | "slots" | "link">
-    & Pick<RemoteWorkersOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision">
+    & Pick<RemoteWorkersOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "quotas">
     & { readonly system: () => NodeSystem; readonly permits: () => PermitsDriver },
 ): RemoteWorkers {
   return new RemoteWorkers({

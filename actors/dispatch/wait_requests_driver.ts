@@ -86,7 +86,8 @@ export class WaitRequests {
   }
 
   async #lastLineOf(stream: string): Promise<string | undefined> {
-    for (let last: JournalLine | undefined;;) {
+    let last: JournalLine | undefined;
+    for (;;) {
       const lines = await this.job.read(stream, last?.n ?? 0);
       if (lines.length === 0) return last?.text;
       last = lines.at(-1);

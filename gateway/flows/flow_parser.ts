@@ -22,6 +22,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 import { type FlowJobRequest, type FlowRequest, flowRequestSchema } from "./flow_request.ts";
 import { type JobDefaults, jobTemplate, type Submitter } from "../jobs/job_request.ts";
+import { mayBeDeleted } from "../http/retry_age.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
 
 /** A flow that may be stored. */
@@ -40,10 +41,12 @@ export class FlowParser {
   /** The body of `POST /flow`: parsed JSON of bounded depth. */
   parse(
     value: unknown,
-    { idempotencyKey, traceId, caller }: {
+    { idempotencyKey, traceId, caller, ageS }: {
       readonly idempotencyKey: string | null;
       readonly traceId: string | null;
       readonly caller?: Submitter | undefined;
+      /** Its `Retry-Age`. */
+      readonly ageS?: number;
     },
   ): FlowSubmission | Problem {
     const crowded = flowSizeProblem(value);
@@ -68,7 +71,10 @@ export class FlowParser {
       traceId,
       fingerprint: prints?.exact ?? null,
     };
-    return { plan, naming: namingOf(id, idempotencyKey, prints) };
+    const naming = namingOf(id, idempotencyKey, prints);
+    return mayBeDeleted(plan.retention, { ageS })
+      ? { plan, naming: { ...naming, mayBeDeleted: true } }
+      : { plan, naming };
   }
 
   /** Every job with its defaults; the callback's payload must have room for a member. */

@@ -9,6 +9,7 @@ import { Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY, TRACEPARENT } from "../http/request_headers.ts";
+import { RETRY_AGE, untraceable } from "../http/retry_age.ts";
 import { type Route, route } from "../http/route.ts";
 import { FLOW_BODY_BYTES_MAX, LIST_LIMIT_DEFAULT } from "../limits.ts";
 import { pageResult } from "../routes/page.ts";
@@ -44,7 +45,11 @@ function createRoute(reader: FlowParser): Route {
       "A 202 means that the flow is durable: each job is created when its parents finish. A " +
       "504 means that the outcome is unknown: retry with the same Idempotency-Key or custom " +
       "id.",
-    headers: { "Idempotency-Key": IDEMPOTENCY_KEY, traceparent: TRACEPARENT },
+    headers: {
+      "Idempotency-Key": IDEMPOTENCY_KEY,
+      "Retry-Age": RETRY_AGE,
+      traceparent: TRACEPARENT,
+    },
     // The reader counts the jobs before it looks at each.
     body: { schema: z.unknown(), shown: flowRequestSchema, bytesMax: FLOW_BODY_BYTES_MAX },
     responses: {
@@ -55,7 +60,8 @@ function createRoute(reader: FlowParser): Route {
     },
     handle: async ({ headers, body }, { flows, principal }) => {
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
-      const asked = reader.parse(body, { idempotencyKey, traceId, caller: principal });
+      const ageS = headers["Retry-Age"](0);
+      const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });
       if (asked instanceof Problem) return asked;
       return creationResult(await flows.create(asked.plan, asked.naming), flowWarnings(body));
     },
@@ -165,6 +171,8 @@ function creationResult(
     }
     case "key-reused":
       return keyReused();
+    case "untraceable":
+      return untraceable("flow", outcome.id);
     case "taken":
       return fieldProblem("conflict", {
         path: "id",

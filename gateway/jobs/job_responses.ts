@@ -47,6 +47,9 @@ export const bulkResponseSchema = z.strictObject({
     takenBy: z.literal("others").optional().meta({
       description: "Set on a 409 if the id is in use by something other than one of your jobs.",
     }),
+    repeatable: z.literal(false).optional().meta({
+      description: "Set on a 504 if the job may have run and been deleted; see `Retry-Age`.",
+    }),
   })),
   omitted: z.strictObject({ jobs: z.int(), errors: z.int() }).optional()
     .meta({

@@ -37,6 +37,7 @@ type batcher struct {
 type batchCall struct {
 	ctx    context.Context
 	item   []byte
+	doubt  doubt // a copy, because its caller may give up and go on
 	answer chan batchAnswer
 }
 
@@ -59,7 +60,7 @@ func (b *batcher) sendOnce(ctx context.Context, req request) (response, error) {
 		defer b.takeTurn()()
 		return b.client.sendOnce(ctx, req, responseTimeout)
 	}
-	call := &batchCall{ctx: ctx, item: batchItem(req), answer: make(chan batchAnswer, 1)}
+	call := &batchCall{ctx: ctx, item: batchItem(req), doubt: *req.doubts[0], answer: make(chan batchAnswer, 1)}
 	b.waiting = append(b.waiting, call)
 	b.mu.Unlock()
 	select {
@@ -109,11 +110,12 @@ func (b *batcher) sendNext() {
 // send returns an answer for each call.
 func (b *batcher) send(calls []*batchCall) []batchAnswer {
 	items := make([][]byte, len(calls))
+	doubts := make([]*doubt, len(calls))
 	for i, call := range calls {
-		items[i] = call.item
+		items[i], doubts[i] = call.item, &call.doubt
 	}
 	body := fmt.Appendf(nil, `{"submissions":[%s]}`, bytes.Join(items, []byte(",")))
-	req := request{method: http.MethodPost, path: "/jobs/batch", body: body}
+	req := request{method: http.MethodPost, path: "/jobs/batch", body: body, doubts: doubts}
 	res, err := b.client.sendOnce(context.Background(), req, responseTimeout)
 	if err != nil && isAboutEveryCall(statusOf(err)) {
 		return slices.Repeat([]batchAnswer{{res: res, err: err}}, len(calls))

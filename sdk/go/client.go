@@ -40,8 +40,8 @@ type ClientOptions struct {
 
 // Client calls Orrery's API. It is safe for concurrent use.
 //
-// After a 429 or 503 nothing was accepted, so every call is retried. After a lost connection, a 502
-// or a 504, only calls that are safe to repeat are.
+// After a 429 or 503 nothing was accepted, so every call is retried. After a lost connection, a 502,
+// a 504, or 520 and above, only calls that are safe to repeat are.
 type Client struct {
 	url       *url.URL
 	authorize func(*http.Request) // a function, so that printing a client never shows the key
@@ -117,8 +117,9 @@ type request struct {
 	method, path   string
 	body           []byte
 	idempotencyKey string
-	minimal        bool // a POST /job that asks for the id instead of the whole job
-	repeatable     bool // may be sent again when its outcome is unknown
+	minimal        bool     // a POST /job that asks for the id instead of the whole job
+	repeatable     bool     // may be sent again when its outcome is unknown
+	doubts         []*doubt // one for each job or flow that it submits
 }
 
 type response struct {
@@ -135,6 +136,7 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 	}
 	inDoubt := false
 	for attempt := 1; ; attempt++ {
+		began := time.Now()
 		res, err := c.attempt(ctx, req)
 		res.inDoubt = inDoubt
 		if err == nil {
@@ -142,9 +144,17 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		}
 		status := statusOf(err)
 		untouched := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
-		unknown := status == 0 || status == http.StatusBadGateway || status == http.StatusGatewayTimeout
+		unknown := isOutcomeUnknown(status)
 		if !untouched && !unknown {
 			return res, err
+		}
+		if isFinal(err) {
+			return res, &UnknownOutcomeError{Err: err}
+		}
+		if unknown && !wasNotSent(err) {
+			for _, d := range req.doubts {
+				d.raise(began)
+			}
 		}
 		inDoubt = inDoubt || unknown && req.method != http.MethodGet
 		wait := max(retryAfter(res.header), backoff(attempt))
@@ -216,6 +226,10 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if req.idempotencyKey != "" {
 		out.Header.Set("Idempotency-Key", req.idempotencyKey)
+		out.GetBody = nil // or net/http would repeat it by itself, without Retry-Age
+	}
+	if age := retryAge(req.doubts); age != "" {
+		out.Header.Set("Retry-Age", age)
 	}
 	if req.minimal {
 		out.Header.Set("Prefer", "return=minimal")

@@ -17,6 +17,10 @@ type RefusedError struct {
 	Fields  []FieldError `json:"errors"`  // the invalid fields of the request
 	ID      string       `json:"id"`      // with a 409: the job that has the id or the unique key
 	TakenBy string       `json:"takenBy"` // with a 409: "others" if that job belongs to another team
+
+	// Repeatable is false with a 504 if the job may have run and been deleted, so that repeating the
+	// request can't settle its outcome. Otherwise it is nil.
+	Repeatable *bool `json:"repeatable"`
 }
 
 // FieldError says what is wrong with one field of a request.
@@ -50,6 +54,18 @@ func statusOf(err error) int {
 		return refusal.Status
 	}
 	return 0
+}
+
+// isOutcomeUnknown tells whether a request with this status, or without one, may have been accepted.
+// From 520 on, proxies such as Cloudflare have their own statuses for a broken or late answer.
+func isOutcomeUnknown(status int) bool {
+	return status == 0 || status == http.StatusBadGateway || status == http.StatusGatewayTimeout || status >= 520
+}
+
+// isFinal tells whether the outcome is unknown, and a repetition can't settle it.
+func isFinal(err error) bool {
+	var refusal *RefusedError
+	return errors.As(err, &refusal) && refusal.Repeatable != nil && !*refusal.Repeatable
 }
 
 // UnreachableError means that a request got no response.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,7 +15,7 @@ import (
 	"time"
 )
 
-// scriptedAPI answers each request with the next of its answers: a status and a body, or "lost".
+// scriptedAPI answers each request with the next of its answers: a status and a body, "lost" or "refused".
 type scriptedAPI struct {
 	answers  []string
 	requests []*http.Request
@@ -31,6 +32,9 @@ func (s *scriptedAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.requests, s.bodies = append(s.requests, r), append(s.bodies, string(body))
 	if answer == "lost" {
 		return nil, io.ErrUnexpectedEOF
+	}
+	if answer == "refused" {
+		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	}
 	status, text, _ := strings.Cut(answer, " ")
 	res := &http.Response{StatusCode: must(strconv.Atoi(status)), Header: http.Header{}, Body: io.NopCloser(strings.NewReader(text))}
@@ -71,7 +75,7 @@ func TestUnsafeCallsAreRepeatedOnlyIfNothingWasAccepted(t *testing.T) {
 		"flow":     func(c *Client) error { _, err := c.SubmitFlow(t.Context(), Flow{ID: "f"}); return err },
 		"patch":    func(c *Client) error { return c.Do(t.Context(), "PATCH", "/job/j", object{}, nil) },
 	} {
-		for _, failure := range []string{"lost", "502", "504"} {
+		for _, failure := range []string{"lost", "502", "504", "520", "524"} {
 			client, api := scripted("503", failure, "200 {}")
 			var unknown *UnknownOutcomeError
 			if err := call(client); !errors.As(err, &unknown) || len(api.requests) != 2 {
@@ -94,6 +98,35 @@ func TestUnknownOutcomeNeverLooksLikeARefusal(t *testing.T) {
 	job := must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: unknown.IdempotencyKey}))
 	equal(t, again.bodies[0], api.bodies[0])
 	contains(t, api.bodies[0], job.ID)
+}
+
+func TestARepetitionSaysItsAgeAndEndsIfTheJobMayBeDeleted(t *testing.T) {
+	isRepetition := func(api *scriptedAPI) string {
+		return jsonOf([]bool{api.requests[0].Header.Get("Retry-Age") != "", api.requests[1].Header.Get("Retry-Age") != ""})
+	}
+	var unknown *UnknownOutcomeError
+	client, api := scripted("524", `504 {"repeatable":false}`)
+	_, err := testJob.Submit(t.Context(), client, nil, nil)
+	equal(t, errors.As(err, &unknown), true)
+	equal(t, unknown.IdempotencyKey, "")
+	equal(t, isRepetition(api), "[false,true]")
+
+	client, api = scripted("refused", `202 {"id":"j"}`)
+	must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: "k"}))
+	equal(t, api.requests[0].GetBody == nil, true)
+	equal(t, isRepetition(api), "[false,false]")
+
+	client, api = scripted(
+		`200 {"errors":[{"index":0,"status":503},{"index":1,"status":504}]}`,
+		`200 {"jobs":[{"index":0}],"errors":[{"index":1,"status":504,"repeatable":false}]}`,
+	)
+	outcomes, _ := client.SubmitMany(t.Context(), slices.Repeat([]JobRequest{testJob.Request(nil, nil)}, 2))
+	equal(t, errors.As(outcomes[1].Err, &unknown), true)
+	equal(t, strings.HasPrefix(api.requests[1].Header.Get("Retry-Age"), "0,"), true)
+
+	client, api = scripted("503")
+	(&batcher{client: client}).send([]*batchCall{{}, {doubt: doubt{time.Now()}}})
+	equal(t, strings.HasPrefix(api.requests[0].Header.Get("Retry-Age"), "0,"), true)
 }
 
 func TestAConflictThatIsNotAboutTheIDIsARefusal(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	pollWait    = 20 * time.Second
-	pollSizeMax = 256 // a node hands out no more at once
+	pollWait    = 10 * time.Second // less than the 15 s after which some proxies give up
+	pollSizeMax = 256              // a node hands out no more at once
 )
 
 // pollLedger knows which polls are under way, so that a heartbeat can say up to which one the worker

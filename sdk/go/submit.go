@@ -63,7 +63,7 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 	var accepted Accepted
 	res, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/job", body: body,
-		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(),
+		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), doubts: []*doubt{{}},
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {
@@ -76,7 +76,7 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 		res.inDoubt = false
 	}
 	var unknown *UnknownOutcomeError
-	if generated != "" && errors.As(err, &unknown) {
+	if generated != "" && errors.As(err, &unknown) && !isFinal(err) {
 		unknown.IdempotencyKey = idAsKeyPrefix + generated
 	}
 	if res.inDoubt && isOwnConflict(err) {
@@ -153,6 +153,7 @@ func (c *Client) SubmitFlow(ctx context.Context, flow Flow) (string, error) {
 	var accepted Accepted
 	_, err = c.send(ctx, request{
 		method: http.MethodPost, path: "/flow", body: body, idempotencyKey: key, repeatable: key != "",
+		doubts: []*doubt{{}},
 	}, &accepted)
 	return accepted.ID, err
 }

@@ -32,6 +32,7 @@ type bulkItem struct {
 	text    []byte
 	outcome *Outcome
 	inDoubt bool // an earlier request may have created it
+	doubt   doubt
 }
 
 // SubmitMany submits jobs with few requests, and returns an outcome for each, in their order. The
@@ -100,8 +101,9 @@ func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
 // sendChunk notes the node's answer for each item, and returns those that are worth another try.
 func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bulkItem) {
 	texts := make([][]byte, len(items))
+	doubts := make([]*doubt, len(items))
 	for i, item := range items {
-		texts[i] = item.text
+		texts[i], doubts[i] = item.text, &item.doubt
 	}
 	var answer struct {
 		Jobs []struct {
@@ -114,7 +116,9 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 		} `json:"errors"`
 	}
 	body := fmt.Appendf(nil, "[%s]", bytes.Join(texts, []byte(",")))
-	res, err := c.send(ctx, request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true}, &answer)
+	req := request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true, doubts: doubts}
+	began := time.Now()
+	res, err := c.send(ctx, req, &answer)
 	if err == nil {
 		err = errors.New("orrery: the response says nothing about this job")
 	}
@@ -134,11 +138,14 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 		}
 		item := items[refusal.Index]
 		item.outcome.Err = &refusal.RefusedError
-		switch refusal.Status {
-		case http.StatusGatewayTimeout:
+		switch status := refusal.Status; {
+		case isOutcomeUnknown(status):
 			item.inDoubt = true
-			again = append(again, item)
-		case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+			item.doubt.raise(began)
+			if !isFinal(item.outcome.Err) {
+				again = append(again, item)
+			}
+		case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
 			again = append(again, item)
 		}
 	}

@@ -18,7 +18,7 @@
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
-import { RefusedError } from "./client/failures.ts";
+import { RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox.ts";
 import { follow } from "./client/event_source.ts";
 import type {
@@ -235,7 +235,9 @@ export class Client<Handlers extends object> {
         const isOurs = fate.kind === "exists" && (job.id == null ||
           fate.doubtful &&
             await this.#submitter.isSame(id, { name: job.name, payload: job.payload, signal }));
-        outcomes.push(this.#outcome(isOurs ? { kind: "accepted" } : fate, id, bigint));
+        if (isOurs === undefined) {
+          outcomes.push({ kind: "unknown", id, problem: unknownOutcome(409) });
+        } else outcomes.push(this.#outcome(isOurs ? { kind: "accepted" } : fate, id, bigint));
       }
     }
     return outcomes;

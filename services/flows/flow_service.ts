@@ -23,7 +23,7 @@ import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { IdempotentNaming, Naming, RequestedBy } from "../jobs/service.ts";
+import type { Naming, RequestedBy } from "../jobs/service.ts";
 import { firstTakenId } from "../jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../jobs/submit/fingerprint.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
@@ -68,7 +68,7 @@ class Flows implements FlowService {
   async #create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     switch (naming.kind) {
       case "own":
-        return await this.#createOwn(plan, naming.id);
+        return await this.#createOwn(plan, naming);
       case "idempotent":
         return await this.#createIdempotent(plan, naming);
       case "generated":
@@ -123,7 +123,10 @@ class Flows implements FlowService {
   }
 
   /** Jobs outlive their flow: a new one of its id would find them where it wants to make its own. */
-  async #createOwn(plan: FlowPlan, id: string): Promise<FlowCreation> {
+  async #createOwn(
+    plan: FlowPlan,
+    { id, mayBeDeleted }: Extract<Naming, { kind: "own" }>,
+  ): Promise<FlowCreation> {
     const earlier = {
       kind: JOB_KIND,
       labels: [label.flow(id)],
@@ -138,11 +141,12 @@ class Flows implements FlowService {
         : "jobs from an earlier flow with this id still exist";
       return { kind: "taken", id, why };
     }
+    const taken = { kind: "taken", id, why: "a flow with this id exists" } as const;
+    if (mayBeDeleted) return await this.get(id) === undefined ? { kind: "untraceable", id } : taken;
     const refused = await this.#refusal(plan, id);
     if (refused !== undefined) return refused;
     const record = await this.#insert(plan, id);
-    if (record !== undefined) return { kind: "accepted", record };
-    return { kind: "taken", id, why: "a flow with this id exists" };
+    return record === undefined ? taken : { kind: "accepted", record };
   }
 
   /** What speaks against a flow one of whose jobs could not be made: somebody has its id. */
@@ -155,11 +159,15 @@ class Flows implements FlowService {
     return { kind: "taken", id: taken, why: "the id of one of the flow's jobs is already in use" };
   }
 
-  async #createIdempotent(plan: FlowPlan, naming: IdempotentNaming): Promise<FlowCreation> {
+  async #createIdempotent(
+    plan: FlowPlan,
+    naming: Extract<Naming, { kind: "idempotent" }>,
+  ): Promise<FlowCreation> {
     const id = idempotentJobId(naming.key);
     for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
       const record = await this.get(id);
       if (record === undefined) {
+        if (naming.mayBeDeleted) return { kind: "untraceable", id };
         const refused = await this.#refusal(plan, id);
         if (refused !== undefined) return refused;
         const made = await this.#insert(plan, id);

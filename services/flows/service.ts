@@ -21,6 +21,8 @@ export interface FlowRecord {
 export type FlowCreation =
   | { readonly kind: "accepted" | "replayed"; readonly record: FlowRecord }
   | { readonly kind: "key-reused" }
+  /** Nothing was made, because it may have run already (`mayBeDeleted`). */
+  | { readonly kind: "untraceable"; readonly id: string }
   /** There is a flow of that id, or jobs of an earlier one; `why` is for people. */
   | { readonly kind: "taken"; readonly id: string; readonly why: string };
 

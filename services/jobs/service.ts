@@ -47,10 +47,16 @@ export interface JobWaitReason {
 
 /** How a submission names its job or flow. */
 export type Naming =
-  | { readonly kind: "generated" }
-  /** The user's own id: taken ids are `taken`. */
-  | { readonly kind: "own"; readonly id: string }
-  | IdempotentNaming;
+  & (
+    | { readonly kind: "generated" }
+    /** The user's own id: taken ids are `taken`. */
+    | { readonly kind: "own"; readonly id: string }
+    | IdempotentNaming
+  )
+  & {
+    /** An earlier try may have made it so long ago that it is deleted: if the name is free, it is `untraceable`. */
+    readonly mayBeDeleted?: boolean;
+  };
 
 /** A job may also share a key with others. */
 export type JobNaming =
@@ -73,6 +79,8 @@ export type SubmitOutcome =
   | { readonly kind: "accepted"; readonly record: JobRecord }
   | { readonly kind: "replayed"; readonly record: JobRecord }
   | { readonly kind: "key-reused"; readonly id: string }
+  /** Nothing was made, because it may have run already (`mayBeDeleted`). */
+  | { readonly kind: "untraceable"; readonly id: string }
   /** `why`: the id is not the caller's, for people; absent: a job has it that he may see. */
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */

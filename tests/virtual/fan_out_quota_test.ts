@@ -52,7 +52,10 @@ Deno.test("items that don't fit are refused, also from a slow cursor", async () 
     gates.shift()?.();
   }
   const { attempts } = await job.get();
-  assert.match(attempts[0]?.error?.message ?? "", /items of the fan-out .* storage quota of 1 MiB/);
+  assert.match(
+    attempts?.[0]?.error?.message ?? "",
+    /items of the fan-out .* storage quota of 1 MiB/,
+  );
 });
 
 Deno.test("fan-outs that fill the quota with their own items finish (quota.QB5)", async () => {

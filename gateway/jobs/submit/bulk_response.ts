@@ -33,7 +33,9 @@ export class CollectedResponse implements BulkReport {
   }
 
   rejected(index: number, problem: Problem): void {
-    if (problem.status < 500) this.#onlyFaults = false;
+    if (problem.status < 500 || problem.more.members?.repeatable === false) {
+      this.#onlyFaults = false;
+    }
     if (problem.status === 504) this.#unknown = problem;
     if (this.#errors.length < this.listed.errors) this.#errors.push({ index, problem });
   }
@@ -128,5 +130,6 @@ function errorEntry(index: number, problem: Problem) {
     detail,
     ...(more.errors !== undefined && { errors: more.errors }),
     ...(more.members?.takenBy !== undefined && { takenBy: more.members.takenBy }),
+    ...(more.members?.repeatable === false && { repeatable: false }),
   };
 }

@@ -39,7 +39,7 @@ export class BulkRun {
   constructor(
     private readonly options: {
       /** Submits one parsed item; must not reject. */
-      readonly submit: (value: unknown) => Promise<string | Problem>;
+      readonly submit: (value: unknown, index: number) => Promise<string | Problem>;
       readonly report: BulkReport;
       readonly inFlightMax: number;
     },
@@ -61,7 +61,7 @@ export class BulkRun {
     this.#inFlight++;
     this.#inFlightChars += chars;
     const warnings = jobWarnings(item.value);
-    this.options.submit(item.value).then((fate) => {
+    this.options.submit(item.value, index).then((fate) => {
       this.#inFlight--;
       this.#inFlightChars -= chars;
       this.#settle(index, fate, warnings);

@@ -9,6 +9,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
+import { mayBeDeleted, untraceable } from "../../http/retry_age.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
   checkJobRequest,
@@ -36,6 +37,8 @@ export interface SubmissionContext {
   readonly idempotencyKey: string | null;
   readonly traceId: string | null;
   readonly caller?: Submitter | undefined;
+  /** Its `Retry-Age`. */
+  readonly ageS?: number;
 }
 
 /** Turns requests into submissions. */
@@ -57,7 +60,7 @@ export class SubmissionParser {
   /** A validated request for one job; `sent`: as it came. */
   submission(
     request: JobRequest,
-    { sent, idempotencyKey, traceId, caller }: SubmissionContext & { readonly sent: unknown },
+    { sent, idempotencyKey, traceId, caller, ageS }: SubmissionContext & { readonly sent: unknown },
   ): Submission | Problem {
     const { id } = request;
     const gate = dedupRuleOf(request);
@@ -72,8 +75,9 @@ export class SubmissionParser {
     const why = id === undefined ? null : whyReserved(id);
     if (why !== null) return invalid([{ path: "id", message: why }], "reserved");
     const prints = idempotencyKey === null ? undefined : fingerprintsOf(sent);
+    const nowMs = this.clock.wallMs();
     const made = jobSpec(request, {
-      nowMs: this.clock.wallMs(),
+      nowMs,
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
       queueOf: this.defaults.queueOf,
@@ -82,21 +86,25 @@ export class SubmissionParser {
       fingerprint: prints?.exact ?? null,
     });
     if (!made.ok) return invalid(made.errors, "too-large");
-    return {
-      spec: made.spec,
-      naming: gate === null ? namingOf(id, idempotencyKey, prints) : { kind: "gated", gate },
-    };
+    const { spec } = made;
+    if (gate !== null) return { spec, naming: { kind: "gated", gate } };
+    const naming = namingOf(id, idempotencyKey, prints);
+    return mayBeDeleted(spec.retention, { ageS, dueInMs: spec.runAtMs - nowMs })
+      ? { spec, naming: { ...naming, mayBeDeleted: true } }
+      : { spec, naming };
   }
 }
 
 /** What becomes of a submission that made no job, and joined none. */
 export function submissionProblem(
-  outcome: Extract<SubmitOutcome, { readonly kind: "key-reused" | "taken" | "key-held" }>,
+  outcome: Exclude<SubmitOutcome, { readonly record: unknown }>,
 ): Problem {
   const { id } = outcome;
   switch (outcome.kind) {
     case "key-reused":
       return keyReused({ id });
+    case "untraceable":
+      return untraceable("job", id);
     case "taken":
       return outcome.why === undefined
         ? conflict("id", "a job with this id exists", { id })

@@ -17,6 +17,7 @@ import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
 import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_headers.ts";
+import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_BODIES_MAX, BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
@@ -83,7 +84,7 @@ export function batchRoute(deps: BatchDeps): Route {
       "Each submission has its own idempotency key and trace, and gets the status and the " +
       "problem that `POST /job` would return. The client libraries use this route for " +
       "concurrent calls. To import a large number of jobs, use `POST /jobs`.",
-    headers: { traceparent: TRACEPARENT },
+    headers: { "Retry-Age": RETRY_AGE, traceparent: TRACEPARENT },
     rawBody: { schema: batchOf(jobRequestSchema), types: JSON_TYPES },
     responses: {
       200: { description: "The outcome of each submission, in order", schema: batchResponseSchema },
@@ -102,7 +103,7 @@ export function batchRoute(deps: BatchDeps): Route {
           const checked = caller.recheck();
           refusal = checked instanceof Promise ? await checked : checked;
         }
-        outcomes.push(batch.submit(item, refusal));
+        outcomes.push(batch.submit(item, refusal, request.headers["Retry-Age"](outcomes.length)));
       }
       if (body.name !== undefined && refusal === null) order.begun(body.name);
       return { outcomes: await Promise.all(outcomes) };
@@ -144,11 +145,11 @@ class Batch {
   ) {}
 
   /** The outcome of one submission (submit.SB1); never rejects. */
-  async submit(item: Item, refusal: Problem | null): Promise<Outcome> {
+  async submit(item: Item, refusal: Problem | null, ageS: number): Promise<Outcome> {
     const warnings = jobWarnings(item.job);
     const traceId = traceIdOf(item.traceparent ?? null);
     try {
-      const submission = refusal ?? this.#parse(item, traceId);
+      const submission = refusal ?? this.#parse(item, traceId, ageS);
       if (submission instanceof Problem) return this.#refused(submission);
       const outcome = await this.#store(
         submission,
@@ -163,11 +164,12 @@ class Batch {
     }
   }
 
-  #parse(item: Item, traceId: string | null): Submission | Problem {
+  #parse(item: Item, traceId: string | null, ageS: number): Submission | Problem {
     const idempotencyKey = checkIdempotencyKey(item.idempotencyKey ?? null);
     if (idempotencyKey instanceof Problem) return idempotencyKey;
     return this.deps.submissions.parse(item.job, {
       idempotencyKey,
+      ageS,
       traceId: traceId ?? this.asked.traceId,
       caller: this.asked.caller.principal,
     });

@@ -26,6 +26,7 @@ import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem } from "../../http/refusals.ts";
 import { traceId } from "../../http/request_headers.ts";
+import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, BULK_REQUESTS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
@@ -54,6 +55,7 @@ export interface BulkDeps {
 interface Asked extends BulkDeps {
   readonly request: RouteRequest;
   readonly caller: Caller;
+  readonly ageOf: RetryAges;
 }
 
 const OPERATION = "submitJobs";
@@ -76,6 +78,7 @@ export function bulkRoute(deps: BulkDeps): Route {
       "rejected without affecting the others. The response is sent after the last line. With " +
       `Accept: ${LINES} it is streamed instead: one line per job as soon as it is durable, ` +
       "then a summary line. Read a streamed response while you write.",
+    headers: { "Retry-Age": RETRY_AGE },
     rawBody: { schema: z.array(jobRequestSchema).max(BULK_ITEMS_MAX), types: TYPES },
     responses: { 202: { description: "The result for each job", schema: bulkResponseSchema } },
     handle: async (request, caller) => {
@@ -88,7 +91,10 @@ export function bulkRoute(deps: BulkDeps): Route {
         state.open--;
         deps.lifecycle.end();
       };
-      return await submitMany({ ...deps, request, caller }, done);
+      return await submitMany(
+        { ...deps, request, caller, ageOf: request.headers["Retry-Age"] },
+        done,
+      );
     },
   });
 }
@@ -195,7 +201,8 @@ function newRun(asked: Asked, answer: BulkReport): {
   const audited = auditedReport(asked, answer);
   const run = new BulkRun({
     // The parsed value is not kept while the job waits for the store: it may take twenty times its text.
-    submit: (value) => send(submissions.parse(value, headers)),
+    submit: (value, index) =>
+      send(submissions.parse(value, { ...headers, ageS: asked.ageOf(index) })),
     report: audited ?? answer,
     inFlightMax: BULK_IN_FLIGHT_MAX,
   });

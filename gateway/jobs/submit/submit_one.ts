@@ -11,6 +11,7 @@ import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { jsonText, withWarnings } from "../../http/reply.ts";
 import { IDEMPOTENCY_KEY, PREFER, TRACEPARENT } from "../../http/request_headers.ts";
+import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
@@ -46,6 +47,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
     headers: {
       "Idempotency-Key": IDEMPOTENCY_KEY,
       "Prefer": PREFER,
+      "Retry-Age": RETRY_AGE,
       "traceparent": TRACEPARENT,
     },
     rawBody: { schema: jobRequestSchema, types: JSON_TYPES },
@@ -83,7 +85,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
           await createSchedule(asked.value, { caller, sent, reader: deps.schedules });
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
-      const context = { sent, idempotencyKey, traceId, caller: caller.principal };
+      const ageS = headers["Retry-Age"](0);
+      const context = { sent, idempotencyKey, traceId, ageS, caller: caller.principal };
       const submission = submissions.submission(asked.value, context);
       if (submission instanceof Problem) return submission;
       const outcome = await caller.jobs.submit(submission.spec, submission.naming);

@@ -46,7 +46,7 @@ def test_a_503_after_a_lost_answer_leaves_the_outcome_unknown() -> None:
     assert (error.status, error.doubtful) == (504, True)
     taken = answer(409, {"status": 409, "errors": [{"path": "id"}]})
     job, again, _ = play(Calls(2).submit({"name": "a"}, error.idempotency_key), taken, answer(403))
-    assert requests == [again[0]] * 2
+    assert [request.body for request in requests] == [again[0].body] * 2
     assert job.id == json.loads(again[0].body or "")["id"]
 
 
@@ -61,7 +61,7 @@ def test_a_conflict_that_is_not_about_the_id_is_a_refusal() -> None:
 @pytest.mark.parametrize(
     "options", [{"debounce": {}}, {"throttle": {}}, {"unique": {"onConflict": "replace"}}]
 )
-@pytest.mark.parametrize("failure", [LOST, answer(502), answer(504)])
+@pytest.mark.parametrize("failure", [LOST, answer(502), answer(504), answer(524)])
 def test_submissions_that_may_run_twice_are_not_repeated(
     options: dict[str, Any], failure: Response | None
 ) -> None:
@@ -88,3 +88,30 @@ def test_only_the_jobs_that_met_a_busy_node_are_sent_again() -> None:
     first, second = (json.loads(request.body or "") for request in requests)
     assert second == first[1:]
     assert sorted(job["id"] for job in first) == [outcome.id for outcome in outcomes]
+
+
+@pytest.mark.parametrize("failure", [LOST, answer(520), answer(524)])
+def test_a_repetition_says_its_age_and_ends_if_the_job_may_be_deleted(
+    failure: Response | None,
+) -> None:
+    final = answer(504, {"repeatable": False})
+    error, requests, _ = play(Calls(6).submit({"name": "a"}), answer(503), failure, final)
+    assert (error.doubtful, error.idempotency_key) == (True, None)
+    assert ["retry-age" in request.headers for request in requests] == [False, False, True]
+
+
+def test_only_the_jobs_in_doubt_have_an_age() -> None:
+    errors = [{"index": 0, "status": 503}, {"index": 1, "status": 504}]
+    final = {"index": 1, "status": 504, "repeatable": False}
+    outcomes, requests, _ = play(
+        Calls(6).submit_many([{"name": "a"}, {"name": "b"}]),
+        answer(200, {"jobs": [], "errors": errors}),
+        answer(200, {"jobs": [{"index": 0}], "errors": [final]}),
+    )
+    assert [(one.kind, one.problem) for one in outcomes] == [("accepted", None), ("unknown", final)]
+    assert requests[1].headers["retry-age"].startswith("0,")
+
+
+def test_a_job_that_is_deleted_before_it_is_compared_leaves_the_outcome_unknown() -> None:
+    error, _, _ = play(Calls(6).submit({"name": "a", "id": "a"}), LOST, answer(409), answer(404))
+    assert (error.status, error.doubtful) == (504, True)

@@ -1,10 +1,14 @@
 """The worker against a stand-in for a node. tests/sdk/conformance drives it against real ones."""
 
 import json
+import socket
+import ssl
+import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -23,6 +27,7 @@ class Node(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.due: list[dict[str, Any]] = []
         self.reports: list[dict[str, Any]] = []
+        self.requests: list[dict[str, Any]] = []
         self.got_reports = threading.Event()
         self.takes_reports = threading.Event()
         self.takes_reports.set()
@@ -36,6 +41,7 @@ class Node(ThreadingHTTPServer):
             ]
 
     def answer(self, request: dict[str, Any]) -> dict[str, Any]:
+        self.requests.append(request)
         if reports := request.get("reports", []):
             self.got_reports.set()
             self.takes_reports.wait()
@@ -69,7 +75,31 @@ class Request(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def node() -> Iterator[Node]:
-    with Node() as node:
+    yield from serve(Node())
+
+
+@pytest.fixture
+def tls_node(tmp_path: Path) -> Iterator[Node]:
+    """With `ca.pem`, which has no key usage, and `own.pem` for both ends."""
+    new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    for command in (
+        f"{new} -subj /CN=ca -out ca.pem -keyout ca.key",
+        f"{new} -subj /CN=own -out own.pem -keyout own.key -CA ca.pem -CAkey ca.key "
+        "-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE",
+    ):
+        subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "own.pem", tmp_path / "own.key")
+    context.load_verify_locations(tmp_path / "ca.pem")
+    context.verify_mode = ssl.CERT_REQUIRED
+    node = Node()
+    node.socket = context.wrap_socket(node.socket, server_side=True)
+    node.url = node.url.replace("http", "https")
+    yield from serve(node)
+
+
+def serve(node: Node) -> Iterator[Node]:
+    with node:
         threading.Thread(target=node.serve_forever, args=[0.05]).start()
         yield node
         node.takes_reports.set()
@@ -126,3 +156,48 @@ def test_all_slots_are_used_again_after_more_ends_than_one_poll_replaces(node: N
         finally:
             for event in may_end.values():
                 event.set()
+
+
+@orrery.handler
+def idle(ctx: orrery.Context, payload: None) -> None:
+    pass
+
+
+def trusting(ca_file: Path) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(ca_file)
+    return context
+
+
+@pytest.mark.parametrize("option", ["ca_file", "ssl_context"])
+def test_polls_and_heartbeats_use_https(tls_node: Node, tmp_path: Path, option: str) -> None:
+    ca = tmp_path / "ca.pem"
+    tls: dict[str, Any] = {option: str(ca) if option == "ca_file" else trusting(ca)}
+    tls |= {"cert_file": str(tmp_path / "own.pem"), "key_file": str(tmp_path / "own.key")}
+    with orrery.Worker([idle], url=tls_node.url, lease=LEASE, **tls):
+        assert eventually(lambda: any("poll" in request for request in tls_node.requests))
+    assert eventually(lambda: any("heartbeat" in request for request in tls_node.requests))
+    assert max(one["poll"]["waitMs"] for one in tls_node.requests if "poll" in one) == 10_000
+
+
+def test_a_client_uses_its_ssl_context(tls_node: Node, tmp_path: Path) -> None:
+    context = trusting(tmp_path / "ca.pem")
+    context.load_cert_chain(tmp_path / "own.pem", tmp_path / "own.key")
+    with orrery.Client(tls_node.url, ssl_context=context) as client:
+        assert client.request("POST", "/work", {})["stop"] == []
+    with pytest.raises(orrery.UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
+        orrery.Client(tls_node.url).request("POST", "/work", {})
+    with pytest.raises(orrery.UnsendableError, match="lists no certificate authorities"):
+        orrery.Worker([idle], ssl_context=trusting(tmp_path / "own.pem"))
+
+
+def test_a_refused_connection_raises_no_doubt_and_names_the_unused_proxy(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HTTP_PROXY", node.url)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        client = orrery.Client(f"http://127.0.0.1:{closed.getsockname()[1]}", attempts=1)
+        with pytest.raises(orrery.UnreachableError, match="doesn't use HTTP_PROXY") as raised:
+            client.submit("a")
+    assert not raised.value._was_sent

@@ -2263,6 +2263,11 @@ export interface components {
                  * @constant
                  */
                 readonly takenBy?: "others";
+                /**
+                 * @description Set on a 504 if the job may have run and been deleted; see `Retry-Age`.
+                 * @constant
+                 */
+                readonly repeatable?: false;
             }[];
             /** @description Items that are counted but not listed, because the lists have a size limit. */
             readonly omitted?: {
@@ -4547,6 +4552,8 @@ export interface operations {
                 readonly "Idempotency-Key"?: string;
                 /** @description return=minimal: respond with only the job's id, which is faster for high volumes */
                 readonly Prefer?: string;
+                /** @description When you repeat a request whose outcome is unknown: the seconds since that try began, rounded up. If what it created may have been deleted since, nothing is created, and the answer is a 504 with `repeatable: false`. For several jobs, one number for all, or a list with commas that has 0 for a first try */
+                readonly "Retry-Age"?: string;
                 /** @description W3C trace context; its trace id is stored with every job that the request creates */
                 readonly traceparent?: string;
             };
@@ -4655,7 +4662,10 @@ export interface operations {
     readonly submitJobs: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description When you repeat a request whose outcome is unknown: the seconds since that try began, rounded up. If what it created may have been deleted since, nothing is created, and the answer is a 504 with `repeatable: false`. For several jobs, one number for all, or a list with commas that has 0 for a first try */
+                readonly "Retry-Age"?: string;
+            };
             readonly path?: never;
             readonly cookie?: never;
         };
@@ -4690,6 +4700,8 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
+                /** @description When you repeat a request whose outcome is unknown: the seconds since that try began, rounded up. If what it created may have been deleted since, nothing is created, and the answer is a 504 with `repeatable: false`. For several jobs, one number for all, or a list with commas that has 0 for a first try */
+                readonly "Retry-Age"?: string;
                 /** @description W3C trace context; its trace id is stored with every job that the request creates */
                 readonly traceparent?: string;
             };
@@ -6284,6 +6296,8 @@ export interface operations {
             readonly header?: {
                 /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
+                /** @description When you repeat a request whose outcome is unknown: the seconds since that try began, rounded up. If what it created may have been deleted since, nothing is created, and the answer is a 504 with `repeatable: false`. For several jobs, one number for all, or a list with commas that has 0 for a first try */
+                readonly "Retry-Age"?: string;
                 /** @description W3C trace context; its trace id is stored with every job that the request creates */
                 readonly traceparent?: string;
             };

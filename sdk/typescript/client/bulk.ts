@@ -12,7 +12,15 @@
  * Not here: jobs that share a key, which have no id of their own choice (client.ts submits them one by one).
  * @module
  */
-import { isIdTaken, type ProblemDocument, RefusedError, unknownOutcome } from "./failures.ts";
+import { Doubt } from "./doubt.ts";
+import {
+  isIdTaken,
+  isOutcomeUnknown,
+  isTransient,
+  type ProblemDocument,
+  RefusedError,
+  unknownOutcome,
+} from "./failures.ts";
 import type { ApiAnswer, Requester } from "./requester.ts";
 
 /** Jobs of one request: a few full commits of the node. */
@@ -28,7 +36,7 @@ export interface BulkItem {
 
 /** Why one job of many was refused. */
 export type ItemProblem =
-  & Pick<ProblemDocument, "status" | "title" | "detail" | "errors">
+  & Pick<ProblemDocument, "status" | "title" | "detail" | "errors" | "repeatable">
   /** Of a 409: the id is not that of a job of yours. */
   & { readonly takenBy?: "others" };
 
@@ -82,13 +90,15 @@ async function submitChunk(
 ): Promise<BulkItemOutcome[]> {
   const fates = new Map<BulkItem, BulkItemOutcome>();
   const inDoubt = new Set<BulkItem>();
+  const doubts = new Map(chunk.map((item) => [item, new Doubt()]));
   let open = chunk;
   for (let attempt = 1; open.length > 0; attempt++) {
+    const beganMs = Date.now();
     let answer: ApiAnswer<BulkAnswer>;
     try {
       const text = `[${open.map(({ text }) => text).join()}]`;
-      const request = { method: "POST", path: "/jobs", text } as const;
-      answer = await requester.send({ ...request, repeatable: true, signal });
+      const request = { method: "POST", path: "/jobs", text, repeatable: true, signal } as const;
+      answer = await requester.send({ ...request, doubts: open.map((item) => doubts.get(item)!) });
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       if (isInDoubt(error)) open.forEach((item) => inDoubt.add(item));
@@ -105,9 +115,12 @@ async function submitChunk(
     for (const { index, ...problem } of body.errors) {
       const item = open[index]!;
       const fate = itemOutcomeOf(problem, inDoubt.has(item));
-      if (!isTransient(problem.status) || attempt >= requester.attempts) fates.set(item, fate);
+      const isFinal = !isTransient(problem.status) || problem.repeatable === false;
+      if (isFinal || attempt >= requester.attempts) fates.set(item, fate);
       else again.push(item);
-      if (problem.status === 504) inDoubt.add(item);
+      if (!isOutcomeUnknown(problem.status)) continue;
+      inDoubt.add(item);
+      doubts.get(item)!.raise(beganMs);
     }
     open = again;
     if (open.length > 0) await requester.wait(requester.backoffMs(attempt), signal);
@@ -124,7 +137,7 @@ const UNTOLD: ItemProblem = {
 
 /** Tells whether the request may have been accepted despite this error. */
 export function isInDoubt({ status, doubtful }: RefusedError): boolean {
-  return doubtful || status === 502 || status === 504;
+  return doubtful || isOutcomeUnknown(status);
 }
 
 function itemOutcomeOf(problem: ItemProblem, doubtful: boolean): BulkItemOutcome {
@@ -136,8 +149,4 @@ function itemOutcomeOf(problem: ItemProblem, doubtful: boolean): BulkItemOutcome
   return doubtful && !isInvalid
     ? { kind: "unknown", problem: unknownOutcome(status) }
     : { kind: "refused", problem };
-}
-
-function isTransient(status: number): boolean {
-  return status === 429 || status === 503 || status === 504;
 }

@@ -8,7 +8,13 @@
  * @module
  */
 import { createParser } from "./deps.ts";
-import { problemOf, RefusedError, UnreachableError, UnsendableError } from "./failures.ts";
+import {
+  isTransient,
+  problemOf,
+  RefusedError,
+  UnreachableError,
+  UnsendableError,
+} from "./failures.ts";
 import type { Requester } from "./requester.ts";
 
 /** A stream that sends not even a heartbeat (every 15 s) for this long is broken, ms. */
@@ -104,8 +110,4 @@ export class EventParser {
     this.#parser.feed(this.#decoder.decode(bytes, { stream: true }));
     return this.#events.splice(0);
   }
-}
-
-function isTransient(status: number): boolean {
-  return status === 429 || status === 502 || status === 503 || status === 504;
 }

@@ -12,12 +12,14 @@ export interface ProblemDocument {
   readonly status: number;
   readonly detail: string;
   readonly errors?: readonly { readonly path: string; readonly message: string }[];
+  /** Of an unknown outcome: repeating the request can't settle it, and may make a second job. */
+  readonly repeatable?: false;
   readonly [member: string]: unknown;
 }
 
 const EARLIER_ATTEMPT = "an earlier attempt of this call may have been accepted";
 
-/** The API refused; or, with status 504 and kind `unknown-outcome`, it is unknown whether the call took effect. */
+/** The API refused; or, with status 502, 504, or 520 and above, it is unknown whether the call took effect. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
   /** Of a submission that is safe to repeat with it: pass it to `submit`, and no second job is made. */
@@ -28,7 +30,7 @@ export class RefusedError extends Error {
     /** An earlier attempt of the same call got no answer: what is refused now may have been done then. */
     readonly doubtful = false,
   ) {
-    const doubt = doubtful && problem.status !== 504 ? ` (${EARLIER_ATTEMPT})` : "";
+    const doubt = doubtful && !isOutcomeUnknown(problem.status) ? ` (${EARLIER_ATTEMPT})` : "";
     super(`${problem.status} ${problem.title}: ${problem.detail}${doubt}`);
   }
 
@@ -40,6 +42,19 @@ export class RefusedError extends Error {
   get kind(): string {
     return this.problem.type.replace("urn:orrery:problem:", "");
   }
+}
+
+/**
+ * Tells whether a request that was answered with `status` may have been accepted. From 520 on, proxies such as
+ * Cloudflare have their own statuses for an answer that broke or came too late.
+ */
+export function isOutcomeUnknown(status: number): boolean {
+  return status === 502 || status === 504 || status >= 520;
+}
+
+/** Tells whether the same request may succeed later. */
+export function isTransient(status: number): boolean {
+  return status === 429 || status === 503 || isOutcomeUnknown(status);
 }
 
 /** The problem of a request that may have been accepted, although its last attempt was refused with `status`. */

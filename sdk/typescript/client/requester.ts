@@ -13,7 +13,9 @@
  * @module
  */
 import { onAbort } from "./aborts.ts";
+import { type Doubt, retryAgeOf, wasNotSent } from "./doubt.ts";
 import {
+  isOutcomeUnknown,
   type ProblemDocument,
   problemOf,
   RefusedError,
@@ -85,6 +87,8 @@ export interface WrittenRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent again when its fate is unknown. Default: as HTTP says of the method, or with an Idempotency-Key. */
   readonly repeatable?: boolean;
+  /** One for each job or flow that it submits, in their order. */
+  readonly doubts?: readonly Doubt[];
   readonly signal?: AbortSignal | undefined;
   /** Default: as the client reads. */
   readonly bigint?: boolean | undefined;
@@ -171,6 +175,7 @@ export class Requester {
   ): Promise<ApiAnswer<Body>> {
     let doubtful = false;
     for (let count = 1;; count++) {
+      const beganMs = Date.now();
       const attempt = await once();
       if (attempt.kind === "answer") {
         return { status: attempt.status, headers: attempt.headers, body: attempt.body, doubtful };
@@ -179,19 +184,23 @@ export class Requester {
         ? [attempt.problem.status, attempt.afterMs]
         : [undefined, 0];
       const untouched = status === 429 || status === 503;
-      const isUnknown = status === undefined || status === 502 || status === 504;
-      const last = count >= this.#attempts || afterMs > RETRY_AFTER_MAX_MS;
+      const isUnknown = status === undefined || isOutcomeUnknown(status);
+      const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
+      const last = isFinal || count >= this.#attempts || afterMs > RETRY_AFTER_MAX_MS;
       if (last || !(untouched || (isUnknown && isRepeatable(request)))) { // (client.R1)
         const error = attempt.kind === "unreachable"
           ? new UnreachableError(this.#options.url, attempt.cause)
           : doubtful && untouched
           ? new RefusedError(unknownOutcome(status), true) // (client.R4)
           : new RefusedError(attempt.problem, doubtful);
-        error.idempotencyKey = request.headers?.["idempotency-key"];
+        if (!isFinal) error.idempotencyKey = request.headers?.["idempotency-key"];
         throw error;
       }
       // A read changes nothing, so nothing about it is in doubt.
       doubtful ||= isUnknown && (request.method ?? "GET") !== "GET";
+      if (isUnknown && !(attempt.kind === "unreachable" && wasNotSent(attempt.cause))) {
+        for (const doubt of request.doubts ?? []) doubt.raise(beganMs);
+      }
       await this.wait(Math.max(afterMs, this.backoffMs(count, attempt.jitter)), request.signal); // (client.R3)
     }
   }
@@ -263,11 +272,13 @@ export class Requester {
     return jitter * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (attempt - 1));
   }
 
-  #headersOf({ text, headers }: WrittenRequest): Record<string, string> {
+  #headersOf({ text, headers, doubts }: WrittenRequest): Record<string, string> {
     const { key } = this.#options;
     const all: Record<string, string> = {};
     if (text !== undefined) all["content-type"] = "application/json";
     if (key != null) all.authorization = `Bearer ${key}`.trimEnd();
+    const retryAge = doubts && retryAgeOf(doubts);
+    if (retryAge !== undefined) all["retry-age"] = retryAge;
     return Object.assign(all, headers);
   }
 

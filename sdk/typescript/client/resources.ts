@@ -6,6 +6,7 @@ import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
 import type { AnyHandlers } from "./handler_types.ts";
 import type { Requester } from "./requester.ts";
+import { Doubt } from "./doubt.ts";
 import { newKey } from "./random_key.ts";
 import type {
   FlowRequest,
@@ -90,7 +91,9 @@ export class Flows<Handlers = AnyHandlers> {
     const request = { method: "POST", path: "/flow", json: flow } as const;
     const headers = { "idempotency-key": newKey() };
     const named = flow.id !== undefined;
-    return (await this.#requester.send<api.Flow>(named ? request : { ...request, headers })).body;
+    return (await this.#requester.send<api.Flow>(
+      named ? request : { ...request, headers, doubts: [new Doubt()] },
+    )).body;
   }
 
   /** The flow and its jobs. */

@@ -9,7 +9,8 @@
  */
 import { segment } from "./address.ts";
 import { Batcher, type SubmitRequest } from "./batcher.ts";
-import { isIdTaken, RefusedError, UnreachableError } from "./failures.ts";
+import { Doubt } from "./doubt.ts";
+import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Deduplicated, Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
@@ -61,6 +62,7 @@ export class Submitter {
       text,
       headers,
       repeatable: isSafeToRepeat(how),
+      doubts: [new Doubt()],
       signal,
       trace: activeTraceContext(),
       concurrencyKey: how.concurrencyKey,
@@ -77,12 +79,9 @@ export class Submitter {
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
         return { id: generated, bigint, deduplicated: null };
       }
-      if (
-        generated !== undefined &&
-        (error instanceof RefusedError || error instanceof UnreachableError)
-      ) {
-        error.idempotencyKey = ID_AS_KEY + generated;
-      }
+      const isRepeatable = error instanceof UnreachableError ||
+        error instanceof RefusedError && error.problem.repeatable !== false;
+      if (generated !== undefined && isRepeatable) error.idempotencyKey = ID_AS_KEY + generated;
       const asked = { name, payload, signal };
       const earlier = await this.#earlierJob(error, {
         ...asked,
@@ -94,10 +93,14 @@ export class Submitter {
     }
   }
 
-  /** Tells whether the job is the one that was submitted, by its name and payload. */
-  async isSame(id: string, { name, payload, signal }: Submitted): Promise<boolean> {
+  /** Tells whether the job is the one that was submitted, by its name and payload; undefined: it was deleted since. */
+  async isSame(id: string, { name, payload, signal }: Submitted): Promise<boolean | undefined> {
     const path = `/job/${segment(id)}`;
-    const { body } = await this.#requester.send<Job>({ path, signal, bigint: true });
+    const found = await this.#requester.send<Job>({ path, signal, bigint: true }).catch((error) => {
+      if (!(error instanceof RefusedError && error.status === 404)) throw error;
+    });
+    if (found === undefined) return undefined;
+    const { body } = found;
     const asked = readJson(writeJson(payload), true);
     return body.name === name && writeJson(body.payload) === writeJson(asked);
   }
@@ -120,7 +123,8 @@ export class Submitter {
       if (isRetry && failure instanceof RefusedError && failure.status === 403) return true;
       throw failure;
     });
-    return isSame ? taken : undefined;
+    if (isSame === undefined && !isRetry) throw new RefusedError(unknownOutcome(409), true);
+    return isSame === false ? undefined : taken;
   }
 }
 

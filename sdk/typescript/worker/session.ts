@@ -24,7 +24,8 @@ import { type Answer, HELD_MAX, POLL_ATTEMPTS_MAX } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { untraced } from "./spans.ts";
 
-const POLL_WAIT_MS = 20_000;
+/** Less than the 15 s after which some proxies give up. */
+const POLL_WAIT_MS = 10_000;
 /** A second poll is worth its request for so many slots. */
 const HALF_SLOTS_MIN = 16;
 /** How long an answer may take, beyond a poll's wait. */

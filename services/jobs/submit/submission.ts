@@ -22,7 +22,7 @@ import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
-import type { IdempotentNaming, JobNaming, JobRecord, Naming, SubmitOutcome } from "../service.ts";
+import type { JobNaming, JobRecord, Naming, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
@@ -95,7 +95,7 @@ function submitNamed(
     case "generated":
       return submitGenerated(deps, spec);
     case "own":
-      return submitOwn(deps, spec, naming.id);
+      return submitOwn(deps, spec, naming);
     case "idempotent":
       return submitIdempotent(deps, spec, naming);
     case "gated":
@@ -118,36 +118,45 @@ async function submitGenerated(deps: SubmissionDeps, spec: JobSpec): Promise<Sub
   throw new Fault("job.submit", "unavailable", { message: "could not generate an unused id" });
 }
 
-async function submitOwn(deps: SubmissionDeps, spec: JobSpec, id: string): Promise<SubmitOutcome> {
+async function submitOwn(
+  deps: SubmissionDeps,
+  spec: JobSpec,
+  { id, mayBeDeleted }: Extract<Naming, { kind: "own" }>,
+): Promise<SubmitOutcome> {
   const { namespaces } = spec;
   if (!isActorId(id) || whyReserved(id) !== null) return { kind: "taken", id };
   // Without waiting where no flow or job can claim the id: later submissions would get ahead of this one.
   const why = whyOfKeys(id, namespaces) ??
     (id.includes("/") ? await whyClaimed(deps.system, id, namespaces) : null);
   if (why !== null) return { kind: "taken", id, why };
-  const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
-  if (record !== undefined) return { kind: "accepted", record };
-  const isOwn = namespaces === undefined ||
-    ownJob(await deps.system.read(id), { namespaces }) !== undefined;
+  if (!mayBeDeleted) {
+    const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
+    if (record !== undefined) return { kind: "accepted", record };
+    if (namespaces === undefined) return { kind: "taken", id };
+  }
+  const found = await deps.system.read(id);
+  if (mayBeDeleted && found === undefined) return { kind: "untraceable", id }; // (submit.U2)
+  const isOwn = namespaces === undefined || ownJob(found, { namespaces }) !== undefined;
   return { kind: "taken", id, ...(!isOwn && { why: TAKEN_BY_OTHERS }) }; // (submit.U5)
 }
 
 async function submitIdempotent(
   deps: SubmissionDeps,
   spec: JobSpec,
-  naming: IdempotentNaming,
+  naming: Extract<Naming, { kind: "idempotent" }>,
 ): Promise<SubmitOutcome> {
   const id = idempotentJobId(naming.key);
   const whose = spec.namespaces === undefined ? {} : { namespaces: spec.namespaces };
   for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
-    const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
-    if (record !== undefined) return { kind: "accepted", record };
+    if (!naming.mayBeDeleted) {
+      const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
+      if (record !== undefined) return { kind: "accepted", record };
+    }
     const snapshot = await deps.system.read(id);
-    // Its retention ran out in between: the key is free again.
-    if (snapshot === undefined) continue;
     const context = { nowMs: deps.clock.wallMs(), queues: deps.queues };
-    const existing = recordOf(snapshot, context);
-    // Deleted for good a moment ago.
+    const existing = snapshot && recordOf(snapshot, context);
+    if (existing === undefined && naming.mayBeDeleted) return { kind: "untraceable", id }; // (submit.U2)
+    // Its retention ran out in between, or it was deleted for good a moment ago: the key is free again.
     if (existing === undefined) continue;
     // Whoever chose this id for a job did not make it of a key (submit.U5).
     const isOfKey = existing.job.spec.fingerprint !== null || spec.fingerprint === null;

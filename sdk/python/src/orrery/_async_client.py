@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import ssl
 from collections.abc import AsyncIterator, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
@@ -15,6 +16,7 @@ from ._handler import Handler
 from ._http import Response, Transport
 from ._job import Job, JobState
 from ._options import JobChanges, NewJob, SubmitOptions, job_request
+from ._tls import client_tls
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -37,8 +39,9 @@ class AsyncClient:
         *,
         attempts: int = 6,
         ca_file: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
     ) -> None:
-        self._transport = Transport(url, key, ca_file)
+        self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
         self._calls = Calls(attempts)
         self._batcher = Batcher(self._transport)
         self._ends = EndWatcher(self._transport)

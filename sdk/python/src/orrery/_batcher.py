@@ -15,6 +15,7 @@ from http.client import HTTPMessage
 from typing import Any
 
 from ._calls import Request
+from ._doubt import retry_age
 from ._errors import UnreachableError
 from ._http import Response, Transport
 
@@ -120,6 +121,7 @@ class Batcher:
                     # One for each call, which notes its own idempotency key there.
                     own = UnreachableError(str(error))
                     own.__cause__ = error.__cause__ or error
+                    own._was_sent = getattr(error, "_was_sent", True)
                     answer.set_exception(own)
             else:
                 for (_, answer), response in zip(calls, responses, strict=True):
@@ -144,7 +146,8 @@ class Batcher:
         if len(requests) == 1:
             return [self._transport.send(*requests[0])]
         body = b'{"submissions":[' + b",".join(map(_item, requests)) + b"]}"
-        response = self._transport.send("POST", "/jobs/batch", body, requests[0].timeout)
+        headers = retry_age(int(request.headers.get("retry-age", 0)) for request in requests)
+        response = self._transport.send("POST", "/jobs/batch", body, requests[0].timeout, headers)
         if is_about_every_call(response.status):
             return [response] * len(requests)
         outcomes = response.body.get("outcomes") if isinstance(response.body, dict) else None

@@ -9,14 +9,21 @@ import random
 import re
 import secrets
 import time
-from collections.abc import Generator, Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from email.utils import parsedate_to_datetime
 from typing import Any, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode
 
-from ._errors import JobNotCompletedError, RefusedError, UnreachableError, UnsendableError
+from ._doubt import Doubt, retry_age
+from ._errors import (
+    JobNotCompletedError,
+    RefusedError,
+    UnreachableError,
+    UnsendableError,
+    is_outcome_unknown,
+)
 from ._http import Response, check_header
 from ._job import Job, read_job
 from ._json import to_bytes, to_text
@@ -85,6 +92,7 @@ class _BulkItem:
     has_own_id: bool
     body: bytes
     doubtful: bool = False
+    doubt: Doubt = field(default_factory=Doubt)
     outcome: Outcome = field(default=Outcome("unknown", None))
 
 
@@ -132,6 +140,11 @@ def _is_id_taken(problem: Mapping[str, Any]) -> bool:
     return problem.get("status") == 409 and "takenBy" not in problem and paths == ["id"]
 
 
+def _is_final(error: Exception) -> bool:
+    """Whether the outcome is unknown, and a repetition can't settle it."""
+    return isinstance(error, RefusedError) and error.problem.get("repeatable") is False
+
+
 class Calls:
     def __init__(self, attempts: int) -> None:
         self._attempts = max(1, attempts)
@@ -150,11 +163,12 @@ class Calls:
         try:
             return (yield from self._submit({**request, "id": job_id}, None, compares=False))
         except (RefusedError, UnreachableError) as error:
-            error.idempotency_key = f"orrery-job-{job_id}"
+            if not _is_final(error):
+                error.idempotency_key = f"orrery-job-{job_id}"
             if not (isinstance(error, RefusedError) and _is_id_taken(error.problem)):
                 raise
             try:
-                is_ours = not earlier or (yield from self._is_same(job_id, request))
+                is_ours = not earlier or (yield from self._is_same(job_id, request)) is not False
             except RefusedError as refusal:
                 # A key that may only write can't compare, and nobody else knows a generated id.
                 is_ours = refusal.status == 403
@@ -173,7 +187,9 @@ class Calls:
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
         body = to_bytes(request, "the payload")
         try:
-            response, _ = yield from self._send("POST", "/job", body, headers, repeatable)
+            response, _ = yield from self._send(
+                "POST", "/job", body, headers, repeatable, [Doubt()]
+            )
         except RefusedError as error:
             if (
                 compares
@@ -181,8 +197,11 @@ class Calls:
                 and error.status == 409
                 and "takenBy" not in error.problem
             ):
-                taken = request.get("id") or error.problem.get("id")
-                if taken and (yield from self._is_same(taken, request)):
+                taken = request.get("id") or error.problem.get("id", "")
+                is_same = (yield from self._is_same(taken, request)) if taken else False
+                if is_same is None:
+                    raise RefusedError(504, _UNKNOWN) from None
+                if is_same:
                     return Submitted(taken)
             raise
         warnings = tuple(response.body.get("warnings", ()))
@@ -213,7 +232,9 @@ class Calls:
 
     def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
         headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
-        response, _ = yield from self._send("POST", "/flow", to_bytes(flow), headers, bool(headers))
+        response, _ = yield from self._send(
+            "POST", "/flow", to_bytes(flow), headers, bool(headers), [Doubt()]
+        )
         return response.body
 
     def page_of_jobs(
@@ -288,14 +309,20 @@ class Calls:
         body: bytes | None,
         headers: Mapping[str, str] | None = None,
         repeatable: bool = False,
+        doubts: Sequence[Doubt] = (),
     ) -> Call[tuple[Response, bool]]:
-        """Returns the response, and whether an earlier attempt may have been applied too."""
-        request = Request(method, path, body, _RESPONSE_SECONDS_MAX, headers or {})
+        """Returns the response, and whether an earlier attempt may have been applied too.
+
+        `doubts` has one for each job or flow that the request submits.
+        """
         repeatable = repeatable or method in ("GET", "PUT", "DELETE")
         doubtful = False
         attempt = 0
         while True:
             attempt += 1
+            began = time.time()
+            all_headers = {**(headers or {}), **retry_age(doubt.age for doubt in doubts)}
+            request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
             error: RefusedError | UnreachableError
             try:
                 response: Response = yield request
@@ -305,19 +332,30 @@ class Calls:
                 if response.ok:
                     return response, doubtful
                 untouched = response.status in (429, 503)
-                again = untouched or (repeatable and response.status in (502, 504))
+                again = untouched or (repeatable and is_outcome_unknown(response.status))
                 wait = _retry_after(response)
                 # "Nothing was accepted" would be wrong after an attempt without an answer.
                 hides_doubt = untouched and doubtful
                 error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
+            if _is_final(error):
+                raise error
             if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
             doubtful = doubtful or (not untouched and method != "GET")
+            if not untouched and (isinstance(error, RefusedError) or error._was_sent):
+                for doubt in doubts:
+                    doubt.note(began)
             yield max(wait, _backoff(attempt))
 
-    def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool]:
-        job = yield from self.job("GET", job_id)
+    def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
+        """None: the job was deleted meanwhile."""
+        try:
+            job = yield from self.job("GET", job_id)
+        except RefusedError as error:
+            if error.status == 404:
+                return None
+            raise
         payload = json.loads(to_text(request.get("payload"), "the payload"))
         return bool(job.name == request["name"] and job.payload == payload)
 
@@ -331,8 +369,12 @@ class Calls:
         """Sets the outcome of each. All have ids, so a repetition creates no second job."""
         for attempt in range(1, self._attempts + 1):
             body = b"[" + b",".join(item.body for item in items) + b"]"
+            began = time.time()
+            doubts = [item.doubt for item in items]
             try:
-                response, doubtful = yield from self._send("POST", "/jobs", body, repeatable=True)
+                response, doubtful = yield from self._send(
+                    "POST", "/jobs", body, None, True, doubts
+                )
             except RefusedError as error:
                 if attempt == 1 and not error.doubtful:
                     raise
@@ -345,10 +387,15 @@ class Calls:
             again = []
             for at, item in enumerate(items):
                 problem = None if at in accepted else problems.get(at, _UNLISTED)
-                status = problem and problem["status"]
-                item.doubtful = item.doubtful or doubtful or status == 504
+                status = problem["status"] if problem else 202
+                unknown = is_outcome_unknown(status)
+                if unknown:
+                    item.doubt.note(began)
+                item.doubtful = item.doubtful or doubtful or unknown
                 item.outcome = yield from self._outcome(item, problem)
-                if status in (429, 503, 504):
+                if status in (429, 503) or (
+                    unknown and (problem or {}).get("repeatable") is not False
+                ):
                     again.append(item)
             if not again or attempt == self._attempts:
                 return
@@ -363,7 +410,11 @@ class Calls:
             ours = not item.has_own_id or (
                 item.doubtful and (yield from self._is_same(job_id, item.request))
             )
+            if ours is None:
+                return Outcome("unknown", job_id, _UNKNOWN)
             return Outcome("accepted", job_id) if ours else Outcome("exists", job_id, problem)
+        if is_outcome_unknown(problem["status"]):
+            return Outcome("unknown", job_id, problem)
         invalid = problem is not _UNLISTED and problem["status"] in (400, 409, 413, 422)
         if item.doubtful and not invalid:
             return Outcome("unknown", job_id, _UNKNOWN)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ssl
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent import futures
@@ -15,6 +16,7 @@ from ._handler import Handler
 from ._http import Response, Transport
 from ._job import Job, JobState
 from ._options import JobChanges, NewJob, SubmitOptions, job_request
+from ._tls import client_tls
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -31,6 +33,7 @@ class Client:
         key: the API key. Default: `ORRERY_KEY`.
         attempts: how often a call is tried, if it is safe to repeat.
         ca_file: the certificates to trust for HTTPS, instead of the system's.
+        ssl_context: for HTTPS, instead of `ca_file`.
     """
 
     def __init__(
@@ -40,8 +43,9 @@ class Client:
         *,
         attempts: int = 6,
         ca_file: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
     ) -> None:
-        self._transport = Transport(url, key, ca_file)
+        self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
         self._calls = Calls(attempts)
         self._batcher = Batcher(self._transport)
         self._ends = EndWatcher(self._transport)

@@ -10,6 +10,14 @@ if TYPE_CHECKING:
     from ._job import Job
 
 
+def is_outcome_unknown(status: int) -> bool:
+    """Whether a request that was answered with `status` may have been applied.
+
+    From 520 on, proxies such as Cloudflare have their own statuses for a broken or late answer.
+    """
+    return status in (502, 504) or status >= 520
+
+
 class OrreryError(Exception):
     """The base of this library's errors."""
 
@@ -24,7 +32,7 @@ class RefusedError(OrreryError):
         super().__init__(status, problem, doubtful)
         self.status = status
         self.problem = problem
-        self.doubtful = doubtful or status in (502, 504)
+        self.doubtful = doubtful or is_outcome_unknown(status)
         """The request may have been applied, because an answer to it was lost."""
 
     def __str__(self) -> str:
@@ -35,6 +43,9 @@ class RefusedError(OrreryError):
 
 class UnreachableError(OrreryError):
     """There was no response. The request may have been applied."""
+
+    _was_sent = True
+    """False if it failed before there was a connection."""
 
 
 class UnsendableError(OrreryError, ValueError):

@@ -46,7 +46,7 @@ def is_suspended(pid: int) -> bool:
 class _Sender:
     def __init__(self, settings: dict[str, Any]) -> None:
         self._settings = settings
-        self._transport = Transport(settings["url"], settings["key"], settings["caFile"])
+        self._transport = Transport(settings["url"], settings["key"], settings["tls"])
         self._interval: float = min(2, settings["worker"]["leaseMs"] / 4000)
         self._lock = threading.Lock()
         self._wake = threading.Event()

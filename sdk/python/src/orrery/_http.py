@@ -15,6 +15,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import RefusedError, UnreachableError, UnsendableError
+from ._tls import TlsSettings, context_of
 from ._version import SDK_NAME
 
 _IDLE_CONNECTIONS_MAX = 32
@@ -51,10 +52,10 @@ def _shut_down(sock: socket.socket) -> None:
 class Transport:
     """Safe to share between threads, and to use after a fork."""
 
-    def __init__(self, url: str | None, key: str | None, ca_file: str | None) -> None:
+    def __init__(self, url: str | None, key: str | None, tls: TlsSettings | ssl.SSLContext) -> None:
         self.url = url or os.environ.get("ORRERY_URL") or "http://127.0.0.1:8080"
         self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
-        self.ca_file = ca_file
+        self.tls = tls
         parts = urlsplit(self.url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise UnsendableError("the url must begin with http:// or https://")
@@ -62,7 +63,10 @@ class Transport:
             raise UnsendableError("the url can't have a user or password: pass a key instead")
         self._host = parts.netloc
         self._prefix = parts.path.rstrip("/")
-        self._tls = ssl.create_default_context(cafile=ca_file) if parts.scheme == "https" else None
+        self._tls = None
+        if parts.scheme == "https":
+            self._tls = tls if isinstance(tls, ssl.SSLContext) else context_of(tls)
+        self._proxy_variable = f"{parts.scheme}_proxy"
         self._headers = {"user-agent": SDK_NAME}
         if self.key:
             self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
@@ -123,6 +127,7 @@ class Transport:
             all_headers["content-type"] = "application/json"
         connection = self._take_connection()
         self._busy.add(connection)
+        was_sent = False
         try:
             if connection.sock is None:
                 connection.timeout = min(timeout, 10)
@@ -130,12 +135,13 @@ class Transport:
             if self._aborted:
                 raise ConnectionAbortedError("the request was given up")
             connection.sock.settimeout(timeout)
+            was_sent = True
             connection.request(method, self._prefix + path, body, all_headers)
             yield connection
         except BaseException as error:
             connection.close()
             if isinstance(error, OSError | http.client.HTTPException):
-                raise UnreachableError(f"no response from {self.url}: {error}") from error
+                raise self._unreachable(error, was_sent) from error
             raise
         finally:
             self._busy.discard(connection)
@@ -155,6 +161,15 @@ class Transport:
         idle, self._idle = self._idle, []
         for connection in idle:
             connection.close()
+
+    def _unreachable(self, error: Exception, was_sent: bool) -> UnreachableError:
+        text = f"no response from {self.url}: {error}"
+        name = self._proxy_variable
+        if not was_sent and (os.environ.get(name) or os.environ.get(name.upper())):
+            text += f" (this library connects directly, and doesn't use {name.upper()})"
+        unreachable = UnreachableError(text)
+        unreachable._was_sent = was_sent
+        return unreachable
 
     def _take_connection(self) -> http.client.HTTPConnection:
         if self._pid != os.getpid():

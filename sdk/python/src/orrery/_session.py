@@ -25,7 +25,8 @@ logger = logging.getLogger("orrery")
 
 HELD_MAX = 10_000
 _POLL_SIZE_MAX = 256
-_POLL_WAIT_MS = 20_000
+_POLL_WAIT_MS = 10_000
+"""Less than the 15 s after which some proxies give up."""
 _REQUEST_BYTES_MAX = 3 << 20
 _RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
@@ -56,8 +57,8 @@ class Session:
         self._concurrency: int = worker["concurrency"]
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._request_head = b'{"worker":' + to_bytes(worker, "a handler's declaration")
-        self._polls = Transport(transport.url, transport.key, transport.ca_file)
-        self._reports = Transport(transport.url, transport.key, transport.ca_file)
+        self._polls = Transport(transport.url, transport.key, transport.tls)
+        self._reports = Transport(transport.url, transport.key, transport.tls)
         self._runners = Runners(loop)
         self._outbox = Outbox()
         self._held: dict[str, Attempt] = {}
@@ -76,7 +77,7 @@ class Session:
         settings = {
             "url": transport.url,
             "key": transport.key,
-            "caFile": transport.ca_file,
+            "tls": transport.tls,
             "worker": worker,
             "silenceSeconds": self._lease_seconds / 2,
         }

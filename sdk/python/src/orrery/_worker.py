@@ -7,6 +7,7 @@ import os
 import queue
 import signal
 import socket
+import ssl
 import threading
 import uuid
 from collections.abc import Iterable, Sequence
@@ -17,6 +18,7 @@ from ._errors import OrreryError
 from ._handler import Handler
 from ._http import Transport
 from ._session import HELD_MAX, Session
+from ._tls import TlsSettings, worker_tls
 from ._version import SDK_NAME
 
 if TYPE_CHECKING:
@@ -39,6 +41,10 @@ class Worker:
         lease: a job runs again elsewhere after this long without a heartbeat.
         stop_timeout: how long running jobs may take to finish when the worker stops.
         ca_file: the certificates to trust for HTTPS, instead of the system's.
+        ssl_context: instead of `ca_file`. Its authorities and settings are copied, but not its
+            own certificate.
+        cert_file: the worker's own certificate, for a server that asks for one.
+        key_file: its key, unless that is in `cert_file`.
     """
 
     def __init__(
@@ -53,6 +59,9 @@ class Worker:
         lease: Duration = "15s",
         stop_timeout: Duration = "25s",
         ca_file: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        cert_file: str | None = None,
+        key_file: str | None = None,
     ) -> None:
         self._handlers: dict[str, Handler[Any, Any]] = {}
         for one in handlers:
@@ -79,7 +88,8 @@ class Worker:
             "sdk": SDK_NAME,
         }
         self._description = {key: value for key, value in description.items() if value is not None}
-        self._transport = Transport(url, key, ca_file)
+        files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
+        self._transport = Transport(url, key, worker_tls(files, ssl_context))
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
         self._session: Session | None = None

@@ -1,0 +1,125 @@
+/** A client's repetition after a lost answer, when the job may have run and been deleted meanwhile. */
+import assert from "node:assert/strict";
+import { defineJob } from "../../mod.ts";
+import { makeWorld } from "../../node/test_node/test_node.ts";
+import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
+import { createClient, RefusedError } from "../../sdk/typescript/client.ts";
+
+const AT_ONCE = { retention: { completed: 0 } };
+
+/** What happens to a request instead of a plain answer. */
+type Mishap = (ask: () => Promise<Response>) => Promise<Response>;
+
+const answerLost: Mishap = (ask) => ask().then(() => new Response("", { status: 524 }));
+const requestLost: Mishap = () => Promise.reject(new TypeError("connection reset"));
+
+/** A client whose next requests meet `mishaps`. While it waits, the node has `pause` to run and delete jobs. */
+function setup({ config = {}, pause = "2m" } = {}) {
+  const runs: unknown[] = [];
+  const handlers = [defineJob({ name: "work", run: (_, payload) => void runs.push(payload) })];
+  const world = makeWorld({ handlers, config, startMs: Date.parse("2027-01-01T00:00:00Z") });
+  const time = new TimeKeeper(world, { patienceMs: 20_000 });
+  const mishaps: Mishap[] = [];
+  const ages: (string | null)[] = [];
+  // The node's own sweeps follow the monotonic clock, which doesn't jump.
+  const pass = async (span: string) => {
+    await time.pass(span);
+    await world.store.sweep({ nowMs: time.nowMs, limit: 500 });
+  };
+  let passing: Promise<void> | undefined;
+  const client = createClient({
+    url: "http://localhost",
+    wait: () => passing ??= pass(pause).finally(() => passing = undefined),
+    fetch: (input, init) => {
+      const request = new Request(input, init);
+      ages.push(request.headers.get("retry-age"));
+      const ask = () => time.fetch(request);
+      return mishaps.shift()?.(ask) ?? ask();
+    },
+  });
+  return { client, mishaps, runs, ages, time, pass };
+}
+
+function isUntraceable(error: unknown): boolean {
+  assert.ok(error instanceof RefusedError);
+  assert.deepEqual([error.kind, error.idempotencyKey], ["unknown-outcome", undefined]);
+  assert.match(error.message, /retention is so short/);
+  return true;
+}
+
+Deno.test("a job that has run and was deleted isn't made again, however it is named and sent", async () => {
+  const { client, mishaps, runs, ages, time } = setup({ config: AT_ONCE });
+  const namings = (n: number) => [{}, { id: `own-${n}` }, { idempotencyKey: `key-${n}` }];
+  for (const naming of namings(1)) {
+    mishaps.push(answerLost);
+    await assert.rejects(client.submit("work", "alone", naming), isUntraceable);
+  }
+  mishaps.push(answerLost);
+  await Promise.all(
+    namings(2).map((naming) =>
+      assert.rejects(client.submit("work", "batch", naming), isUntraceable)
+    ),
+  );
+  mishaps.push(answerLost);
+  const bulk = { name: "work", payload: "bulk" };
+  const outcomes = await client.submitMany([bulk, { ...bulk, id: "own-3" }]);
+  assert.deepEqual(outcomes.map(({ kind }) => kind), ["unknown", "unknown"]);
+  mishaps.push(answerLost);
+  const flow = { jobs: [{ job: { name: "work", payload: "flow" } }] };
+  await assert.rejects(client.flows.submit(flow), isUntraceable);
+  await time.pass("1m");
+  assert.equal(runs.join(), "alone,alone,alone,batch,batch,batch,bulk,bulk,flow");
+  assert.equal(ages.length, 2 * 6);
+});
+
+Deno.test("a repetition finds a short-lived job that is still there, and makes one that can't be gone", async () => {
+  const { client, mishaps, runs, time } = setup({ pause: "0s" });
+  const refused = new TypeError("fetch failed", {
+    cause: Object.assign(new Error(), { code: "ECONNREFUSED" }),
+  });
+  const cases = [
+    [answerLost, { ...AT_ONCE, delay: "10s" }],
+    [answerLost, { ...AT_ONCE, delay: "10s", idempotencyKey: "key" }],
+    [requestLost, { ...AT_ONCE, delay: "1d" }],
+    [requestLost, {}],
+    [() => Promise.reject(refused), AT_ONCE],
+    [() => Promise.resolve(new Response("", { status: 503 })), AT_ONCE],
+  ] as const;
+  for (const [at, [mishap, options]] of cases.entries()) {
+    mishaps.push(mishap);
+    await client.submit("work", at, options);
+  }
+  await time.pass("25h");
+  assert.deepEqual(runs.sort(), [...cases.keys()]);
+});
+
+Deno.test("a first try is accepted in a batch with a repetition", async () => {
+  const { time } = setup({ config: AT_ONCE });
+  const send = (path: string, age: string, body: unknown) =>
+    time.fetch(
+      new Request(`http://localhost${path}`, {
+        method: "POST",
+        headers: { "content-type": "application/json", "retry-age": age },
+        body: JSON.stringify(body),
+      }),
+    );
+  const jobs = (prefix: string) => [0, 1, 2].map((n) => ({ name: "work", id: prefix + n }));
+  const batch = await send("/jobs/batch", "1,0", {
+    submissions: jobs("a").map((job) => ({ job })),
+  });
+  assert.deepEqual((await batch.json()).outcomes.map(({ status }: Response) => status), [
+    504,
+    202,
+    202,
+  ]);
+  const bulk = await send("/jobs", "0, 1", jobs("b"));
+  assert.deepEqual((await bulk.json()).jobs, [{ index: 0, id: "b0" }]);
+  assert.equal((await send("/job", "soon", { name: "work" })).status, 400);
+});
+
+Deno.test("a job that is deleted before the client has compared it leaves the outcome unknown", async () => {
+  const { client, mishaps, pass } = setup({ pause: "0s" });
+  mishaps.push(answerLost, (ask) => ask(), (ask) => pass("2m").then(ask));
+  const submitted = client.submit("work", 1, { ...AT_ONCE, id: "own", delay: "10s" });
+  await assert.rejects(submitted, { kind: "unknown-outcome" });
+});
