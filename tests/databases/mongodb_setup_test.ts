@@ -104,7 +104,7 @@ Deno.test("MongoDB's set-up", { ignore }, async (test) => {
     const url = as("orrery", PASSWORD);
     assert.match(await doctor({ url }), /^ok: does not exist yet/m);
     assert.deepEqual((await asRoot("orrery", { listCollections: 1 })).cursor.firstBatch, []);
-    await (await open(url)).close();
+    await (await open(`${url}?compressors=zstd,snappy`)).close();
     assert.match(await doctor({ url }), /^ok: MongoDB [\d.]+, replica set rs0 with 1 member$/m);
   });
 

@@ -214,6 +214,8 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
   });
 
   await test.step("the doctor names risky settings", async () => {
+    const shared = await findings(`${as("postgres")}?schema=public`);
+    assert.match(shared, /^warning store: store.url has schema=public/m);
     const risks = /synchronous_commit off|autovacuum is off|old snapshot|no standby/;
     assert.doesNotMatch(await findings(server.url), risks);
     assert.match(await findings(server.url), /^warning store: .* fsync off/m);

@@ -32,6 +32,8 @@ Deno.test(
     const { err } = await runCli("nodes", "--url", node.url.replace("//", "//a:hunter2@"));
     assert.match(err, /certificate.*\nNo trusted authority signed .*: set DENO_CERT to/);
     assert.doesNotMatch(err, /hunter2/);
+    const distrusting = createClient({ url: node.url, attempts: 1 });
+    await assert.rejects(distrusting.submit("reader", null), /UnknownIssuer.*NODE_EXTRA_CA_CERTS/);
     using stack = new DisposableStack();
     const trusting = ({ caFile }: Authority, http2 = true) => {
       const caCerts = [Deno.readTextFileSync(caFile)];

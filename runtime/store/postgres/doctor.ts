@@ -38,7 +38,9 @@ interface SnapshotHolder {
 
 /** Throws what keeps a node from starting. */
 export async function* examine({ store, shards, wallMs }: ExamineRequest): Findings {
-  const server = new Server(store.url, store, () => {});
+  const warnings: string[] = [];
+  const server = new Server(store.url, store, (message) => warnings.push(message));
+  for (const message of warnings) yield warning("store", message);
   const link = new Link(server);
   const read = async (text: string, ...values: unknown[]) =>
     (await link.run({ op: "open", text, values, writes: false }))[0]?.[0];

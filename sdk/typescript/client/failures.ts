@@ -84,7 +84,7 @@ export class UnreachableError extends Error {
   constructor(url: string, cause: unknown) {
     const why = String(cause instanceof Error ? cause.message : cause);
     const told = withoutPassword(why);
-    super(`no answer from ${withoutPassword(url)}: ${told}`, {
+    super(`no answer from ${withoutPassword(url)}: ${told}${certificateHint(cause)}`, {
       cause: told === why ? cause : new Error(told),
     });
     this.url = withoutPassword(url);
@@ -134,4 +134,15 @@ export function problemOf(response: ResponseHead, text: string): ProblemDocument
     status: response.status,
     detail: text.slice(0, 200),
   };
+}
+
+/** `fetch` says only "fetch failed" when it refuses a certificate. */
+function certificateHint(error: unknown): string {
+  const cause = error instanceof TypeError ? error.cause : undefined;
+  const why = cause instanceof Error
+    ? cause.message.replace(/^error sending .*\(Connect\): /, "")
+    : "";
+  if (!/certificate/.test(why)) return "";
+  return ` (${withoutPassword(why)}); the server needs a valid certificate of X.509 version 3, ` +
+    "from a public authority or one in NODE_EXTRA_CA_CERTS";
 }
