@@ -103,6 +103,7 @@ export const DEPLOY_PROGRAMS = [
   { name: "jaeger", tests: "traces in Jaeger" },
   { name: "opensearch", tests: "logs in OpenSearch" },
   { name: "java", package: "default-jre-headless", tests: "logs in OpenSearch" },
+  { name: "curl", package: "curl", tests: "logs in OpenSearch" },
 ] as const satisfies readonly Program[];
 
 /** Those of `deno task test:sdk`. */

@@ -6,6 +6,8 @@ filebeat.inputs:
     id: orrery
     paths:
       - /var/log/orrery/*.log
+    # The audit file has field names of its own, which the data stream would reject.
+    prospector.scanner.exclude_files: ['/audit\.log$']
   # In containers instead:
   # - type: container
   #   paths: [/var/log/containers/orrery-*.log]
