@@ -57,7 +57,7 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
   },
   {
     name: "deploy",
-    tests: "the image, Kubernetes, proxies, systemd and Jaeger",
+    tests: "the image, Kubernetes, proxies, systemd, Jaeger and OpenSearch",
     programs: DEPLOY_PROGRAMS,
     asRoot: "the image",
   },
