@@ -80,7 +80,7 @@ class NodeExecutor implements Executor {
     { reports, env }: { reports: AttemptReports; env: ExecutorEnv },
   ) {
     this.#options = options;
-    this.#submissions = new Submissions(env.readSubmission);
+    this.#submissions = new Submissions(env.readSubmission, (name) => this.#replaceable(name));
     const heard = this.#submissions.wrap(this.#withRules(reports));
     this.#reports = heard;
     this.#env = env;

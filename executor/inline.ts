@@ -28,15 +28,20 @@ import {
   RESULT_CHARS_MAX,
 } from "../actors/executor/port.ts";
 
-/**
- * Code that runs inline. `text` is the payload as written, `queue` the job's, undefined when its owner did not send it;
- * a `JsonPart` as result is stored unchanged.
- */
+/** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
+export interface InlineJob {
+  readonly queue: string | undefined;
+  /** Differs between the jobs that had an id one after another, and between a job's runs. */
+  readonly series: string | undefined;
+  readonly isAtMostOnce: boolean;
+}
+
+/** Code that runs inline. `text` is the payload as written; a `JsonPart` as result is stored unchanged. */
 export type InlineRun = (
   ctx: HandlerContext,
   payload: unknown,
   text: string,
-  queue?: string,
+  job?: InlineJob,
 ) => unknown;
 
 /** A trusted handler and its limits. */
@@ -132,11 +137,12 @@ export class InlineRunner {
     let outcome: AttemptOutcome;
     let ctx: HandlerContext | undefined;
     try {
-      const text = attempt.order.payload;
+      const { payload: text, submitter, exclusive: isAtMostOnce } = attempt.order;
       ctx = this.#contextOf(attempt, bigint);
       const { log } = ctx;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
-      const value = await run(ctx, payload, text, attempt.order.submitter?.queue);
+      const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
+      const value = await run(ctx, payload, text, job);
       const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
       const encode = () => value instanceof JsonPart ? value.text : encodeJson(value, options);
       const ending = courseOf(ctx).returned(value, encode);

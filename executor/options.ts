@@ -17,6 +17,8 @@ export interface ReplaceableHandler {
   readonly run: InlineRun;
   /** For its jobs without rules of their own. */
   readonly retry: HandlerRetry;
+  /** The servers, as `HOST:PORT`, of which a job with this payload reaches one; none: the payload names none. */
+  readonly hostsOf: (payload: unknown) => readonly string[];
 }
 
 /** The operator's settings. */

@@ -69,9 +69,9 @@ export function commandHandler(
     readonly reaper: Pick<ProcessReaper, "watch" | "started" | "reap" | "forget">;
   },
 ): InlineRun {
-  return async (ctx, payload, _text, queue) => {
+  return async (ctx, payload, _text, job) => {
     const order = readCommandPayload(payload, allow);
-    const own = secrets.of(queue);
+    const own = secrets.of(job?.queue);
     const { env, stdin } = await revealed(order, own);
     const { signal } = ctx;
     signal.throwIfAborted();

@@ -64,9 +64,9 @@ export function httpHandler(
   },
 ): InlineRun {
   const allows = (address: string) => allowPrivate || isPublicAddress(address);
-  return async (ctx, payload, text, queue) => {
+  return async (ctx, payload, text, job) => {
     const order = readHttpPayload(payload, text);
-    const own = secrets.of(queue);
+    const own = secrets.of(job?.queue);
     const hidden = await secretHeaders(order, own);
     const exchange = {
       ...order.exchange,

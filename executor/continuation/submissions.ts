@@ -31,7 +31,7 @@ import {
   type WaitRequest,
 } from "../../actors/continuation/waits.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
-import { whyMayNotSubmit } from "./submit_permissions.ts";
+import { type PublisherOf, whyMayNotSubmit } from "./submit_permissions.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
 import type {
   AttemptKey,
@@ -67,7 +67,10 @@ export class Submissions {
   readonly #attempts = new ChurnMap<string, AttemptSubmissions>();
 
   /** Without `read`, no attempt can submit anything. */
-  constructor(private readonly read: ReadSubmission | undefined) {}
+  constructor(
+    private readonly read: ReadSubmission | undefined,
+    private readonly publisherOf?: PublisherOf,
+  ) {}
 
   /** The attempt is about to begin; `permissions`: those of its sandbox, null when it has none. */
   begin(order: AttemptOrder, permissions: PermissionSet | null): void {
@@ -163,7 +166,7 @@ export class Submissions {
     if (call.step === undefined) attempt.calls++;
     const submission = this.read(call, { ...attempt, submitter, count: attempt.calls, unmetered });
     const { permissions } = attempt;
-    const why = permissions === null ? null : whyMayNotSubmit(submission.job, permissions); // (executor.SU5)
+    const why = permissions && whyMayNotSubmit(submission.job, permissions, this.publisherOf); // (executor.SU5)
     if (why !== null) throw new SubmissionRefused(`name: ${why}`);
     return submission;
   }

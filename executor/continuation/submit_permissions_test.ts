@@ -25,8 +25,20 @@ Deno.test("a handler submits only commands that it may run itself", () => {
   }
 });
 
-Deno.test("all other handlers may be submitted by all", () => {
-  for (const name of ["echo", "send-invoice"]) {
+Deno.test("a handler has a built-in job publish only to a broker that it may reach itself", () => {
+  const why = (net: boolean | string[], hosts = ["one:9092", "two:9092"]) =>
+    whyMayNotSubmit({ name: "kafka", payload: "{}" }, { ...NONE, net }, () => ({
+      hostsOf: () => hosts,
+    }));
+  for (const net of [true, ["one:9092"], ["two"]]) assert.equal(why(net), null);
+  for (const net of [false, ["one:443"], ["three"]]) {
+    assert.match(why(net) ?? "", /needs the permission `net: \["one:9092"\]`/);
+  }
+  assert.match(why(["one"], []) ?? "", /names no connection/);
+});
+
+Deno.test("all other handlers may be submitted by all, also a user's own `kafka`", () => {
+  for (const name of ["echo", "send-invoice", "kafka"]) {
     assert.equal(whyMayNotSubmit({ name, payload: "null" }, NONE), null);
   }
 });

@@ -21,7 +21,7 @@ import { CLOSE_MS_MAX } from "../../services/brokers/limits.ts";
 import type { Subscription } from "../../services/brokers/port.ts";
 import { Source } from "../../services/brokers/source.ts";
 import type { ConnectionStatus } from "../../services/brokers/status.ts";
-import { TARGET_RETRY, targetHandler } from "../../services/brokers/target.ts";
+import { TARGET_RETRY, targetHandler, targetHosts } from "../../services/brokers/target.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import type { NodeTraces } from "../traces/node_traces.ts";
 
@@ -74,6 +74,7 @@ export class NodeBrokers {
       this.#connections.values().map(({ broker: { settings: { type } } }) => [type, {
         run: targetHandler(type, options),
         retry: TARGET_RETRY,
+        hostsOf: targetHosts(type, options),
       }]),
     );
   }

@@ -5,7 +5,7 @@
  * end, together with those that come meanwhile. So batches grow with the load, and no timer delays a single message.
  *
  * Invariant: broker.B3. No message fails for good because of another in its batch: a refused batch is sent again, one
- * message at a time.
+ * message at a time. That can double a message, so those of at-most-once jobs share no batch.
  * @module
  */
 import { deadline } from "../../runtime/async.ts";
@@ -78,8 +78,9 @@ export class Batcher {
   #take(waiting: Waiting[]): Waiting[] {
     const { limits } = this.publisher;
     let bytes = 0;
+    const count = waiting[0]?.message.isAtMostOnce ? 1 : limits.messages; // (broker.B3)
     const end = waiting.findIndex((one, at) =>
-      (bytes += one.bytes) > limits.bytes && at > 0 || at === limits.messages
+      ((bytes += one.bytes) > limits.bytes || one.message.isAtMostOnce) && at > 0 || at === count
     );
     return waiting.splice(0, end === -1 ? waiting.length : end);
   }

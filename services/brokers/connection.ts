@@ -2,6 +2,9 @@
  * Connection: one publisher that all jobs of a node share, checked regularly and replaced when it fails.
  *
  * While the broker is down, a message fails at once: its job waits for its retry in the store, and holds no slot.
+ *
+ * A publisher that the broker blocks is down, but is kept. RabbitMQ tells a connection of an alarm only once it has
+ * published, so each new one would look healthy, and would take one more copy of a message to deliver afterwards.
  * @module
  */
 import { deadline, delay } from "../../runtime/async.ts";
@@ -69,16 +72,33 @@ export class Connection {
     const clock = this.#clock;
     const broken = new AbortController();
     const signal = AbortSignal.any([this.#stopping.signal, broken.signal]);
-    const batcher = new Batcher(publisher, { clock, failed: (error) => broken.abort(error) });
+    let blocked: string | null = null;
+    const batcher: Batcher = new Batcher(publisher, {
+      clock,
+      failed: (error) => {
+        if (blocked === null) broken.abort(error);
+        else batcher.abandon(this.#unavailable(`${blocked}. The message may still arrive`));
+      },
+    });
+    const report = () => {
+      if (signal.aborted) return;
+      this.#batcher = blocked === null ? batcher : null;
+      if (blocked === null) this.health.connected();
+      else this.health.down(blocked);
+      this.#tried.resolve();
+    };
+    publisher.watchBlocking?.((why) => {
+      blocked = why;
+      report();
+    });
     try {
       while (true) {
         await untilAborted(deadline(publisher.check(), CONFIRM_MS_MAX, { clock }), signal);
-        this.#batcher = batcher;
-        this.health.connected();
-        this.#tried.resolve();
+        report();
         await delay(CHECK_EVERY_MS, { clock, signal });
       }
     } catch (error) {
+      broken.abort(error);
       this.#batcher = null;
       batcher.abandon(this.#unavailable(this.broker.describe(error)));
       throw error;

@@ -13,7 +13,7 @@ const turn = () => new Promise((resume) => setImmediate(resume));
 async function setup() {
   const clock = new VirtualClock();
   const batches: { ids: string; confirm: () => void }[] = [];
-  const world = { isDown: false };
+  const world = { isDown: false, opened: 0, block: (_why: string | null) => {} };
   const publisher: Publisher = {
     limits: { messages: 3, bytes: 1_000, concurrency: 1 },
     publish: (messages) =>
@@ -22,11 +22,15 @@ async function setup() {
         batches.push({ ids, confirm: () => resolve(messages.map(({ id }) => ({ id }))) });
       }),
     check: () => world.isDown ? Promise.reject(new Error("refused")) : Promise.resolve(),
+    watchBlocking: (listener) => world.block = listener,
     close: () => Promise.resolve(),
   };
   const given = { main: { type: "kafka", hosts: ["127.0.0.1:1"], namespaces: null } };
   const broker = new Broker("main", SECTIONS.connections.parse(given)["main"]!);
-  broker.openPublisher = () => Promise.resolve(publisher);
+  broker.openPublisher = () => {
+    world.opened++;
+    return Promise.resolve(publisher);
+  };
   const connection = new Connection(broker, { clock, log: () => {} });
   connection.start();
   await turn();
@@ -76,5 +80,45 @@ Deno.test("a silent broker fails the waiting messages, and later ones fail at on
   await turn();
   batches.at(-1)?.confirm();
   assert.deepEqual([await sent, connection.health.view.state], [{ id: "f" }, "connected"]);
+  await connection.close();
+});
+
+Deno.test("the message of an at-most-once job shares no batch, and keeps its place (broker.B3)", async () => {
+  const { batches, connection, send } = await setup();
+  const sent = [..."abXYcd"].map((id) => send(id, { isAtMostOnce: id < "a" }));
+  await turn();
+  for (const { confirm } of batches) {
+    confirm();
+    await turn();
+  }
+  assert.deepEqual(batches.map(({ ids }) => ids), ["ab", "X", "Y", "cd"]);
+  await Promise.all(sent);
+  await connection.close();
+});
+
+Deno.test("a blocked publisher is kept, and is down until the broker lets it go on", async () => {
+  const { clock, batches, world, connection, send } = await setup();
+  const held = assert.rejects(send("a"), { message: /low on disk. The message may still arrive$/ });
+  await turn();
+  world.block("low on disk");
+  const { sinceMs } = connection.health.view;
+  for (let second = 0; second < 120; second++) {
+    await assert.rejects(send("b"), { retryable: true, message: /is down: low on disk$/ });
+    clock.advance(1_000);
+    await turn();
+  }
+  await held;
+  assert.deepEqual([connection.health.view.state, connection.health.view.sinceMs], [
+    "down",
+    sinceMs,
+  ]);
+
+  world.block(null);
+  const sent = send("c");
+  await turn();
+  batches.at(-1)?.confirm();
+  await sent;
+  assert.deepEqual([batches.map(({ ids }) => ids), world.opened], [["a", "c"], 1]);
+  assert.equal(connection.health.view.state, "connected");
   await connection.close();
 });

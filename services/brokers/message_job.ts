@@ -17,6 +17,7 @@ import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Naming } from "../jobs/service.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import type { BrokerType, Incoming } from "./port.ts";
+import { unpacked } from "./unpack.ts";
 
 /** How a source reads its messages. */
 export interface MessageRules {
@@ -38,6 +39,8 @@ export interface MessageJob {
 
 /** So much of an unreadable body is kept in its failed job. In Base64, it leaves room for the origin. */
 const KEPT_BYTES_MAX = 128 * 1024;
+/** JSON may shrink by its white space, but nothing larger is worth unpacking or parsing. */
+const BODY_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX;
 /** Keys that are valid as they are. `=` is left out, because it marks the hashes of the others. */
 const PLAIN_KEY = /^[A-Za-z0-9._:@/~+-]{1,100}$/;
 const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
@@ -76,9 +79,10 @@ export function jobOfMessage(
 
 /** Throws an error that says why there is none. */
 function payloadOf(message: Incoming, rules: MessageRules): string {
-  const body = bodyOf(message.body, rules.format);
+  const bytes = rules.format === "base64" ? message.body : unpacked(message, BODY_BYTES_MAX);
+  const body = bodyOf(bytes, rules.format);
   const payload = rules.payload === "body" ? body : envelopeOf(message, body);
-  if (exceedsBytes(payload, PAYLOAD_BYTES_MAX)) throw tooLarge(message.body);
+  if (exceedsBytes(payload, PAYLOAD_BYTES_MAX)) throw tooLarge(bytes);
   // Nesting takes two characters a level.
   if (payload.length > 2 * JSON_DEPTH_MAX && scanJson(payload).depth > JSON_DEPTH_MAX) {
     throw new Error(`it is nested more than ${JSON_DEPTH_MAX} levels deep`);
@@ -89,8 +93,7 @@ function payloadOf(message: Incoming, rules: MessageRules): string {
 /** The body as JSON text, with its numbers as they were written. */
 function bodyOf(body: Uint8Array | null, format: MessageRules["format"]): string {
   if (body === null) return "null";
-  // JSON may shrink by its white space, but nothing this large is worth parsing.
-  if (body.length > 4 * PAYLOAD_BYTES_MAX) throw tooLarge(body);
+  if (body.length > BODY_BYTES_MAX) throw tooLarge(body);
   if (format === "base64") return `"${body.toBase64()}"`;
   const text = textOf(body);
   if (text === undefined) {

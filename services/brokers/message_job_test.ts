@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { deflateSync, gzipSync } from "node:zlib";
 import { PAYLOAD_BYTES_MAX, TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
 import { isActorId } from "../../runtime/ids.ts";
 import { whyReserved } from "../jobs/submit/job_ids.ts";
@@ -30,6 +31,19 @@ Deno.test("a body becomes the payload in its format, and JSON keeps its digits",
   assert.equal(payloadOf(bytes('say "hi"'), "text"), '"say \\"hi\\""');
   assert.equal(payloadOf(Uint8Array.of(0, 255), "base64"), '"AP8="');
   assert.equal(payloadOf(null, "json"), "null");
+});
+
+Deno.test("a compressed body is unpacked, up to a limit, unless the format is Base64", () => {
+  const payloadOf = (body: Uint8Array, contentEncoding: string, rules?: Partial<MessageRules>) =>
+    jobOf({ body, origin: { contentEncoding } }, rules).spec.payload;
+  const packed = gzipSync("[1]");
+  for (const name of ["gzip", "GZIP", "gzip:UTF-8"]) assert.equal(payloadOf(packed, name), "[1]");
+  assert.equal(payloadOf(deflateSync("hi"), "deflate", { format: "text" }), '"hi"');
+  assert.equal(payloadOf(packed, "gzip", { format: "base64" }), `"${packed.toString("base64")}"`);
+  for (const name of ["utf-8", "gzip"]) assert.equal(payloadOf(bytes("[1]"), name), "[1]");
+  assert.match(payloadOf(packed.subarray(0, -4), "gzip"), /its body is not valid gzip data/);
+  const bomb = gzipSync(new Uint8Array(5 * PAYLOAD_BYTES_MAX));
+  assert.match(payloadOf(bomb, "gzip"), /more than 1048576 bytes when it is unpacked/);
 });
 
 Deno.test("the whole message has its key, headers and origin, with bytes that are no text in Base64", () => {

@@ -6,6 +6,7 @@
  *
  * Invariants: broker.B1. A receipt means that the broker has confirmed the message.
  * broker.B2. A message that was received but not acknowledged is delivered again, with the same identity.
+ * broker.B9. One call of `publish` stores a message with `isAtMostOnce` no more than once, also if an answer is lost.
  * @module
  */
 import type { SecretSource } from "../../actors/secret/source.ts";
@@ -60,6 +61,8 @@ export interface Outgoing {
   readonly headers: Readonly<Record<string, string>>;
   /** The headers that Orrery adds. A broker that limits headers leaves out those that don't fit. */
   readonly ownHeaders: Readonly<Record<string, string>>;
+  /** It must not be sent again once the broker may have stored it. */
+  readonly isAtMostOnce?: boolean;
   /** Kafka: a partition to use instead of the key's. */
   readonly partition?: number;
   /** RabbitMQ: further properties of the message. */
@@ -87,7 +90,7 @@ export class BrokerError extends Error {
   }
 }
 
-/** A lasting refusal of several messages at once: any of them may be the cause. */
+/** A lasting refusal of several messages at once: any of them may be the cause, and others may have been stored. */
 export class BatchRefused {
   constructor(readonly error: BrokerError) {}
 }
@@ -107,6 +110,8 @@ export interface Publisher {
   publish(messages: readonly Outgoing[]): Promise<readonly PublishOutcome[]>;
   /** Rejects unless the broker answers and accepts the credentials. */
   check(): Promise<void>;
+  /** Calls `listener` with the reason when the broker stops taking this publisher's messages, and with null when it goes on. */
+  watchBlocking?(listener: (why: string | null) => void): void;
   close(): Promise<void>;
 }
 

@@ -19,11 +19,19 @@ interface TargetOptions {
   readonly traceparent: () => string | undefined;
 }
 
-type Job = Pick<HandlerContext, "jobId" | "idempotencyKey">;
+type Context = Pick<HandlerContext, "jobId" | "idempotencyKey">;
+
+/** As the executor tells its built-in handlers. */
+interface Job {
+  readonly queue: string | undefined;
+  readonly series: string | undefined;
+  readonly isAtMostOnce: boolean;
+}
 
 /** The handler for the connections of one type. */
 export function targetHandler(type: BrokerType, { connections, traceparent }: TargetOptions) {
-  return (job: Job, payload: unknown, text: string, queue?: string): Promise<Receipt> => {
+  return (ctx: Context, payload: unknown, text: string, job?: Job): Promise<Receipt> => {
+    const { queue, series, isAtMostOnce = false } = job ?? {};
     const { connection: name, id, ...message } = readTargetPayload(type, { payload, text });
     const connection = connections.get(name);
     if (connection?.broker.settings.type !== type) {
@@ -43,13 +51,32 @@ export function targetHandler(type: BrokerType, { connections, traceparent }: Ta
       );
     }
     const parent = "traceparent" in message.headers ? undefined : traceparent();
+    // A FIFO queue would drop the message of a job that has the id of a purged one.
+    const suffix = type === "sqs" && series !== undefined ? `#${series}` : "";
     return connection.publish({
       ...message,
-      id: id ?? job.idempotencyKey,
+      id: id ?? ctx.idempotencyKey + suffix,
+      isAtMostOnce,
       ownHeaders: {
-        "orrery-job-id": job.jobId,
+        "orrery-job-id": ctx.jobId,
         ...(parent !== undefined && { traceparent: parent }),
       },
     });
+  };
+}
+
+/** The servers of the connection that a payload names, as the permission `net` writes them. */
+export function targetHosts(type: BrokerType, { connections }: Pick<TargetOptions, "connections">) {
+  return (payload: unknown): readonly string[] => {
+    const { connection: name } = (payload ?? {}) as { readonly connection?: unknown };
+    const settings = typeof name === "string" ? connections.get(name)?.broker.settings : undefined;
+    if (settings?.type !== type) return [];
+    const { hosts, endpoint, region } = settings;
+    if (type !== "sqs") {
+      return hosts.map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
+    }
+    const domain = region?.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
+    const { hostname, port, protocol } = new URL(endpoint ?? `https://sqs.${region}.${domain}`);
+    return [`${hostname}:${port || (protocol === "http:" ? 80 : 443)}`];
   };
 }

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import { gzipSync } from "node:zlib";
 import { isInstalled } from "../../tools/programs.ts";
-import { closing, CONTRACT, receive, runSteps, SIGN_IN, type Steps } from "./contract.ts";
-import { NODE_STEPS } from "./node_steps.ts";
+import { eventually } from "../support/eventually.ts";
+import { bodiesIn, closing, CONTRACT, receive, runSteps, SIGN_IN, type Steps } from "./contract.ts";
+import { NODE_STEPS, statusOf, untilConnected } from "./node_steps.ts";
+import { jobOnce, publishingSteps, type Scene } from "./publishing_steps.ts";
 import { RabbitMqServer } from "./rabbitmq_server.ts";
 import { brokerOf, messageOf, publishAll, subscriptionOf } from "./test_broker.ts";
 
@@ -36,12 +39,52 @@ const STEPS: Steps<RabbitMqServer> = {
     assert.deepEqual([same, none], [one, null]);
     assert.notEqual(other, one);
   },
+
+  "a message says how it is compressed": async (server) => {
+    const place = await server.create("packed");
+    const message = messageOf(place.address(), { id: "1", body: gzipSync("{}") });
+    await publishAll(server, [{ ...message, properties: { contentEncoding: "gzip" } }]);
+    const opening = brokerOf(server.connection).openConsumer(subscriptionOf(place));
+    await using consumer = await closing(opening);
+    assert.equal((await receive(consumer, 1))[0]?.origin["contentEncoding"], "gzip");
+  },
+
+  "a virtual host that does not exist is named": async (server) => {
+    await assert.rejects(brokerOf({ ...server.connection, vhost: "shop" }).openPublisher(), {
+      message: /^RabbitMQ refuses the virtual host "shop": check `vhost`/,
+    });
+  },
 };
+
+/** An alarm keeps the connection down until it ends, raises the alert, and doubles no message. */
+async function block({ server, client, alerted }: Scene<RabbitMqServer>): Promise<void> {
+  const place = await server.create("blocked");
+  const publish = async (body: string) =>
+    await client.finish((await client.submit(jobOnce(server, place, body))).id);
+  await untilConnected(client);
+  assert.equal((await publish("before")).state, "completed");
+  await server.setAlarm(true);
+  let held;
+  try {
+    held = await client.submit(jobOnce(server, place, "held"));
+    await eventually(async () => (await statusOf(client, "main")).state === "down" || undefined, {
+      what: "the report that the connection is blocked",
+    });
+    assert.match(`${(await publish("refused")).error?.message}`, /blocks publishers: low on disk/);
+    await alerted("RabbitMQ blocks publishers");
+  } finally {
+    await server.setAlarm(false);
+  }
+  await untilConnected(client);
+  assert.equal((await client.finish(held.id)).attempts.length, 1);
+  assert.equal((await publish("after")).state, "completed");
+  assert.deepEqual(await bodiesIn(server, place), ["after", "before", "held"]);
+}
 
 Deno.test("RabbitMQ", { ignore: !isInstalled("rabbitmq-server") }, async (test) => {
   await using server = await RabbitMqServer.start();
   await runSteps(test, {
     server,
-    steps: { ...CONTRACT, ...SIGN_IN, ...STEPS, ...NODE_STEPS },
+    steps: { ...CONTRACT, ...SIGN_IN, ...STEPS, ...publishingSteps(block), ...NODE_STEPS },
   });
 });

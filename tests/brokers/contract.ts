@@ -7,7 +7,14 @@ import { systemClock } from "../../runtime/system/system_clock.ts";
 import { Batcher } from "../../services/brokers/batcher.ts";
 import { BrokerError, type Consumer, type Incoming } from "../../services/brokers/port.ts";
 import { eventually } from "../support/eventually.ts";
-import { brokerOf, messageOf, publishAll, subscriptionOf, type TestBroker } from "./test_broker.ts";
+import {
+  brokerOf,
+  messageOf,
+  type Place,
+  publishAll,
+  subscriptionOf,
+  type TestBroker,
+} from "./test_broker.ts";
 
 /** Steps of a test, by their titles. */
 export type Steps<Server = TestBroker> = Readonly<
@@ -31,6 +38,18 @@ export async function closing<Client extends { close(): Promise<void> }>(
 ): Promise<Client & AsyncDisposable> {
   const client = await opening;
   return Object.assign(client, { [Symbol.asyncDispose]: () => client.close() });
+}
+
+/** The sorted bodies of all messages that have arrived by now. */
+export async function bodiesIn(server: TestBroker, place: Place): Promise<readonly string[]> {
+  await publishAll(server, [messageOf(place.address("k"), { id: "end", body: "end" })]);
+  const opening = brokerOf(server.connection).openConsumer(subscriptionOf(place));
+  await using consumer = await closing(opening);
+  const bodies: string[] = [];
+  while (!bodies.includes("end")) {
+    bodies.push(...(await receive(consumer, 1)).map(({ body }) => textOf(body)));
+  }
+  return bodies.filter((body) => body !== "end").sort();
 }
 
 function batcherOf(publisher: ConstructorParameters<typeof Batcher>[0]): Batcher {
@@ -127,6 +146,37 @@ export const CONTRACT: Steps = {
     assert.ok(large?.status === "rejected" && large.reason instanceof BrokerError);
     assert.equal(large.reason.retryable, false, large.reason.message);
     assert.match(large.reason.message, /large|long/i);
+  },
+
+  "at-most-once messages arrive once beside those that are too large (broker.B3)": async (
+    server,
+  ) => {
+    const place = await server.create("beside");
+    await using publisher = await closing(brokerOf(server.connection).openPublisher());
+    const sent: string[] = [];
+    const batcher = batcherOf({
+      limits: { ...publisher.limits, bytes: Infinity },
+      publish(messages) {
+        sent.push(...messages.map(({ id }) => id));
+        return publisher.publish(messages);
+      },
+      check: () => publisher.check(),
+      close: () => publisher.close(),
+    });
+    const outcomes = await Promise.allSettled(
+      ["a", "b", "large", "c"].map((id) => {
+        const body = id === "large" ? "x".repeat(server.tooLargeBytes) : id;
+        return batcher.send({ ...messageOf(place.address("k"), { id, body }), isAtMostOnce: true });
+      }),
+    );
+    assert.deepEqual(outcomes.map(({ status }) => status === "fulfilled"), [
+      true,
+      true,
+      false,
+      true,
+    ]);
+    assert.deepEqual(sent, ["a", "b", "large", "c"]);
+    assert.deepEqual(await bodiesIn(server, place), ["a", "b", "c"]);
   },
 
   "a destination that does not exist is a lasting error, and harms no other": async (server) => {

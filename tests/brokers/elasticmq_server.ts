@@ -8,6 +8,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { Authority } from "../support/authority.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { SQS } from "./deps.ts";
+import { LossyProxy } from "./lossy_proxy.ts";
 import { JAVA_FLAGS, type Place, ServerProcess, type TestBroker } from "./test_broker.ts";
 
 const SECRET = "dummy-secret-key";
@@ -18,6 +19,9 @@ export class ElasticMqServer implements TestBroker {
   readonly tooLargeBytes = 1_100_000;
   readonly nowhere = { destination: "nowhere", key: null };
   readonly #port = freePort();
+  /** How the server calls itself in the URLs of queues. */
+  readonly origin = `http://127.0.0.1:${this.#port}`;
+  readonly lossy = new LossyProxy(this.#port);
   readonly #proxy = new TcpProxy(() => this.#port);
   readonly #tlsProxy: TcpProxy;
   #process: ServerProcess | undefined;
@@ -51,11 +55,15 @@ export class ElasticMqServer implements TestBroker {
     return { ...this.connection, endpoint: `https://127.0.0.1:${this.#tlsProxy.port}`, tls };
   }
 
+  get lossyConnection() {
+    return { ...this.connection, endpoint: `http://127.0.0.1:${this.lossy.port}` };
+  }
+
   async create(stem: string, { isOrdered = false } = {}): Promise<Place> {
     const name = isOrdered ? `${stem}.fifo` : stem;
     const client = new SQS({
       region: "us-east-1",
-      endpoint: `http://127.0.0.1:${this.#port}`,
+      endpoint: this.origin,
       credentials: { accessKeyId: "dummy", secretAccessKey: SECRET },
     });
     const Attributes = { VisibilityTimeout: "3", ...(isOrdered && { FifoQueue: "true" }) };
@@ -78,6 +86,7 @@ export class ElasticMqServer implements TestBroker {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.lossy[Symbol.dispose]();
     await this.#process?.kill();
     await this.#proxy[Symbol.asyncDispose]();
     await this.#tlsProxy[Symbol.asyncDispose]();

@@ -6,6 +6,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { Admin } from "./deps.ts";
+import { LossyProxy } from "./lossy_proxy.ts";
 import {
   brokerOf,
   JAVA_FLAGS,
@@ -27,6 +28,8 @@ export class KafkaServer implements TestBroker {
   readonly address = `127.0.0.1:${freePort()}`;
   readonly #secureAddress = `127.0.0.1:${freePort()}`;
   readonly #certificateAddress = `127.0.0.1:${freePort()}`;
+  readonly #lossyPort = freePort();
+  readonly lossy = new LossyProxy(this.#lossyPort);
   #process: ServerProcess | undefined;
 
   private constructor(private readonly authority: Authority) {}
@@ -53,6 +56,10 @@ export class KafkaServer implements TestBroker {
     };
   }
 
+  get lossyConnection() {
+    return { ...this.connection, hosts: [`127.0.0.1:${this.lossy.port}`] };
+  }
+
   /** Connections that sign in in other ways than `secureConnection`. */
   async otherSignIns() {
     const tls = { caFile: this.authority.caFile, ...await this.authority.issue("alice") };
@@ -68,9 +75,12 @@ export class KafkaServer implements TestBroker {
     ];
   }
 
-  async create(name: string): Promise<Place> {
+  async create(
+    name: string,
+    { configs = [] }: { isOrdered?: boolean; configs?: { name: string; value: string }[] } = {},
+  ): Promise<Place> {
     await this.admin((admin) =>
-      admin.createTopics({ topics: [name], partitions: PARTITIONS, replicas: 1 })
+      admin.createTopics({ topics: [name], partitions: PARTITIONS, replicas: 1, configs })
     );
     await eventually(
       () =>
@@ -107,6 +117,7 @@ export class KafkaServer implements TestBroker {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
+    this.lossy[Symbol.dispose]();
     await this.authority[Symbol.asyncDispose]();
   }
 
@@ -115,14 +126,17 @@ export class KafkaServer implements TestBroker {
     const { certFile, keyFile } = await this.authority.issue("kafka");
     const keystore = Deno.readTextFileSync(keyFile) + Deno.readTextFileSync(certFile);
     const controller = `127.0.0.1:${freePort()}`;
+    const listeners =
+      `PLAINTEXT://${this.address},SASL_SSL://${this.#secureAddress},SSL://${this.#certificateAddress}`;
     await Deno.writeTextFile(`${dir}/keystore.pem`, keystore);
     await Deno.writeTextFile(`${dir}/password`, `${PASSWORD}\n`);
     await Deno.writeTextFile(
       `${dir}/kafka.conf`,
       `process.roles=broker,controller
 node.id=1
-listeners=PLAINTEXT://${this.address},SASL_SSL://${this.#secureAddress},SSL://${this.#certificateAddress},CONTROLLER://${controller}
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL,CONTROLLER:PLAINTEXT
+listeners=${listeners},LOSSY://127.0.0.1:${this.#lossyPort},CONTROLLER://${controller}
+advertised.listeners=${listeners},LOSSY://127.0.0.1:${this.lossy.port}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL,LOSSY:PLAINTEXT,CONTROLLER:PLAINTEXT
 controller.listener.names=CONTROLLER
 controller.quorum.voters=1@${controller}
 log.dirs=data

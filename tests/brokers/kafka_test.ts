@@ -4,8 +4,10 @@ import { isInstalled } from "../../tools/programs.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import { closing, CONTRACT, receive, runSteps, SIGN_IN, type Steps, textOf } from "./contract.ts";
-import { KafkaServer } from "./kafka_server.ts";
+import { Producer } from "./deps.ts";
+import { KafkaServer, PARTITIONS } from "./kafka_server.ts";
 import { NODE_STEPS, statusOf, untilConnected, untilCount } from "./node_steps.ts";
+import { publishingSteps } from "./publishing_steps.ts";
 import { brokerOf, messageOf, publishAll, subscriptionOf } from "./test_broker.ts";
 
 const JAVA_PRODUCER = fileURLToPath(new URL("./JavaProducer.java", import.meta.url));
@@ -30,6 +32,10 @@ const STEPS: Steps<KafkaServer> = {
       const theirs = await receive(consumer, 100);
       const codecs = new Set(theirs.map(({ body }) => textOf(body)));
       assert.deepEqual([...codecs].sort(), ["gzip", "lz4", "none", "snappy", "zstd"]);
+      // What is not acknowledged counts as lag, but neither aborted messages nor markers do after that.
+      assert.ok(await consumer.lag() >= 100);
+      await consumer.acknowledge(theirs);
+      await eventually(async () => await consumer.lag() === 0 || undefined, { what: "no lag" });
 
       await using publisher = await closing(broker.openPublisher());
       const ours = await publisher.publish(
@@ -77,6 +83,54 @@ const STEPS: Steps<KafkaServer> = {
     await send("new");
     await using consumer = await open();
     assert.deepEqual((await receive(consumer, 1)).map(({ body }) => textOf(body)), ["new"]);
+  },
+
+  "with latest, a partition without an offset begins at its end, unless it was added since": async (
+    server,
+  ) => {
+    const place = await server.create("partly");
+    const send = (partition: number, body: string) =>
+      publishAll(server, [{ ...messageOf(place.address(), { id: body, body }), partition }]);
+    const open = () =>
+      closing(
+        brokerOf(server.connection).openConsumer({ ...subscriptionOf(place), startAt: "latest" }),
+      );
+    await send(0, "unread");
+    await send(PARTITIONS - 1, "old");
+    await server.admin((admin) =>
+      admin.alterConsumerGroupOffsets({
+        groupId: place.name,
+        topics: [{ name: place.name, partitionOffsets: [{ partition: 0, offset: 0n }] }],
+      })
+    );
+    await (await open()).close();
+    await server.admin((admin) =>
+      admin.createPartitions({
+        topics: [{ name: place.name, count: PARTITIONS + 1, assignments: null }],
+      })
+    );
+    await eventually(() => send(PARTITIONS, "added").then(() => true, () => undefined), {
+      what: "the new partition",
+    });
+    await using consumer = await open();
+    assert.equal(await consumer.lag(), 2);
+    const bodies = (await receive(consumer, 2)).map(({ body }) => textOf(body));
+    assert.deepEqual(bodies.sort(), ["added", "unread"]);
+  },
+
+  "a message has the broker's timestamp if its topic says so": async (server) => {
+    const configs = [{ name: "message.timestamp.type", value: "LogAppendTime" }];
+    const place = await server.create("appended", { configs });
+    const producer = new Producer({ clientId: "test", bootstrapBrokers: [server.address] });
+    const beforeMs = Date.now();
+    await producer.send({ messages: [{ topic: place.name, timestamp: 1_000n }] })
+      .finally(() => producer.close());
+    const opening = brokerOf(server.connection).openConsumer(subscriptionOf(place));
+    await using consumer = await closing(opening);
+    const [{ origin, identity } = assert.fail()] = await receive(consumer, 1);
+    assert.ok(Number(origin["timestamp"]) >= beforeMs, JSON.stringify(origin));
+    // Nodes of 0.3.0 must recognise it.
+    assert.ok(identity?.endsWith(`.${(1_000).toString(36)}`), `${identity}`);
   },
 
   "rebalances across three nodes make one job of each message, in the order of its key": async (
@@ -157,6 +211,6 @@ Deno.test("Kafka", { ignore: !isInstalled("kafka-java") }, async (test) => {
   await using server = await KafkaServer.start();
   await runSteps(test, {
     server,
-    steps: { ...CONTRACT, ...SIGN_IN, ...STEPS, ...NODE_STEPS },
+    steps: { ...CONTRACT, ...SIGN_IN, ...STEPS, ...publishingSteps(), ...NODE_STEPS },
   });
 });

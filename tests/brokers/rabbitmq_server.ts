@@ -7,6 +7,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { findProgram } from "../../tools/programs.ts";
 import { Authority } from "../support/authority.ts";
 import { amqplib, type Channel } from "./deps.ts";
+import { LossyProxy } from "./lossy_proxy.ts";
 import { type Place, ServerProcess, type TestBroker } from "./test_broker.ts";
 
 const PASSWORD = "rabbit-test-password";
@@ -17,6 +18,7 @@ export class RabbitMqServer implements TestBroker {
   readonly tooLargeBytes = 1_100_000;
   readonly nowhere = { destination: "nowhere", key: "" };
   readonly #ports = { plain: freePort(), tls: freePort(), epmd: freePort(), peer: freePort() };
+  readonly lossy = new LossyProxy(this.#ports.plain);
   #epmd: ServerProcess | undefined;
   #process: ServerProcess | undefined;
 
@@ -45,6 +47,10 @@ export class RabbitMqServer implements TestBroker {
     return { ...this.connection, hosts: [`127.0.0.1:${this.#ports.tls}`], tls };
   }
 
+  get lossyConnection() {
+    return { ...this.connection, hosts: [`127.0.0.1:${this.lossy.port}`] };
+  }
+
   /** Connections that sign in in other ways than `secureConnection`. */
   async otherSignIns() {
     const tls = { caFile: this.authority.caFile, ...await this.authority.issue("alice") };
@@ -70,6 +76,13 @@ export class RabbitMqServer implements TestBroker {
     return await work(await connection.createChannel()).finally(() => connection.close());
   }
 
+  /** Raises the alarm of a full disk, or ends it. `rabbitmqctl` would take seconds to start. */
+  async setAlarm(isRaised: boolean): Promise<void> {
+    const limit = `rabbit_disk_monitor set_disk_free_limit [${isRaised ? 10 ** 18 : 1}]`;
+    const address = `127.0.0.1:${this.#ports.peer}`;
+    await this.#launch("erl_call", "-address", address, "-R", "-a", limit).ended();
+  }
+
   async kill(): Promise<void> {
     await this.#process?.kill();
   }
@@ -84,15 +97,16 @@ export class RabbitMqServer implements TestBroker {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
     await this.#epmd?.kill();
+    this.lossy[Symbol.dispose]();
     await this.authority[Symbol.asyncDispose]();
   }
 
-  #launch(program: string): ServerProcess {
+  #launch(...command: string[]): ServerProcess {
     const { dir } = this.authority;
     // In conda's environment, Erlang is beside the server. The path only has a link to the server.
     const sbin = dirname(Deno.realPathSync(findProgram("rabbitmq-server") ?? ""));
     const env = {
-      PATH: `${sbin}:${sbin}/../../../bin:${Deno.env.get("PATH")}`,
+      PATH: `${sbin}:${sbin}/../../../bin:${sbin}/../../erlang/bin:${Deno.env.get("PATH")}`,
       HOME: dir,
       ERL_EPMD_ADDRESS: "127.0.0.1",
       ERL_EPMD_PORT: `${this.#ports.epmd}`,
@@ -107,7 +121,7 @@ export class RabbitMqServer implements TestBroker {
       RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS:
         "-start_epmd false +sbwt none +sbwtdcpu none +sbwtdio none",
     };
-    return new ServerProcess([program], { dir, env });
+    return new ServerProcess(command, { dir, env });
   }
 
   async #configure(): Promise<void> {

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { isInstalled } from "../../tools/programs.ts";
-import { closing, CONTRACT, receive, runSteps, type Steps, textOf } from "./contract.ts";
+import { bodiesIn, closing, CONTRACT, receive, runSteps, type Steps, textOf } from "./contract.ts";
 import { ElasticMqServer } from "./elasticmq_server.ts";
 import { NODE_STEPS } from "./node_steps.ts";
+import { jobOnce, publishingSteps, type Scene } from "./publishing_steps.ts";
 import { brokerOf, messageOf, publishAll, subscriptionOf } from "./test_broker.ts";
 
-const STEPS: Steps = {
+const STEPS: Steps<ElasticMqServer> = {
   "a FIFO queue drops a job's second message, and the group is the message's key": async (
     server,
   ) => {
@@ -23,16 +24,36 @@ const STEPS: Steps = {
     ]);
   },
 
-  "a queue's URL does not lead requests away from the connection's endpoint": async (server) => {
+  "a queue's URL must be one of the connection's server": async (server) => {
     const place = await server.create("by-url");
-    const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-    const destination = `http://127.0.0.1:${listener.addr.port}/000000000000/${place.name}`;
-    listener.close();
-    await publishAll(server, [messageOf({ destination, key: null }, { id: "1", body: "1" })]);
+    const urlAt = (origin: string) => `${origin}/000000000000/${place.name}`;
+    const send = (destination: string, body: string) =>
+      publishAll(server, [messageOf({ destination, key: null }, { id: body, body })]);
+    await send(urlAt(server.connection.endpoint), "endpoint");
+    await send(urlAt(server.origin), "its own name");
+    const other = urlAt(server.lossyConnection.endpoint);
+    const refusal = { message: /is not on the connection's server/, retryable: false };
+    await assert.rejects(send(other, "other"), refusal);
+    const subscription = subscriptionOf({ name: other });
+    await assert.rejects(brokerOf(server.connection).checkSubscription(subscription), refusal);
+    assert.deepEqual(await bodiesIn(server, place), ["endpoint", "its own name"]);
   },
 };
 
+/** A FIFO queue takes the message of a job that has the id of a purged one. */
+async function reuseId({ server, client }: Scene): Promise<void> {
+  const place = await server.create("reused", { isOrdered: true });
+  for (const body of ["first", "second"]) {
+    await client.complete([await client.submit({ ...jobOnce(server, place, body), id: "own" })]);
+    assert.equal((await client.send("/job/own/purge")).status, 200);
+  }
+  assert.deepEqual(await bodiesIn(server, place), ["first", "second"]);
+}
+
 Deno.test("SQS", { ignore: !isInstalled("elasticmq-java") }, async (test) => {
   await using server = await ElasticMqServer.start();
-  await runSteps(test, { server, steps: { ...CONTRACT, ...STEPS, ...NODE_STEPS } });
+  await runSteps(test, {
+    server,
+    steps: { ...CONTRACT, ...STEPS, ...publishingSteps(reuseId), ...NODE_STEPS },
+  });
 });

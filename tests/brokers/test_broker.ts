@@ -6,6 +6,7 @@ import { SECTIONS } from "../../config/schema.ts";
 import { Broker } from "../../services/brokers/broker.ts";
 import type { BrokerType, Outgoing, Subscription } from "../../services/brokers/port.ts";
 import { eventually } from "../support/eventually.ts";
+import type { LossyProxy } from "./lossy_proxy.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -26,6 +27,9 @@ export interface TestBroker extends AsyncDisposable {
   readonly connection: Fields;
   /** The same with TLS and a password from a file. */
   readonly secureConnection: Fields;
+  /** The same as `connection`, through `lossy`. */
+  readonly lossyConnection: Fields;
+  readonly lossy: LossyProxy;
   /** The variables of nodes that use it. */
   readonly env: Readonly<Record<string, string>>;
   /** It refuses a message of this size. */

@@ -17,6 +17,7 @@ export async function connect(
   lost: (error: BrokerError) => void,
 ): Promise<ChannelModel> {
   let failure: unknown;
+  let refusal: BrokerError | undefined;
   for (const { host: hostname, port } of hosts) {
     try {
       const connection = await amqplib.connect({
@@ -38,10 +39,22 @@ export async function connect(
         lost(new BrokerError(`the connection to RabbitMQ was lost: ${error?.message ?? "closed"}`));
       return connection.on("error", end).on("close", end);
     } catch (error) {
+      // The client leaves out RabbitMQ's reason.
+      const isVhost = /^Expected ConnectionOpenOk; got <ConnectionClose/.test(
+        (error as Error).message,
+      );
+      if (isVhost) refusal = vhostRefusal(vhost);
       failure = error;
     }
   }
-  throw failure;
+  throw refusal ?? failure;
+}
+
+function vhostRefusal(vhost: string): BrokerError {
+  return new BrokerError(
+    `RabbitMQ refuses the virtual host "${vhost}": check \`vhost\`, the user's permissions in it, ` +
+      "and its limit of connections",
+  );
 }
 
 /** The error with which RabbitMQ closed a channel. */

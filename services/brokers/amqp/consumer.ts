@@ -87,8 +87,15 @@ export class AmqpConsumer implements Consumer<AmqpMessage> {
 
 function incomingOf(delivery: Message, queue: string): AmqpMessage {
   const { content: body, fields: { exchange, routingKey }, properties } = delivery;
-  const { messageId, correlationId, replyTo, type, contentType } = properties;
-  const named = Object.entries({ messageId, correlationId, replyTo, type, contentType })
+  const { messageId, correlationId, replyTo, type, contentType, contentEncoding } = properties;
+  const named = Object.entries({
+    messageId,
+    correlationId,
+    replyTo,
+    type,
+    contentType,
+    contentEncoding,
+  })
     .filter(([, value]) => value !== undefined);
   return {
     identity: identityOf(delivery, queue),

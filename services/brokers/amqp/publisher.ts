@@ -28,21 +28,29 @@ export class AmqpPublisher implements Publisher {
   #problem: BrokerError | null = null;
   /** Why RabbitMQ takes no messages; null: it does. */
   #blocked: string | null = null;
+  /** How often that has changed. */
+  #blockings = 0;
+  #listener: ((why: string | null) => void) | undefined;
 
   static async open(access: Access): Promise<AmqpPublisher> {
     const publisher = new AmqpPublisher();
     publisher.#connection = await connect(access, (error) => publisher.#problem ??= error);
     publisher.#connection
-      .on("blocked", (why) => publisher.#blocked = why)
-      .on("unblocked", () => publisher.#blocked = null);
+      .on("blocked", (why) => publisher.#block(`RabbitMQ blocks publishers: ${why}`))
+      .on("unblocked", () => publisher.#block(null));
     return publisher;
   }
 
   async publish(messages: readonly Outgoing[]): Promise<readonly PublishOutcome[]> {
     await this.check();
+    const blockings = this.#blockings;
+    if (this.#blocked !== null) return refused(messages, this.#blocked);
     const channel = this.#idle.pop() ??
       new PublishingChannel(await this.#connection.createConfirmChannel());
-    const outcomes = await channel.publish(messages);
+    // A channel that was asked for just before an alarm opens after it, when the jobs may long have failed.
+    const outcomes = blockings === this.#blockings
+      ? await channel.publish(messages)
+      : refused(messages, "RabbitMQ blocked publishers before the message was sent");
     if (channel.isOpen && this.#idle.length < IDLE_CHANNELS_MAX) this.#idle.push(channel);
     else channel.close();
     return outcomes;
@@ -50,14 +58,26 @@ export class AmqpPublisher implements Publisher {
 
   /** Heartbeats find a silent broker, so there is nothing to ask. */
   check(): Promise<void> {
-    if (this.#problem !== null) return Promise.reject(this.#problem);
-    if (this.#blocked === null) return Promise.resolve();
-    return Promise.reject(new BrokerError(`RabbitMQ blocks publishers: ${this.#blocked}`));
+    return this.#problem === null ? Promise.resolve() : Promise.reject(this.#problem);
+  }
+
+  watchBlocking(listener: (why: string | null) => void): void {
+    this.#listener = listener;
   }
 
   close(): Promise<void> {
     return this.#connection.close();
   }
+
+  #block(why: string | null): void {
+    this.#blocked = why;
+    this.#blockings++;
+    this.#listener?.(why);
+  }
+}
+
+function refused(messages: readonly Outgoing[], why: string): readonly BrokerError[] {
+  return messages.map(() => new BrokerError(why));
 }
 
 /** A channel that carries one batch at a time. */

@@ -3,6 +3,9 @@
  *
  * Intuition: after a rebalance, messages of a partition that has moved may still be handed out here, and their offsets
  * are not committed. Its new owner reads them again, with the same identities.
+ *
+ * Aborted messages and the markers of transactions have offsets too, but are never handed out. The group commits past
+ * them when nothing before them is left to acknowledge, so that they don't count as lag, on any node.
  * @module
  */
 import type { Buffer } from "node:buffer";
@@ -15,10 +18,18 @@ import {
 } from "../port.ts";
 import { Inbox } from "../inbox.ts";
 import { causesOf, describeTopic, errorOf, optionsOf, rethrow } from "./client.ts";
-import { Consumer as Client, type Message, type MessagesStream } from "./deps.ts";
+import type { Message, MessagesStream } from "./deps.ts";
+import { GroupClient } from "./group_client.ts";
 
 interface KafkaMessage extends Incoming {
   readonly origin: { topic: string; partition: number; offset: number; timestamp: number };
+  readonly leaderEpoch: number;
+}
+
+/** The offset of the next message that a group reads in a partition. */
+interface Position {
+  readonly partition: number;
+  readonly offset: bigint;
   readonly leaderEpoch: number;
 }
 
@@ -30,17 +41,21 @@ const RECEIVE_BYTES_MAX = 4 * 1024 * 1024;
 const RUN = 16;
 /** Asks for the first offset of a partition. */
 const EARLIEST = -2n;
+/** Begins the note of a committed offset, which goes on with the number of partitions that the topic had. */
+const NOTE = "orrery partitions=";
 
 export class KafkaConsumer implements Consumer<KafkaMessage> {
   readonly #inbox = new Inbox();
-  readonly #client: Client;
+  readonly #client: GroupClient;
   readonly #topic: string;
+  /** By partition: the offset after the last acknowledged message. */
+  readonly #acknowledged = new Map<number, bigint>();
   #shape = { id: "", partitionsCount: 0 };
   #stream: MessagesStream<Buffer, Buffer, Buffer, Buffer> | undefined;
 
   private constructor(access: Access, { from, group }: Subscription) {
     this.#topic = from;
-    this.#client = new Client({
+    this.#client = new GroupClient({
       ...optionsOf(access),
       groupId: group,
       autocommit: false,
@@ -78,15 +93,12 @@ export class KafkaConsumer implements Consumer<KafkaMessage> {
   }
 
   async acknowledge(messages: readonly KafkaMessage[]): Promise<void> {
-    const own = this.#client.assignments?.flatMap(({ partitions }) => partitions) ?? [];
     const last = new Map(messages.map((one) => [one.origin.partition, one]));
-    const offsets = own.flatMap((partition) => last.get(partition) ?? []).map((
-      { origin: { topic, partition, offset }, leaderEpoch },
-    ) => ({ topic, partition, offset: BigInt(offset + 1), leaderEpoch }));
-    if (offsets.length === 0) return;
-    await this.#client.commit({ offsets }).catch((error) => {
-      if (!causesOf(error).some(({ needsRejoin }) => needsRejoin)) rethrow(error);
-    });
+    const offsets = this.#own().flatMap((partition) => last.get(partition) ?? []).map((
+      { origin: { partition, offset }, leaderEpoch },
+    ) => ({ partition, offset: BigInt(offset + 1), leaderEpoch }));
+    for (const { partition, offset } of offsets) this.#acknowledged.set(partition, offset);
+    await this.#commit(offsets);
   }
 
   async lag(): Promise<number> {
@@ -101,10 +113,11 @@ export class KafkaConsumer implements Consumer<KafkaMessage> {
       this.#offsets(EARLIEST),
       this.#offsets(),
     ]).catch(rethrow);
-    return end.reduce((sum, offset, at) => {
-      const next = Math.max(Number(committed[at] ?? 0), Number(first[at] ?? 0));
-      return sum + Math.max(0, Number(offset) - next);
-    }, 0);
+    const next = first.map((offset, at) => larger(offset, committed[at]));
+    const passed = this.#own().flatMap((partition) => this.#passed(partition, next[partition]));
+    await this.#commit(passed);
+    for (const { partition, offset } of passed) next[partition] = offset;
+    return end.reduce((sum, offset, at) => sum + Math.max(0, Number(offset - (next[at] ?? 0n))), 0);
   }
 
   async close(): Promise<void> {
@@ -118,6 +131,7 @@ export class KafkaConsumer implements Consumer<KafkaMessage> {
 
   async #subscribe({ from: topic, startAt }: Subscription): Promise<void> {
     this.#shape = await describeTopic(this.#client, { topic, isFresh: true });
+    this.#client.note = NOTE + this.#shape.partitionsCount;
     if (startAt === "latest") await this.#skipOldMessages();
     const stream = await this.#client.consume({
       topics: [topic],
@@ -130,15 +144,46 @@ export class KafkaConsumer implements Consumer<KafkaMessage> {
     stream.on("close", () => this.#inbox.fail(new BrokerError("the stream of messages has ended")));
   }
 
-  /** Commits where a new group begins. Otherwise a restart before its first message would skip to a later end. */
+  /**
+   * Commits where the partitions without an offset begin. Otherwise a restart before their first message would skip to a
+   * later end. A partition that was added since a source last committed has no old messages.
+   */
   async #skipOldMessages(): Promise<void> {
-    const end = await this.#offsets();
-    if ((await this.#committed()).some((offset) => offset >= 0n)) return;
-    const topic = this.#topic;
-    const offsets = end.map((offset, partition) => ({ topic, partition, offset, leaderEpoch: -1 }));
+    const [first, end] = await Promise.all([this.#offsets(EARLIEST), this.#offsets()]);
+    const committed = await this.#committed();
+    const counts = this.#client.committedNotes.filter((note) => note.startsWith(NOTE))
+      .map((note) => Number(note.slice(NOTE.length)));
+    const known = counts.length === 0 ? Infinity : Math.max(...counts);
+    const offsets = committed.flatMap((offset, partition) => {
+      // Offsets without a note are committed again, to get one.
+      if (offset >= 0n && counts.length > 0) return [];
+      const start = offset >= 0n ? offset : (partition < known ? end : first)[partition] ?? 0n;
+      return { topic: this.#topic, partition, offset: start, leaderEpoch: -1 };
+    });
+    if (offsets.length === 0) return;
     await this.#client.joinGroup();
     await this.#client.commit({ offsets });
     await this.#client.leaveGroup();
+  }
+
+  #own(): readonly number[] {
+    return this.#client.assignments?.flatMap(({ partitions }) => partitions) ?? [];
+  }
+
+  /** Where fetching goes on, if that is after `next` and no message before it is left to acknowledge. */
+  #passed(partition: number, next = 0n): Position[] {
+    const offset = this.#stream?.offsetsToFetch.get(`${this.#topic}:${partition}`) ?? -1n;
+    const done = larger(next, this.#acknowledged.get(partition));
+    const isDone = done > (this.#client.lastFetched.get(partition) ?? -1n);
+    return isDone && offset > next ? [{ partition, offset, leaderEpoch: -1 }] : [];
+  }
+
+  async #commit(positions: readonly Position[]): Promise<void> {
+    if (positions.length === 0) return;
+    const offsets = positions.map((position) => ({ topic: this.#topic, ...position }));
+    await this.#client.commit({ offsets }).catch((error) => {
+      if (!causesOf(error).some(({ needsRejoin }) => needsRejoin)) rethrow(error);
+    });
   }
 
   /** By partition: the offset at a time, or the end. */
@@ -167,15 +212,20 @@ export class KafkaConsumer implements Consumer<KafkaMessage> {
   }
 }
 
+function larger(one: bigint, other = one): bigint {
+  return one > other ? one : other;
+}
+
 function incomingOf(message: Message, topicId: string): KafkaMessage {
   const { topic, partition, leaderEpoch } = message;
   const offset = Number(message.offset);
-  const timestamp = Number(message.timestamp);
+  const createdMs = Number(message.timestamp);
+  const timestamp = Number(message.metadata["appendedMs"] ?? createdMs);
   return {
     // A topic that is created again uses the same offsets, and so does a log that has lost its end.
     // What is before the @ decides a job's shard.
     identity: `${topicId}.${partition}.${offset - offset % RUN}@${offset}.${
-      timestamp.toString(36)
+      createdMs.toString(36)
     }`,
     origin: { topic, partition, offset, timestamp },
     key: message.key ?? null,

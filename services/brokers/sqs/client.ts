@@ -1,33 +1,32 @@
 /**
- * Client: makes SQS clients, finds queues, and tells what their errors mean.
+ * Client: makes SQS clients, and tells what their errors mean.
  * @module
  */
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type Access, BrokerError } from "../port.ts";
 import { SQS } from "./deps.ts";
 
-export function clientOf({ region, endpoint, user, secret, tls }: Access): SQS {
+/**
+ * Without `mayRepeat`, no request is sent twice. After a lost answer the SDK would repeat it, and so would Deno on a
+ * socket that has been used before.
+ */
+export function clientOf(
+  { region, endpoint, user, secret, tls }: Access,
+  { mayRepeat = true } = {},
+): SQS {
   return new SQS({
     region: region ?? "",
     ...(endpoint !== null && { endpoint }),
     ...(user !== null && { credentials: { accessKeyId: user, secretAccessKey: secret ?? "" } }),
     // Otherwise a job could send signed requests to any host, by naming it in a queue's URL.
     useQueueUrlAsEndpoint: false,
+    ...(!mayRepeat && { maxAttempts: 1 }),
     requestHandler: {
       connectionTimeout: 5_000,
-      httpsAgent: { ...(tls ?? { checkServerIdentity: serverCheck() }), keepAlive: true },
+      httpAgent: { keepAlive: mayRepeat },
+      httpsAgent: { ...(tls ?? { checkServerIdentity: serverCheck() }), keepAlive: mayRepeat },
     },
   });
-}
-
-/** The URL of a queue, given its name or URL. */
-export async function urlOf(client: SQS, queue: string): Promise<string> {
-  if (/^https?:\/\//.test(queue)) return queue;
-  const { QueueUrl = "" } = await client.getQueueUrl({ QueueName: queue }).catch((error) => {
-    const { message, code, retryable } = errorOf(error);
-    throw new BrokerError(`the queue ${queue}: ${message}`, { code, retryable });
-  });
-  return QueueUrl;
 }
 
 /** Errors that the same message would get again. Others, such as expired credentials or throttling, may pass. */

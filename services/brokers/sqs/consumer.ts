@@ -6,8 +6,9 @@
  * @module
  */
 import type { Access, Consumer, Incoming } from "../port.ts";
-import { clientOf, refusalOf, rethrow, urlOf } from "./client.ts";
+import { clientOf, refusalOf, rethrow } from "./client.ts";
 import type { Message, SQS } from "./deps.ts";
+import { urlOf } from "./queue_url.ts";
 
 interface SqsMessage extends Incoming {
   readonly receiptHandle: string;
@@ -33,7 +34,10 @@ export class SqsConsumer implements Consumer<SqsMessage> {
   static async open(access: Access, name: string): Promise<SqsConsumer> {
     const client = clientOf(access);
     try {
-      return new SqsConsumer(client, { name, url: await urlOf(client, name) });
+      return new SqsConsumer(client, {
+        name,
+        url: await urlOf(client, { ...access, queue: name }),
+      });
     } catch (error) {
       client.destroy();
       throw error;

@@ -11,8 +11,9 @@ import {
   type Publisher,
   type PublishOutcome,
 } from "../port.ts";
-import { clientOf, errorOf, refusalOf, urlOf } from "./client.ts";
+import { clientOf, errorOf, refusalOf } from "./client.ts";
 import type { SendMessageBatchRequestEntry, SQS } from "./deps.ts";
+import { urlOf } from "./queue_url.ts";
 
 /** The attributes that SQS allows a message. */
 const ATTRIBUTES_MAX = 10;
@@ -24,10 +25,13 @@ const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 export class SqsPublisher implements Publisher {
   readonly limits = { messages: 10, bytes: 256 * 1024, concurrency: 10 };
   readonly #client: SQS;
+  /** For the messages of at-most-once jobs. */
+  readonly #onceClient: SQS;
   readonly #urls = new Map<string, string>();
 
-  constructor(access: Access) {
+  constructor(private readonly access: Access) {
     this.#client = clientOf(access);
+    this.#onceClient = clientOf(access, { mayRepeat: false });
   }
 
   async publish(messages: readonly Outgoing[]): Promise<readonly PublishOutcome[]> {
@@ -40,7 +44,8 @@ export class SqsPublisher implements Publisher {
     }
     try {
       const Entries = messages.map(entryOf);
-      const { Successful, Failed } = await this.#client.sendMessageBatch({ QueueUrl, Entries });
+      const client = messages.some((one) => one.isAtMostOnce) ? this.#onceClient : this.#client; // (broker.B9)
+      const { Successful, Failed } = await client.sendMessageBatch({ QueueUrl, Entries });
       return Entries.map(({ Id }) => {
         const sent = Successful?.find((one) => one.Id === Id);
         if (sent !== undefined) return { queue, messageId: sent.MessageId ?? "" };
@@ -66,11 +71,12 @@ export class SqsPublisher implements Publisher {
   }
 
   close(): Promise<void> {
+    this.#onceClient.destroy();
     return Promise.resolve(this.#client.destroy());
   }
 
   async #urlOf(queue: string): Promise<string> {
-    const url = this.#urls.get(queue) ?? await urlOf(this.#client, queue);
+    const url = this.#urls.get(queue) ?? await urlOf(this.#client, { ...this.access, queue });
     if (this.#urls.size >= URLS_MAX) this.#urls.clear();
     this.#urls.set(queue, url);
     return url;
