@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { isInstalled } from "../../tools/programs.ts";
+import type { JobView } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { bodiesIn, closing, CONTRACT, receive, runSteps, SIGN_IN, type Steps } from "./contract.ts";
 import { NODE_STEPS, statusOf, untilConnected } from "./node_steps.ts";
@@ -64,21 +65,27 @@ async function block({ server, client, alerted }: Scene<RabbitMqServer>): Promis
   await untilConnected(client);
   assert.equal((await publish("before")).state, "completed");
   await server.setAlarm(true);
-  let held;
+  const held: JobView[] = [];
   try {
-    held = await client.submit(jobOnce(server, place, "held"));
-    await eventually(async () => (await statusOf(client, "main")).state === "down" || undefined, {
-      what: "the report that the connection is blocked",
-    });
+    // The connection hears of the alarm at some message after it.
+    await eventually(async () => {
+      held.push(await client.submit(jobOnce(server, place, `held-${held.length}`)));
+      return (await statusOf(client, "main")).state === "down" || undefined;
+    }, { what: "the report that the connection is blocked" });
     assert.match(`${(await publish("refused")).error?.message}`, /blocks publishers: low on disk/);
     await alerted("RabbitMQ blocks publishers");
   } finally {
     await server.setAlarm(false);
   }
   await untilConnected(client);
-  assert.equal((await client.finish(held.id)).attempts.length, 1);
+  const ended = await Array.fromAsync(held, ({ id }) => client.finish(id));
   assert.equal((await publish("after")).state, "completed");
-  assert.deepEqual(await bodiesIn(server, place), ["after", "before", "held"]);
+  const bodies = await bodiesIn(server, place);
+  assert.deepEqual(bodies, [...new Set(bodies)]);
+  assert.deepEqual(bodies.filter((body) => !body.startsWith("held")), ["after", "before"]);
+  for (const [at, { state }] of ended.entries()) {
+    assert.ok(state === "failed" || bodies.includes(`held-${at}`), `held-${at} is ${state}`);
+  }
 }
 
 Deno.test("RabbitMQ", { ignore: !isInstalled("rabbitmq-server") }, async (test) => {

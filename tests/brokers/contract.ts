@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { Batcher } from "../../services/brokers/batcher.ts";
 import { BrokerError, type Consumer, type Incoming } from "../../services/brokers/port.ts";
-import { eventually } from "../support/eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import {
   brokerOf,
   messageOf,
@@ -47,7 +47,9 @@ export async function bodiesIn(server: TestBroker, place: Place): Promise<readon
   await using consumer = await closing(opening);
   const bodies: string[] = [];
   while (!bodies.includes("end")) {
-    bodies.push(...(await receive(consumer, 1)).map(({ body }) => textOf(body)));
+    const messages = await consumer.receive(10, AbortSignal.timeout(HANGS_AFTER_MS));
+    await consumer.acknowledge(messages);
+    bodies.push(...messages.map(({ body }) => textOf(body)));
   }
   return bodies.filter((body) => body !== "end").sort();
 }

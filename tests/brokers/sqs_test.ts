@@ -44,7 +44,9 @@ const STEPS: Steps<ElasticMqServer> = {
 async function reuseId({ server, client }: Scene): Promise<void> {
   const place = await server.create("reused", { isOrdered: true });
   for (const body of ["first", "second"]) {
-    await client.complete([await client.submit({ ...jobOnce(server, place, body), id: "own" })]);
+    await client.submit({ ...jobOnce(server, place, body), id: "own" });
+    const { state, error } = await client.finish("own");
+    assert.equal(state, "completed", error?.message);
     assert.equal((await client.send("/job/own/purge")).status, 200);
   }
   assert.deepEqual(await bodiesIn(server, place), ["first", "second"]);
