@@ -41,7 +41,7 @@ export interface Verdict {
 export type Judged = Runs & Verdict;
 
 /** The errors that say what to change, each with the only statements that may get it. */
-const REFUSALS: readonly (readonly [RegExp, (statement: Statement) => boolean])[] = [
+const REFUSALS: readonly (readonly [RegExp, (one: Statement, real: Outcome) => boolean])[] = [
   [/a checkpoint has skipped a sleep/, (one) => one.op === "resume" && !has([one], "step")],
   // An error leaves a step running, and the next round of the loop uses its name.
   [
@@ -51,7 +51,9 @@ const REFUSALS: readonly (readonly [RegExp, (statement: Statement) => boolean])[
   // A retry takes another way than the failed attempt, and the calls on both have no names.
   [
     /the replay doesn't fit this job's history/,
-    (one) => one.op === "try" && cleanUpOf(one).some((last) => last.op === "call" && !last.isNamed),
+    (one, { events }) =>
+      one.op === "try" && cleanUpOf(one).some((last) => last.op === "call" && !last.isNamed) &&
+      events.some(({ hasFailed, place }) => hasFailed && place.guards.includes(one)),
   ],
 ];
 /** The loops that skip something if their worker dies right after a checkpoint, as the manual says. */
@@ -78,7 +80,7 @@ export function judge(all: Runs): Verdict {
   const { program, real } = runs;
   const error = "error" in real.ending ? real.ending.error : "";
   const refusal = REFUSALS.find(([message, fits]) =>
-    message.test(error) && statementsOf(program.body).some(fits)
+    message.test(error) && statementsOf(program.body).some((one) => fits(one, real))
   );
   const harms = [extras, repetitions, disorders, undos, replays];
   const checks = refusal ? harms : [endings, retries, omissions, ...harms];
