@@ -47,6 +47,7 @@ import type { NodeWebhooks } from "./node/webhooks.ts";
 import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
+import { MemoryBudget } from "./runtime/memory/budget.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
@@ -216,6 +217,7 @@ interface Parts {
   readonly clock: EndingClock;
   readonly system: NodeSystem;
   readonly slots: Slots;
+  readonly memory: MemoryBudget;
   readonly permits: PermitsDriver;
   readonly dispatcher: Dispatcher;
   readonly workers: RemoteWorkers;
@@ -251,6 +253,7 @@ function assemble(
   const feed = feedOf({ clock, boot, others });
   const versions = others?.versions ?? OPEN_GATE;
   const slots = makeSlots(config);
+  const memory = new MemoryBudget(clock, config.node.memoryBudgetMiB * 2 ** 20);
   const queues = queueCacheOf(config);
   const recurrences = new Recurrences(calendars.cache.isExcluded);
   const told: ReturnType<typeof notificationsOf> = notificationsOf({
@@ -268,6 +271,7 @@ function assemble(
     store,
     log,
     slots,
+    memory,
     recurrences,
     quotas,
     queues,
@@ -369,6 +373,7 @@ function assemble(
     store,
     system,
     slots,
+    memory,
     permits,
     dispatcher,
     lanes,
@@ -387,6 +392,7 @@ function assemble(
   return {
     ...parts,
     slots,
+    memory,
     permits,
     dispatcher,
     retries,
@@ -411,6 +417,7 @@ function gatewayOf(
   return createGateway({ ...services, node, connections: parts.brokers?.status }, {
     clock,
     log,
+    memory: parts.memory,
     retention: config.retention,
     retryOf: (name) => retries.get(name),
     queueOf: parts.declarations.queueOf,

@@ -8,6 +8,7 @@
  */
 import { eventFilterShape } from "./event_filter.ts";
 import { z } from "../deps.ts";
+import { BUDGET_MIB_DEFAULT } from "../runtime/memory/budget.ts";
 import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
 import { connections, sources } from "./brokers.ts";
@@ -64,6 +65,12 @@ const node = z.strictObject({
     description: "How many jobs the node runs at once.",
     unit: "jobs",
     relation: "`queues.*.concurrency` limits individual queues.",
+  }),
+  memoryBudgetMiB: field(z.int().min(8).max(16_384).default(BUDGET_MIB_DEFAULT), {
+    description:
+      "How much of large request bodies, answers and jobs' stored steps the node holds at once. " +
+      "Beyond it, requests and jobs wait; see docs/capacity.md.",
+    unit: "MiB",
   }),
   processes: field(
     z.union([z.literal("auto"), z.int().min(1).max(PROCESSES_MAX)], {

@@ -18,6 +18,7 @@ import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
 import type { JobTrace } from "../actors/trace/job_trace.ts";
 import type { Hono } from "../deps.ts";
 import type { Clock } from "../runtime/clock.ts";
+import { MemoryBudget } from "../runtime/memory/budget.ts";
 import { apiRoutes } from "./api.ts";
 import type { ConnectionStatus } from "../services/brokers/status.ts";
 import type { CalendarService } from "../services/calendars/service.ts";
@@ -59,6 +60,8 @@ export interface GatewayOptions {
   readonly limits?: Partial<GatewayLimits>;
   readonly log?: GatewayLog;
   readonly clock: Clock;
+  /** The node's memory budget; absent: one of its own, of the usual size. */
+  readonly memory?: MemoryBudget;
   /** For jobs that say nothing about it. */
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */
@@ -142,7 +145,8 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const parts = { audit, limits, lifecycle, streams, bodies, idle, unexpected, dispatch };
   const guard = new Guard(services, { security, clock });
   const { bodyBytesMax } = limits;
-  const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed };
+  const memory = { budget: options.memory ?? new MemoryBudget(clock), deadlines: bodyDeadlines };
+  const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
   const app: Hono<RequestEnv> = options.api === false
     ? mount(healthRoutes(services.node), { ...common, hint: NO_API })
     : mount(apiRoutes(services, { ...options, ...parts }), { ...common, hint: SEE_DOCS });

@@ -1,8 +1,8 @@
 /**
  * Limits: every bound of the gateway, with its unit in its name and its reason beside it.
  *
- * Together they bound its memory: requests under way × body, bulk requests × their body, streams ×
- * their buffer. Reaching one is answered with 413, 408 or 503 and never by growing.
+ * With the node's memory budget (http/request_memory.ts) they bound its memory. Reaching one is answered with 413, 408
+ * or 503 and never by growing.
  * @module
  */
 import { PAYLOAD_BYTES_MAX } from "../actors/job/spec.ts";
@@ -22,8 +22,8 @@ export const BULK_ITEMS_MAX = 50_000;
 export const BULK_IN_FLIGHT_MAX = 1_024;
 /** Characters of the jobs of one bulk request that wait for the store: two full commits. */
 export const BULK_IN_FLIGHT_CHARS_MAX = 2 * BATCH_BYTES_MAX;
-/** Bulk requests under way: each may hold {@link BULK_BYTES_MAX}. Beyond it: 503. */
-export const BULK_REQUESTS_MAX = 16;
+/** Streams of jobs under way, of one key and in all: each may keep a line and its answer for ever. Beyond it: 503. */
+export const JOB_STREAMS_MAX = { key: 16, all: 48 } as const;
 /** Nesting of a JSON array of jobs that is still parsed, so that a deep job spoils only itself. */
 export const BULK_DEPTH_MAX = 1_000;
 /** Accepted jobs that the collected answer to a stream lists; the rest are counted. ~5 MB of text. */
@@ -40,7 +40,13 @@ export const BATCH_WAIT_MS = 50;
 /** Names of batches that are remembered at least: more than requests can be under way. */
 export const BATCH_NAMES_MAX = 4_096;
 
-/** From a request's headers to the end of its body, ms. Beyond it: 408. */
+/** How long a request waits for room in the memory budget, ms: less than clients wait for an answer. Beyond it: 503. */
+export const MEMORY_WAIT_MS = 5_000;
+/** The memory of a parsed value beside its text, bytes. */
+export const VALUE_BYTES = 32;
+/** A large answer is sent in pieces of this size, bytes. Its client has as long for each as for a request's body. */
+export const ANSWER_PIECE_BYTES = 256 * 1024;
+/** From when a request has room to the end of its body, ms. Beyond it: 408. */
 const REQUEST_BODY_MS = 10_000;
 /** A stream of jobs that sends nothing for this long is taken to be over, ms. */
 const STREAM_IDLE_MS = 60_000;

@@ -6,6 +6,7 @@ import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline
 import { declarationBehaviour } from "../actors/declaration/behaviour.ts";
 import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
+import { HistoryGate } from "../actors/dispatch/history_gate.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
 import { flowBehaviourWith } from "../actors/flow/behaviour.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
@@ -53,6 +54,7 @@ import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import { historyBehaviour } from "../actors/history/behaviour.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
+import type { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { Claimant, Store } from "../runtime/store/port.ts";
 import type { Perform } from "../runtime/system/directory.ts";
 import { hasKey } from "../runtime/snapshot.ts";
@@ -86,6 +88,7 @@ export interface ActorsOptions {
   readonly shards: number;
   readonly log: Log;
   readonly slots: Slots;
+  readonly memory: MemoryBudget;
   /** The other nodes; undefined: this node is alone. */
   readonly cluster: NodeCluster | undefined;
   readonly recurrences: Recurrences;
@@ -123,7 +126,11 @@ export function hostActors(options: ActorsOptions): {
   const childNews = childNewsOn(() => system, { clock, quotas });
   const isOrdered = (queue: string) =>
     options.queues.isOrdered(queue) && cluster?.versions.allows("ordered-keys") !== false;
-  const dispatcher: Dispatcher = dispatcherOf(options, { events, system: () => system });
+  const histories: HistoryGate = new HistoryGate(
+    options.memory,
+    (lane) => system.capacityFreed(lane),
+  );
+  const dispatcher: Dispatcher = dispatcherOf(options, { events, histories, system: () => system });
   const workers: RemoteWorkers = remoteWorkersOf({
     clock,
     log,
@@ -142,6 +149,7 @@ export function hostActors(options: ActorsOptions): {
     chance: Math.random,
     slots: options.slots,
     dispatcher,
+    histories,
     system: () => system,
     link: cluster?.link,
     remoteWorkers: workers,
@@ -288,7 +296,11 @@ export function permitsOf(
 
 function dispatcherOf(
   { clock, slots, log, cluster, quotas }: ActorsOptions,
-  { events, system }: { readonly events: JobEvents; readonly system: () => NodeSystem },
+  { events, histories, system }: {
+    readonly events: JobEvents;
+    readonly histories: HistoryGate;
+    readonly system: () => NodeSystem;
+  },
 ): Dispatcher {
   return new Dispatcher({
     clock,
@@ -296,6 +308,7 @@ function dispatcherOf(
     slots,
     log,
     events,
+    histories,
     system: {
       append: (entry) => system().append(entry),
       journal: (query) => system().journal(query),

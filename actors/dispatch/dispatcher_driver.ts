@@ -24,10 +24,9 @@
 import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { unreachable } from "../../runtime/fault.ts";
-import { JOURNAL_LINES_MAX, QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
+import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
-import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { AdmissionResult, WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
 import { isPostponed, untilUpgrade } from "../continuation/postponement.ts";
@@ -55,8 +54,10 @@ import {
 } from "./attempt_writer_driver.ts";
 import type { AttemptDispatch, RemoteExecutors } from "./remote_executors.ts";
 import type { Slots } from "./slots.ts";
-import { type History, readHistory } from "./history.ts";
-import { encodeStep, stepStream } from "./step_journal.ts";
+import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
+import type { HistoryGate } from "./history_gate.ts";
+import { HistoryReader } from "./history_reader_driver.ts";
+import { encodeStep, stepStream, withoutValues } from "./step_journal.ts";
 
 /** How often an attempt's progress is sent to its job, ms. */
 export const PROGRESS_EVERY_MS = 250;
@@ -64,6 +65,13 @@ export const PROGRESS_EVERY_MS = 250;
 export const CHECK_EVERY_MS = 1_000;
 
 const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
+
+const NO_ROOM: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "the node had no memory free for its steps" },
+  begun: false,
+  noWorker: true,
+};
 
 /** What the dispatcher needs of its node. */
 export interface DispatcherOptions {
@@ -73,6 +81,10 @@ export interface DispatcherOptions {
   readonly signal: SignalJob;
   /** The other nodes' dispatchers; absent: this node is alone and runs every attempt. */
   readonly remote?: RemoteExecutors | undefined;
+  /** Bounds the histories in memory; absent: nothing does. */
+  readonly histories?: HistoryGate | undefined;
+  /** True: the executor gets histories without their results, which it reads elsewhere. */
+  readonly omitsValues?: boolean;
   /** See {@link AttemptWriterOptions}. */
   readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
   readonly quotas?: AttemptWriterOptions["quotas"];
@@ -103,6 +115,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   /** The writers of the running attempts, by token. */
   readonly #writers = new ChurnMap<string, AttemptWriter>();
   readonly #writerOptions: AttemptWriterOptions;
+  readonly #reader: HistoryReader;
   #checkTimed = false;
   /** Attempts whose steps are being read, by token: the executor does not have them yet (dispatch.X5). */
   readonly #preparing = new Map<string, AttemptKey>();
@@ -116,6 +129,7 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
   constructor(options: DispatcherOptions) {
     this.#options = options;
     const { clock, system, signal, log } = options;
+    this.#reader = new HistoryReader(system);
     this.#writerOptions = {
       clock,
       system,
@@ -273,6 +287,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     if (writer === undefined) return;
     const outcome = this.#checked(reported, writer);
     this.#writers.delete(key.token);
+    this.#preparing.delete(key.token);
+    this.#options.histories?.ended(key.token);
     // It may have ended before it reached the worker that was held for it.
     this.#executor?.workers?.release(key.jobId);
     const lane = this.#provisional.has(key.token)
@@ -341,7 +357,8 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
       return this.#executor?.run({ ...order, steps: [], revision: this.#revision() });
     }
     this.#preparing.set(token, order.key);
-    void this.#runWithSteps(order);
+    this.#options.histories?.began(jobId, token);
+    void this.#runWithSteps(order, lane);
   }
 
   /** Checks the attempts that run now, if they still do after a while (dispatch.X7). */
@@ -362,32 +379,49 @@ export class Dispatcher implements WakeAdmission, AttemptReports {
     this.#sendOutcome(key, { kind: "interrupted", error, begun: false });
   }
 
-  async #runWithSteps(order: Omit<AttemptOrder, "steps">): Promise<void> {
-    const query = {
-      id: actorId(order.key.jobId),
-      stream: stepStream(order.run),
-      after: 0,
-      limit: JOURNAL_LINES_MAX,
-    };
-    let lines: readonly JournalLine[];
+  async #runWithSteps(order: Omit<AttemptOrder, "steps">, lane: string): Promise<void> {
+    const { clock, histories, omitsValues } = this.#options;
+    const { key, name } = order;
+    const attempt = { token: key.token, name, lane };
+    const lines: NumberedLine[] = [];
+    let historyChars = 0;
     try {
-      lines = await this.#options.system.journal(query);
+      await this.#reader.read(order, {
+        isWanted: () => this.#preparing.has(key.token),
+        add: (piece, chars) => {
+          if (histories?.grown(attempt, chars) === false) return this.ended(key, NO_ROOM);
+          historyChars = chars;
+          try {
+            for (const { n, line } of decodeLines(piece)) {
+              lines.push({ n, line: omitsValues ? withoutValues(line) : line });
+            }
+          } catch (error) {
+            this.#unreadable(key, error);
+          }
+        },
+      });
     } catch {
-      if (!this.#preparing.has(order.key.token)) return;
-      this.#options.clock.after(STORE_RETRY_MIN_MS, () => void this.#runWithSteps(order));
+      if (!this.#preparing.has(key.token)) return;
+      clock.after(STORE_RETRY_MIN_MS, () => void this.#runWithSteps(order, lane));
       return;
     }
-    if (this.#preparing.delete(order.key.token)) this.#resume(order, lines);
+    if (!this.#preparing.delete(key.token)) return;
+    histories?.loaded(attempt, historyChars);
+    this.#resume({ ...order, historyChars }, lines);
+  }
+
+  #unreadable(key: AttemptKey, error: unknown): void {
+    const report = { name: "StepJournalUnreadable", message: String(error) };
+    this.ended(key, { kind: "error", error: report, retryable: false });
   }
 
   /** Runs an attempt whose earlier ones may have stored steps. */
-  #resume(order: Omit<AttemptOrder, "steps">, lines: readonly JournalLine[]): void {
+  #resume(order: Omit<AttemptOrder, "steps">, lines: readonly NumberedLine[]): void {
     let history: History;
     try {
       history = readHistory(lines, order.waitSummary);
     } catch (error) {
-      const report = { name: "StepJournalUnreadable", message: String(error) };
-      return this.ended(order.key, { kind: "error", error: report, retryable: false });
+      return this.#unreadable(order.key, error);
     }
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writers.get(order.key.token)?.resumeAfter(steps, order.waitSummary?.begun);

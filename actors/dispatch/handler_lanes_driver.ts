@@ -28,6 +28,7 @@ import { handlerOfLane } from "../job/codec.ts";
 import type { ExecutorPlace } from "../job/messages.ts";
 import type { RemoteWorkers } from "../worker/remote_workers_driver.ts";
 import type { Dispatcher } from "./dispatcher_driver.ts";
+import type { HistoryGate } from "./history_gate.ts";
 import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
 import type { Slots } from "./slots.ts";
@@ -69,6 +70,8 @@ export interface HandlerLanesOptions {
   readonly slots: Slots;
   readonly dispatcher: Pick<Dispatcher, "reserve" | "wakeEnded" | "executorOf" | "knows">;
   readonly system: () => Wakeups;
+  /** Jobs also wait in their handler's lane for room for their histories. Absent: they never do. */
+  readonly histories?: HistoryGate | undefined;
   /** Absent: this node is alone. */
   readonly link?: PeerLink | undefined;
   /** They get the jobs whose handler this node lacks, before other nodes do. Absent: there are none. */
@@ -127,7 +130,7 @@ export class HandlerLanes implements WakeAdmission {
   }
 
   reserve(entry: DueEntry): AdmissionResult {
-    const { dispatcher, slots, remoteWorkers } = this.#options;
+    const { dispatcher, slots, remoteWorkers, histories } = this.#options;
     if (remoteWorkers?.orphans.holdsBack) return "no-queue"; // (worker.O2)
     const name = handlerOfLane(entry.lane);
     if (name === undefined) {
@@ -143,6 +146,10 @@ export class HandlerLanes implements WakeAdmission {
     if (this.workers.refuses(entry.lane, name)) return "no-lane";
     const own = { ...entry, lane: baseLane(entry.lane) };
     const room = slots.reserve(own);
+    if (room === "held" && histories?.admits(entry, name) === false) {
+      slots.settled(entry.id);
+      return "no-lane";
+    }
     if (room === "held") this.workers.admitted(entry, name);
     if (room === "held" || isGuest || !slots.isFull(own)) return room;
     return this.#reserveOffer(entry, name) === "held" ? "held" : room;
@@ -167,6 +174,7 @@ export class HandlerLanes implements WakeAdmission {
     const { dispatcher, link, slots, system } = this.#options;
     const { id, lane } = entry;
     this.#options.remoteWorkers?.wakeEnded(entry);
+    this.#options.histories?.settled(id);
     this.workers.wakeEnded(entry, {
       started: !slots.isReserved({ ...entry, lane: baseLane(lane) }),
     });

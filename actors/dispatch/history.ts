@@ -73,12 +73,23 @@ function withRerun(
   });
 }
 
+/** A line of the journal with its number. */
+export interface NumberedLine {
+  readonly n: number;
+  readonly line: HistoryLine;
+}
+
+/** Throws a `corrupt` fault. */
+export function decodeLines(lines: readonly JournalLine[]): NumberedLine[] {
+  return lines.map(({ n, text }) => ({ n, line: decodeLine(text) }));
+}
+
 /** What an attempt gets of the journal `lines`, which was read after `summary`. Throws a `corrupt` fault. */
 export function readHistory(
-  lines: readonly JournalLine[],
+  lines: readonly NumberedLine[],
   summary: WaitSummary | undefined,
 ): History {
-  const ordered = inOrder(lines.map(({ text }) => decodeLine(text)));
+  const ordered = inOrder(lines.map(({ line }) => line));
   const steps = ordered.flatMap((line) => "step" in line ? [line.step] : []);
   if (summary === undefined) return { steps };
   if ((lines[0]?.n ?? 1) > 1) {

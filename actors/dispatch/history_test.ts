@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readHistory } from "./history.ts";
+import { decodeLines, readHistory } from "./history.ts";
 import { encodeEndedWait, encodeStep } from "./step_journal.ts";
 
 Deno.test("a step that a lost attempt stores late changes neither a result nor the winner of a race", () => {
@@ -11,7 +11,12 @@ Deno.test("a step that a lost attempt stores late changes neither a result nor t
   const slept = encodeEndedWait({ ...sleep, number: 1, endedAtMs: 8_000 });
   for (const texts of [[lost, slept, current], [slept, lost, current], [slept, current, lost]]) {
     const lines = texts.map((text, at) => ({ n: at + 1, text }));
-    const { steps, waits } = readHistory(lines, { open: [], begun: 1, ended: 1, signals: 0 });
+    const { steps, waits } = readHistory(decodeLines(lines), {
+      open: [],
+      begun: 1,
+      ended: 1,
+      signals: 0,
+    });
     assert.deepEqual(steps.map(([, result]) => result), ['"current"']);
     assert.deepEqual(waits?.ended.map(({ position }) => position), [0]);
   }

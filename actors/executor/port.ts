@@ -102,6 +102,8 @@ export interface AttemptOrder {
   readonly waitSummary?: WaitSummary;
   /** What the dispatcher makes of that and of the job's journal. */
   readonly waits?: StoredWaits | undefined;
+  /** From the dispatcher: the size of that journal, characters; absent: it was not read. */
+  readonly historyChars?: number;
   /** True: an at-most-once attempt shares its worker with no other, and its process with no other kind of attempt. */
   readonly exclusive: boolean;
   /** If no worker has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */

@@ -96,7 +96,8 @@ export interface AttemptHooks {
   ): AttemptOutcome;
 }
 
-export interface LeasesOptions extends Omit<DispatcherOptions, "remote" | "events"> {
+export interface LeasesOptions
+  extends Omit<DispatcherOptions, "remote" | "events" | "histories" | "omitsValues"> {
   readonly self: ExecutorPlace;
   readonly registry: WorkerRegistry;
   readonly mayWork: () => boolean;
@@ -167,6 +168,7 @@ export class Leases {
     this.#dispatcher = new Dispatcher({
       ...options,
       signal: this.#signal,
+      omitsValues: true,
       events: { publish: () => {} },
     });
     this.#reports = this.#dispatcher;
@@ -265,6 +267,13 @@ export class Leases {
       : leases?.values().filter(({ takeId }) => takeId === which.takeId) ?? [];
     for (const lease of found) {
       if (lease?.state === "held" && !lease.isReceived) this.#end(lease, NOT_RECEIVED);
+    }
+  }
+
+  /** Gives back the attempts of a take that are not ready to be handed out yet. */
+  giveBackUnready(workerId: string, takeId: string): void {
+    for (const lease of this.#byWorker.get(workerId)?.values() ?? []) {
+      if (lease.takeId === takeId && lease.state === "started") this.#end(lease, NOT_RECEIVED);
     }
   }
 
@@ -410,6 +419,7 @@ export class Leases {
       run,
       traceparent: order.trace?.parent,
       hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
+      historyChars: order.historyChars || undefined,
       waitSummary: order.waitSummary,
     };
   }

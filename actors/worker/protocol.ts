@@ -84,6 +84,8 @@ export interface HandedAttempt {
   readonly traceparent: string | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
+  /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
+  readonly historyChars?: number | undefined;
   readonly waitSummary: WaitSummary | undefined;
 }
 

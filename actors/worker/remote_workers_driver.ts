@@ -68,6 +68,8 @@ export class RemoteWorkers {
     { sender: Sender; heartbeat: Heartbeat },
     { readonly known: string[]; readonly stop: StopOrder[] }
   >;
+  /** Gives back an attempt that was handed out, but is left out of its poll's answer. */
+  readonly returns: Channel<{ workerId: string; token: string }, void>;
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
   readonly #takes: Takes;
@@ -105,7 +107,12 @@ export class RemoteWorkers {
       capacityFreed: (lane) => system().capacityFreed(lane),
       announce: (kind) => nodes.all().forEach((node) => announcements.tell(node, kind)),
       giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
+      giveBackUnready: (workerId, takeId) => leases.giveBackUnready(workerId, takeId),
     });
+    this.returns = nodes.channel(
+      "workers/return",
+      ({ workerId, token }) => leases.giveBack(workerId, { token }),
+    );
     const take = nodes.channel(
       "workers/take",
       async (request: TakeRequest) => leases.handOut(await takes.take(request), request.workerId),

@@ -53,6 +53,8 @@ export interface TakesOptions {
   readonly announce: (kind: JobKind) => void;
   /** Gives back an attempt that its worker won't get. */
   readonly giveBack: (workerId: string, token: string) => void;
+  /** The same for all attempts of a take whose histories are still being read. */
+  readonly giveBackUnready: (workerId: string, takeId: string) => void;
 }
 
 /** The due jobs of one kind. */
@@ -63,7 +65,7 @@ interface Backlog extends JobKind {
   announcedAtMs: number;
   /** Jobs taken since a take found none waiting. */
   taken: number;
-  /** The size of its last attempt, characters: the guess for the next. */
+  /** The size of its last attempt with its history, characters: the guess for the next. */
   chars: number;
 }
 
@@ -231,13 +233,14 @@ export class Takes {
 
   /** (worker.T3) */
   #add(take: Take, { attempt, backlog }: { attempt: HandedAttempt; backlog: Backlog }): void {
-    const { payload, parents = "", checkpoint = "" } = attempt;
-    backlog.chars = payload.length + parents.length + checkpoint.length;
-    if (take.answer === null || take.chars >= ANSWER_CHARS_MAX) {
-      return this.#options.giveBack(take.worker.id, attempt.token);
-    }
+    const { payload, parents = "", checkpoint = "", historyChars = 0 } = attempt;
+    backlog.chars = payload.length + parents.length + checkpoint.length + historyChars;
+    if (take.answer === null) return this.#options.giveBack(take.worker.id, attempt.token);
     take.chars += backlog.chars;
     take.attempts.push(attempt);
+    if (take.chars < ANSWER_CHARS_MAX) return;
+    this.#answer(take);
+    this.#options.giveBackUnready(take.worker.id, take.request.id);
   }
 
   #settled(take: Take): void {

@@ -12,10 +12,11 @@
  * @module
  */
 import { writesMoreThan } from "../../runtime/json/text.ts";
+import { jsonText } from "../http/reply.ts";
 import { GRAPHQL_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { complexityError, documentError, TOKENS_MAX } from "./query_complexity.ts";
 import { createSchema, createYoga, GraphQLError, parse } from "./deps.ts";
-import { type Dispatch, InternalClient } from "./internal_client.ts";
+import { type DocumentMeans, InternalClient } from "./internal_client.ts";
 import { type DocumentContext, resolvers } from "./resolvers.ts";
 import { TYPE_DEFS } from "./type_defs.ts";
 
@@ -30,7 +31,7 @@ export interface DocumentRequest {
 export type Engine = (
   document: DocumentRequest,
   request: Request,
-  dispatch: Dispatch,
+  means: DocumentMeans,
 ) => Response | Promise<Response>;
 
 const RESPONSE_TYPE = "application/graphql-response+json";
@@ -64,7 +65,7 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
       },
     }],
   });
-  return async ({ variables, ...document }, request, dispatch) => {
+  return async ({ variables, ...document }, request, means) => {
     const refused = validationError(document.query);
     const accept = request.headers.get("accept");
     if (refused !== null) return refusalFor(accept ?? "*/*", refused);
@@ -75,9 +76,13 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
       signal: request.signal,
     });
     const answer = await yoga.fetch(asked, {
-      client: new InternalClient(dispatch, request),
+      client: new InternalClient(means, request),
       variables: variables ?? {},
     });
+    if (answer.headers.get("content-type")?.split(";")[0]?.endsWith("json")) {
+      const { status, headers } = answer;
+      return jsonText(await answer.text(), { status, headers: Object.fromEntries(headers) });
+    }
     // Or nginx holds a subscription's events back until there are many.
     answer.headers.set("x-accel-buffering", "no");
     return answer;

@@ -44,6 +44,7 @@ export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
       "Each field that fetches or changes data needs the same scope as the equivalent REST " +
       "request, and counts as one request toward the key's rate limit. Subscriptions need " +
       "`Accept: text/event-stream`.",
+    memoryKinds: { body: "documents", answer: "documents" },
     // A payload may be any variable, or a part of one.
     body: { schema: documentSchema, readNumbers: parseExact },
     responses: {
@@ -54,13 +55,16 @@ export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
         type: "application/graphql-response+json",
       },
     },
-    handle: async ({ body: { query, variables, operationName }, raw, context }) => {
+    handle: async ({ body: { query, variables, operationName }, raw, context, memory }) => {
       // Loaded with the first document: its libraries would make every node start later.
       engine ??= import("./engine.ts").then(({ createEngine }) => createEngine(unexpected));
       const execute = await engine;
       const connection = context.env as Connection | undefined;
       const document = { query, variables, operationName };
-      return await execute(document, raw, (ask) => dispatch(ask, connection));
+      return await execute(document, raw, {
+        dispatch: (ask) => dispatch(ask, connection),
+        claim: memory.answer,
+      });
     },
   });
 }

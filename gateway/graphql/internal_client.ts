@@ -4,24 +4,32 @@
  * Invariants: graphql.K1. Every ask passes the guard with the caller's own credentials: scopes, namespaces and rates
  * hold, and writes are written down, as if each had been sent by itself. graphql.K2. At most {@link
  * CONCURRENT_REQUESTS_MAX} asks of one document are under way. graphql.K3. A document keeps at most
- * `GRAPHQL_READ_BYTES_MAX` of what it has read; once that is reached, its other fields ask nothing.
+ * `GRAPHQL_READ_BYTES_MAX` of what it has read; once that is reached, its other fields ask nothing. graphql.K4. What it
+ * keeps counts towards the memory budget; a read for which there is no room fails.
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { writesMoreThan } from "../../runtime/json/text.ts";
-import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX } from "../limits.ts";
+import { type Claim, SMALL_BYTES } from "../../runtime/memory/budget.ts";
+import { NO_MEMORY } from "../http/request_memory.ts";
+import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX, VALUE_BYTES } from "../limits.ts";
 import { documentError } from "./query_complexity.ts";
 import type { RestRequest, RestResponse } from "./rest_fields.ts";
 import { GraphQLError } from "./deps.ts";
 
 /** Asks of one document under way: a page's nested fields would be hundreds, and each may read a page. */
 const CONCURRENT_REQUESTS_MAX = 4;
-/** The memory of a parsed value beside its text, bytes. */
-const VALUE_BYTES = 32;
 
 /** Answers a request as if it had come over the caller's connection. */
 export type Dispatch = (request: Request) => Response | Promise<Response>;
+
+/** What a document is executed with. */
+export interface DocumentMeans {
+  readonly dispatch: Dispatch;
+  /** For what it reads. */
+  readonly claim: Claim;
+}
 
 /** What of the document's request goes with each ask. */
 const FORWARDED_HEADERS = [
@@ -37,7 +45,7 @@ export class InternalClient {
   #underWay = 0;
   #readBytes = 0;
 
-  constructor(private readonly dispatch: Dispatch, document: Request) {
+  constructor(private readonly means: DocumentMeans, document: Request) {
     this.#origin = new URL(document.url).origin;
     this.#headers = Object.fromEntries(
       FORWARDED_HEADERS.flatMap((name) => {
@@ -65,8 +73,8 @@ export class InternalClient {
       if (response.status === 204) {
         throw documentError("its record could not be read, and was deleted");
       }
-      this.#readBytes += text.length + scanJson(text).values * VALUE_BYTES;
       // A change that was made is always reported.
+      this.#keep(text, { mayFail: ask.method === "GET" });
       if (ask.method === "GET") this.#checkReadBytes();
       return parseExact(text) as RestResponse;
     } finally {
@@ -80,6 +88,16 @@ export class InternalClient {
     const response = await this.#send({ method: "GET", path });
     if (!response.ok || response.body === null) throw refused(await response.text());
     return response.body;
+  }
+
+  #keep(text: string, { mayFail }: { readonly mayFail: boolean }): void { // (graphql.K4)
+    const { claim } = this.means;
+    const bytes = this.#readBytes + text.length + scanJson(text).values * VALUE_BYTES;
+    if (bytes > SMALL_BYTES && !claim.resize(bytes)) {
+      if (mayFail) throw refused(JSON.stringify(NO_MEMORY.document("/graphql")));
+      claim.force(bytes);
+    }
+    this.#readBytes = bytes;
   }
 
   #checkReadBytes(): void { // (graphql.K3)
@@ -107,7 +125,7 @@ export class InternalClient {
         } MiB: send fewer jobs at once`,
       );
     }
-    return this.dispatch(
+    return this.means.dispatch(
       new Request(new URL(path, this.#origin), {
         method,
         headers: {

@@ -2,7 +2,8 @@
  * Body: reads request bodies within bounds of size and time.
  *
  * Intuition: a declared length is checked before a byte is read, and the server holds the client to
- * it, so the fast path may read all at once. A body of unknown length is counted as it comes.
+ * it, so the fast path may read all at once. A body of unknown length is counted as it comes. Unless a body is small,
+ * it stays in the network until there is room for it in the memory budget.
  *
  * Invariants: http.Y1. No more than the allowed bytes are held (plus one chunk). http.Y2. Reading ends within the
  * time limit, with a problem if need be. http.Y3. Nothing here throws or rejects.
@@ -10,9 +11,11 @@
  */
 import { parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
+import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
 
 /** What JSON is called. */
 export const JSON_TYPES: readonly string[] = ["application/json"];
@@ -46,25 +49,51 @@ export function mediaType(headers: Headers, allowed: readonly string[]): string 
   });
 }
 
+/** A request whose body is to be read. */
+export interface BodySource {
+  readonly raw: Request;
+  readonly memory: RequestMemory;
+}
+
 /** Reads bodies; shared by all requests of a gateway. Each layer adds no promise of its own: this is the hot path. */
 export class BodyReader {
   constructor(private readonly deadlines: Deadlines) {}
 
   /** The whole body (http.Y1, http.Y2, http.Y3). */
-  bytes(request: Request, bytesMax: number): Promise<Uint8Array | Problem> {
-    const declared = request.headers.get("content-length");
-    if (declared !== null && Number(declared) > bytesMax) {
-      return Promise.resolve(tooLarge(bytesMax));
+  bytes({ raw, memory }: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
+    const declared = raw.headers.get("content-length");
+    // Without touching `raw.body` where it can be helped: that would set up a stream.
+    if (declared === null) return this.#undeclared({ raw, memory }, bytesMax);
+    if (Number(declared) > bytesMax) return Promise.resolve(tooLarge(bytesMax));
+    const room = memory.roomForBody(Number(declared));
+    if (room === true) return this.#timed(raw.bytes(), bytesMax);
+    // The server throws here if the client has left meanwhile.
+    const read = async () => await raw.bytes();
+    return Promise.resolve(room).then((has) => has ? this.#timed(read(), bytesMax) : NO_MEMORY);
+  }
+
+  /** Once a body of unknown length is no longer small, it needs room for the largest. */
+  async #undeclared({ raw, memory }: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
+    const reader = raw.body?.getReader();
+    if (reader === undefined) return MISSING;
+    const start = await this.#timed(readBeyond(reader, { bytes: SMALL_BYTES }), bytesMax);
+    let whole = start;
+    if (!(start instanceof Problem) && start.length > SMALL_BYTES) {
+      whole = await memory.roomForBody(bytesMax)
+        ? await this.#timed(readBeyond(reader, { bytes: bytesMax, start }), bytesMax)
+        : NO_MEMORY;
+      if (!(whole instanceof Problem)) memory.body.resize(whole.length);
     }
-    // Without touching `request.body` where it can be helped: that would set up a stream.
-    const body = declared === null ? request.body : undefined;
-    if (body === null) return Promise.resolve(MISSING);
-    const reading = body === undefined ? request.bytes() : countedBytes(body.getReader(), bytesMax);
+    if (whole instanceof Problem) reader.cancel().catch(() => {});
+    return whole;
+  }
+
+  #timed(reading: Promise<Uint8Array>, bytesMax: number): Promise<Uint8Array | Problem> {
     return new Promise((resolve) => {
       const done = this.deadlines.watch(() => resolve(TOO_SLOW));
       reading.then((bytes) => {
         done();
-        resolve(bytes instanceof Problem ? bytes : measured(bytes, bytesMax));
+        resolve(measured(bytes, bytesMax));
       }, () => {
         done();
         resolve(BROKEN);
@@ -74,7 +103,7 @@ export class BodyReader {
 
   /** The whole body as JSON. */
   async json(
-    request: Request,
+    request: BodySource,
     { bytesMax, readNumbers }: { bytesMax: number; readNumbers?: ReadNumbers },
   ): Promise<{ readonly value: unknown } | Problem> {
     const bytes = await this.bytes(request, bytesMax);
@@ -85,15 +114,15 @@ export class BodyReader {
 
   /** The value of a body that must be called JSON. `optional`: no body at all is `undefined`. */
   async typedJson(
-    request: Request,
+    request: BodySource,
     { optional = false, ...options }: {
       bytesMax: number;
       optional?: boolean;
       readNumbers?: ReadNumbers;
     },
   ): Promise<{ readonly value: unknown } | Problem> {
-    const type = mediaType(request.headers, JSON_TYPES);
-    const untyped = request.headers.get("content-type") === null;
+    const type = mediaType(request.raw.headers, JSON_TYPES);
+    const untyped = request.raw.headers.get("content-type") === null;
     if (type instanceof Problem && !(optional && untyped)) return type;
     const body = await this.json(request, options);
     if (optional && body === MISSING) return { value: undefined };
@@ -171,20 +200,18 @@ function tooLarge(bytesMax: number): Problem {
   return new Problem("too-large", `the body ${message}`, { errors: [{ path: "", message }] });
 }
 
-/** Rejects when the body breaks off. */
-async function countedBytes(
+/** Reads on after `start`, to the end or until there are more than `bytes`. Rejects when the body breaks off. */
+async function readBeyond(
   reader: ReadableStreamDefaultReader<Uint8Array>,
-  bytesMax: number,
-): Promise<Uint8Array | Problem> {
-  const chunks: Uint8Array[] = [];
-  let total = 0;
-  for (let read = await reader.read(); !read.done; read = await reader.read()) {
-    total += read.value.length;
-    if (total > bytesMax) {
-      reader.cancel().catch(() => {});
-      return tooLarge(bytesMax);
-    }
-    chunks.push(read.value);
+  { bytes, start }: { bytes: number; start?: Uint8Array },
+): Promise<Uint8Array> {
+  const chunks = start === undefined ? [] : [start];
+  let total = start?.length ?? 0;
+  while (total <= bytes) {
+    const { done, value } = await reader.read();
+    if (done) break;
+    total += value.length;
+    chunks.push(value);
   }
   return joined(chunks, total);
 }

@@ -8,8 +8,10 @@
  * @module
  */
 import { type Context, Hono, type MiddlewareHandler } from "../../deps.ts";
+import type { MemoryBudget } from "../../runtime/memory/budget.ts";
 import type { Audit } from "../audit/audit.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
+import type { Deadlines } from "./deadlines.ts";
 import {
   auditLog,
   authorization,
@@ -20,7 +22,7 @@ import {
 } from "./middleware.ts";
 import { Problem } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
-import { responseOf } from "./reply.ts";
+import { RequestMemory } from "./request_memory.ts";
 import { type BodyOptions, callHandler, type Route } from "./route.ts";
 import {
   FixedPathRouter,
@@ -29,10 +31,14 @@ import {
   pathBeforeProxy,
   RouteIndex,
 } from "./route_index.ts";
+import { withinBudget } from "./within_budget.ts";
 
 /** What all routes are mounted with. */
 export interface MountOptions extends BodyOptions {
   readonly guard: Guard;
+  readonly budget: MemoryBudget;
+  /** Watches over clients that are sent a large answer. */
+  readonly deadlines: Deadlines;
   /** Undefined: there is no audit log. */
   readonly audit: Audit | undefined;
   readonly unexpected: Unexpected;
@@ -85,15 +91,21 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
 }
 
 /** Runs a route, and turns what it returns or throws into a response. */
-function handler(route: Route, { bodies, bodyBytesMax, unexpected }: MountOptions) {
+function handler(route: Route, options: MountOptions) {
+  const { budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
+  const answer = withinBudget(route, deadlines);
   return async (context: Context<RequestEnv>): Promise<Response> => {
+    const caller = context.get("caller");
+    const memory = new RequestMemory(budget, caller.principal.name, route.memoryKinds);
+    const call = () => callHandler(route, { context, caller, memory, bodies, bodyBytesMax });
     try {
-      const caller = context.get("caller");
-      const result = await callHandler(route, { context, caller, bodies, bodyBytesMax });
-      return result instanceof Problem ? refuse(context, result) : responseOf(result);
+      const result = await answer({ method: context.req.method, memory, call });
+      return result instanceof Problem ? refuse(context, result) : result;
     } catch (error) {
       // Hono's onError only gets instances of Error.
       return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));
+    } finally {
+      memory.release();
     }
   };
 }

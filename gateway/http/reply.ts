@@ -3,6 +3,9 @@
  * @module
  */
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
+
+const LARGE_TEXTS = new WeakMap<Response, string>();
 
 /** JSON text of a `Value`: payloads and results are sent as they are stored, and never parsed on their way out. */
 export class JsonText<Value> {
@@ -46,7 +49,14 @@ export function jsonText(
     "x-content-type-options": "nosniff",
   };
   if (status === 200) all["cache-control"] = "no-store";
-  return new Response(text, { status, headers: Object.assign(all, headers) });
+  const response = new Response(text, { status, headers: Object.assign(all, headers) });
+  if (text.length > SMALL_BYTES) LARGE_TEXTS.set(response, text);
+  return response;
+}
+
+/** The body of a JSON answer, if it is large enough to count towards the memory budget. */
+export function largeTextOf(response: Response): string | undefined {
+  return LARGE_TEXTS.get(response);
 }
 
 /** The text of a JSON object, with `warnings` where there are any: they are for whoever has just asked. */

@@ -13,6 +13,7 @@ import type { BodyReader, ReadNumbers } from "./body.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { JsonText, Reply } from "./reply.ts";
 import type { RequestHeader } from "./request_headers.ts";
+import type { MemoryKinds, RequestMemory } from "./request_memory.ts";
 
 /** One documented answer. */
 export interface RouteResponse {
@@ -79,6 +80,7 @@ export interface RouteRequest<Params = unknown, Query = unknown, Read = unknown,
   readonly sent: unknown;
   readonly raw: Request;
   readonly context: Context;
+  readonly memory: RequestMemory;
 }
 
 interface Declaration {
@@ -101,6 +103,8 @@ interface Declaration {
   readonly summary: string;
   readonly description?: string;
   readonly rawBody?: RawBody;
+  /** For a route that must not wait for its key's other requests; absent: the usual ones. */
+  readonly memoryKinds?: MemoryKinds;
 }
 
 /** One operation. */
@@ -153,13 +157,14 @@ export interface BodyOptions {
 /** Reads what `route` declares of a request, and has it handled; at once where there is no body to wait for. */
 export function callHandler(
   route: Route,
-  { context, caller, bodies, bodyBytesMax }: BodyOptions & {
+  { context, caller, memory, bodies, bodyBytesMax }: BodyOptions & {
     readonly context: Context;
+    readonly memory: RequestMemory;
     readonly caller: Caller;
   },
 ): unknown {
   const { body } = route;
-  const request = readHead(route, context);
+  const request = readHead(route, context, memory);
   if (request instanceof Problem || body === undefined) {
     return request instanceof Problem ? request : route.handle(request, caller);
   }
@@ -168,7 +173,7 @@ export function callHandler(
 }
 
 /** All but the body. */
-function readHead(route: Route, context: Context): RouteRequest | Problem {
+function readHead(route: Route, context: Context, memory: RequestMemory): RouteRequest | Problem {
   const params = route.params === undefined ? undefined : readParams(route.params, context);
   if (params instanceof Problem) return params;
   const { raw } = context.req;
@@ -179,7 +184,7 @@ function readHead(route: Route, context: Context): RouteRequest | Problem {
   }
   const query = route.query === undefined ? undefined : readQuery(route.query, raw);
   if (query instanceof Problem) return query;
-  return { params, query, headers, body: undefined, sent: undefined, raw, context };
+  return { params, query, headers, body: undefined, sent: undefined, raw, context, memory };
 }
 
 /** A comma in a parameter is a slash: proxies decode `%2F`, or refuse it, and no name of ours has a comma. */
@@ -205,7 +210,7 @@ async function readBody(
   { schema, optional = false, bytesMax, readNumbers }: RouteBody,
   { request, bodies, bodyBytesMax }: BodyOptions & { readonly request: RouteRequest },
 ): Promise<RouteRequest | Problem> {
-  const read = await bodies.typedJson(request.raw, {
+  const read = await bodies.typedJson(request, {
     bytesMax: bytesMax ?? bodyBytesMax,
     optional,
     ...(readNumbers && { readNumbers }),

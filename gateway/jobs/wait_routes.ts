@@ -50,8 +50,8 @@ function signalRoute(bodies: BodyReader): Route {
       409: { description: "The job has finished, or its mailbox is full" },
       422: { description: "The Idempotency-Key was used with another body" },
     },
-    handle: async ({ params: { id, name }, headers, raw }, { jobs }) => {
-      const read = await bodies.typedJson(raw, {
+    handle: async ({ params: { id, name }, headers, raw, memory }, { jobs }) => {
+      const read = await bodies.typedJson({ raw, memory }, {
         bytesMax: SIGNAL_BYTES_MAX,
         optional: true,
         readNumbers: (text) => (JSON.parse(text), new JsonPart(text)),

@@ -55,6 +55,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
     description: "The page docs/worker-protocol.md describes the protocol.",
+    memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,
       shown: shownWorkSchema,
@@ -67,7 +68,8 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
         description: "The cluster has older nodes, or the worker's id or poll number is used",
       },
     },
-    handle: async ({ body, raw }, { principal }) => {
+    // Not async, and no closure has the body: a poll that waits must not keep it in memory.
+    handle: ({ body, raw, memory }, { principal }) => {
       const beganMs = clock.monotonicMs();
       const worker = declarations.read(body.worker, principal);
       if (worker instanceof Problem) return worker;
@@ -82,21 +84,25 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       const waitMs = isPollOnly ? body.poll?.waitMs ?? 0 : 0;
       const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
       let unwatch = () => {};
-      const answer = await workers.exchange({ worker, poll, reports, heartbeat }, (open) => {
-        if (waitMs > 0) unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
-      }).finally(() => unwatch());
-      const verdicts = answer.verdicts.values();
-      return {
-        attempts: answer.attempts.map(attemptView),
-        verdicts: read.map((report): Verdict =>
-          typeof report === "string"
-            ? { verdict: "refused", message: report }
-            : verdicts.next().value!
-        ),
-        stop: answer.stop,
-        heartbeatMs: heartbeatMsOf(worker.leaseMs),
-        waitedMs: Math.round(clock.monotonicMs() - beganMs),
-      };
+      const refusals = read.map((report) => typeof report === "string" ? report : null);
+      return workers.exchange({ worker, poll, reports, heartbeat }, {
+        opened: (open) => {
+          if (isPollOnly) memory.release();
+          if (waitMs > 0) unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
+        },
+        roomFor: (chars, forMs) => memory.roomForAnswer(chars, forMs),
+      }).finally(() => unwatch()).then((answer) => {
+        const verdicts = answer.verdicts.values();
+        return {
+          attempts: answer.attempts.map(attemptView),
+          verdicts: refusals.map((message): Verdict =>
+            message === null ? verdicts.next().value! : { verdict: "refused", message }
+          ),
+          stop: answer.stop,
+          heartbeatMs: heartbeatMsOf(worker.leaseMs),
+          waitedMs: Math.round(clock.monotonicMs() - beganMs),
+        };
+      });
     },
   });
 }

@@ -11,6 +11,7 @@ import type { ConnectionStatus } from "../../services/brokers/status.ts";
 import type { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import type { WorkerList } from "../../services/workers/worker_service.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { MemoryBudget } from "../../runtime/memory/budget.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { type ExposedMetrics, Exposition } from "../../runtime/telemetry/exposition.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
@@ -22,6 +23,7 @@ import { brokerMetrics } from "./broker_metrics.ts";
 import { JobMetrics } from "./job_metrics.ts";
 import { JobSeriesRegistry } from "./job_series.ts";
 import { limitMetrics } from "./limit_metrics.ts";
+import { memoryMetrics } from "./memory_metrics.ts";
 import { nodeMetrics, type ReadParts } from "./node_metrics.ts";
 import { type Build, ProcessMetrics } from "./process_metrics.ts";
 import { QueueMetrics } from "./queue_metrics.ts";
@@ -41,6 +43,8 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly slots: Pick<Slots, "total" | "running" | "taken" | "laneOf" | "takenIn">;
   readonly config: Pick<Config, "shards">;
   readonly store: Store;
+  /** Absent: the node has no memory budget. */
+  readonly memory?: MemoryBudget;
   readonly lanes: Pick<HandlerLanes, "isMissing">;
   /** Absent: there are no remote workers. */
   readonly workers?: RemoteWorkers;
@@ -129,6 +133,7 @@ export class Metrics {
       ...this.#schedules.metrics(),
       ...this.store.metrics(),
       ...nodeMetrics({ ...parts, shards }),
+      ...parts.memory ? memoryMetrics(parts.memory) : [],
       ...this.#process.metrics(),
     ];
   }

@@ -18,6 +18,7 @@ import { BufferedFeed, jobChangeOf } from "../../services/events/buffered_feed.t
 import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 import type { InstanceId, NodeName } from "../../runtime/ids.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -76,6 +77,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const store = parts.store ??
     new MemoryStore({ wallMs: () => clock.monotonicMs() }, { shards: SHARDS });
   const feed = new BufferedFeed({ boot: BOOT });
+  const memory = new MemoryBudget(clock, config.node.memoryBudgetMiB * 2 ** 20);
   const slots = makeSlots(config);
   const queues = queueCacheOf(config);
   const calendars = new CalendarCache();
@@ -96,6 +98,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     shards: SHARDS,
     log,
     slots,
+    memory,
     cluster: undefined,
     recurrences,
     quotas,
@@ -162,6 +165,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const gateway = createGateway({ ...services, node }, {
     clock,
     log,
+    memory,
     retention: config.retention,
     retryOf: (name) => retries.get(name),
     queueOf,

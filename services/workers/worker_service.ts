@@ -7,7 +7,7 @@
  * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
  */
-import { type History, readHistory } from "../../actors/dispatch/history.ts";
+import { decodeLines, type History, readHistory } from "../../actors/dispatch/history.ts";
 import { stepStream } from "../../actors/dispatch/step_journal.ts";
 import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
@@ -29,6 +29,7 @@ import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
@@ -37,6 +38,8 @@ import { requireFeature } from "../versions/gated_services.ts";
 /** How long a heartbeat or a listing waits for another node, ms: one that hangs must not delay the next heartbeat. */
 const PEER_WAIT = { deadlineMs: 500 } as const;
 const LIST_WAIT = { deadlineMs: 2_000 } as const;
+/** How long a poll waits for room for its attempts' histories, ms: meanwhile its worker gets no other jobs. */
+const ROOM_WAIT_MS = 1_000;
 /** Pairs of name and queue that are checked for a missing worker. */
 const UNSERVED_MAX = 1_000;
 
@@ -56,6 +59,14 @@ export interface WorkRequest {
   readonly poll?: { number: number; free: number; waitMs: number } | undefined;
   readonly reports: readonly Report[];
   readonly heartbeat?: Heartbeat | undefined;
+}
+
+/** What the caller of an exchange may take part in. */
+export interface ExchangeHooks {
+  /** Gets the request's poll, so that the caller can end or abandon it. */
+  readonly opened?: ((poll: OpenPoll) => void) | undefined;
+  /** Waits up to `waitMs` for memory for histories of this size; false: there is none. Absent: there always is. */
+  readonly roomFor?: ((chars: number, waitMs: number) => boolean | Promise<boolean>) | undefined;
 }
 
 export interface WorkAnswer {
@@ -95,11 +106,8 @@ export class WorkerService {
     this.#deps = deps;
   }
 
-  /**
-   * Answers one request. `opened` gets its poll, so that the caller can end or abandon it. Rejects with `Refused`; then
-   * nothing was applied.
-   */
-  async exchange(request: WorkRequest, opened?: (poll: OpenPoll) => void): Promise<WorkAnswer> {
+  /** Answers one request. Rejects with `Refused`; then nothing was applied. */
+  async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
     const { versions, workers: { registry } } = this.#deps;
     const { worker, reports, heartbeat } = request;
     // An older node that joins later must not cost running attempts their leases.
@@ -113,7 +121,7 @@ export class WorkerService {
       const stop = heartbeat && this.#heartbeat(sender, heartbeat);
       const applied = Promise.all([verdicts, stop]);
       const attempts = mayPoll || !isRunning
-        ? await this.#poll(request, { until: isRunning ? applied : undefined, opened })
+        ? await this.#poll(request, { until: isRunning ? applied : undefined, ...hooks })
         : [];
       await applied;
       return { attempts, verdicts: await verdicts, stop: await stop ?? [] };
@@ -194,10 +202,7 @@ export class WorkerService {
   /** `until`: the poll waits as long as this instead of its `waitMs`, for jobs that the reported ends make room for. */
   async #poll(
     { worker, poll }: WorkRequest,
-    { until, opened }: {
-      readonly until: Promise<unknown> | undefined;
-      readonly opened: ((poll: OpenPoll) => void) | undefined;
-    },
+    { until, opened, roomFor }: ExchangeHooks & { readonly until: Promise<unknown> | undefined },
   ): Promise<WorkAnswer["attempts"]> {
     const { clock, workers } = this.#deps;
     if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return [];
@@ -209,16 +214,36 @@ export class WorkerService {
     timer?.cancel();
     if (attempts.length === 0) return [];
     const takenMs = clock.monotonicMs();
-    const [complete] = await Promise.all([this.#withSteps(attempts).catch(() => null), until]);
+    // Verdicts and stop orders don't wait for memory.
+    const waitMs = until === undefined ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
+    const completing = this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs });
+    const [complete] = await Promise.all([completing.catch(() => null), until]);
     // Their leases run already, and heartbeats can't renew them before the worker has them.
     if (complete !== null && clock.monotonicMs() - takenMs < worker.leaseMs / 2) return complete;
     open.abandon();
     return [];
   }
 
-  async #withSteps(attempts: readonly HandedAttempt[]): Promise<WorkAnswer["attempts"]> {
+  /** Without room for their histories, the attempts with large ones are given back, and the others don't wait. */
+  async #withSteps(
+    attempts: readonly HandedAttempt[],
+    { workerId, roomFor, waitMs }: Pick<ExchangeHooks, "roomFor"> & {
+      workerId: string;
+      waitMs: number;
+    },
+  ): Promise<WorkAnswer["attempts"]> {
     if (!attempts.some(({ hasSteps }) => hasSteps)) return attempts;
-    return await Promise.all(attempts.map((attempt) => this.#withOwnSteps(attempt)));
+    const isLarge = ({ historyChars = 0 }: HandedAttempt) => historyChars > SMALL_BYTES;
+    const small = attempts.filter((attempt) => !isLarge(attempt));
+    const chars = attempts.reduce((sum, { historyChars = 0 }) => sum + historyChars, 0);
+    const fits = small.length === attempts.length ||
+      await (roomFor?.(chars, small.length > 0 ? 0 : waitMs) ?? true);
+    for (const { token } of fits ? [] : attempts.filter(isLarge)) {
+      this.#deps.workers.returns.deliver(parseWorkerToken(token).startedOn, { workerId, token });
+    }
+    return await Promise.all(
+      (fits ? attempts : small).map((attempt) => this.#withOwnSteps(attempt)),
+    );
   }
 
   async #withOwnSteps(attempt: HandedAttempt): Promise<WorkAnswer["attempts"][number]> {
@@ -229,8 +254,14 @@ export class WorkerService {
       after: 0,
       limit: JOURNAL_LINES_MAX,
     });
-    const history = readHistory(lines, attempt.waitSummary);
-    return { ...attempt, hasSteps: undefined, waitSummary: undefined, ...history };
+    const history = readHistory(decodeLines(lines), attempt.waitSummary);
+    return {
+      ...attempt,
+      hasSteps: undefined,
+      historyChars: undefined,
+      waitSummary: undefined,
+      ...history,
+    };
   }
 
   async #report(sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {

@@ -4,11 +4,13 @@
  * Intuition: many submissions wait together for one commit; as many as two commits hold may be under
  * way. When they are, the source waits, and so do the client's bytes: that is the backpressure.
  *
- * Invariants: submit.K1. At most `inFlightMax` submissions are under way, and about `BULK_IN_FLIGHT_CHARS_MAX`.
+ * Invariants: submit.K1. At most `inFlightMax` submissions are under way, and about `BULK_IN_FLIGHT_CHARS_MAX`;
+ * none is added while the memory budget has no room.
  * submit.K2. Every item is reported once, with
  * its index in the source. submit.K3. A bad item harms no other.
  * @module
  */
+import { type Claim, SMALL_BYTES } from "../../../runtime/memory/budget.ts";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
@@ -34,6 +36,7 @@ export class BulkRun {
   #count = 0;
   #inFlight = 0;
   #inFlightChars = 0;
+  #fitsBudget = true;
   #wake: (() => void) | null = null;
 
   constructor(
@@ -42,6 +45,8 @@ export class BulkRun {
       readonly submit: (value: unknown, index: number) => Promise<string | Problem>;
       readonly report: BulkReport;
       readonly inFlightMax: number;
+      /** Counts the submissions under way; absent: their source is counted as a whole. */
+      readonly claim?: Claim | undefined;
     },
   ) {}
 
@@ -59,19 +64,29 @@ export class BulkRun {
     }
     const { chars = 0 } = item;
     this.#inFlight++;
-    this.#inFlightChars += chars;
+    this.#addChars(chars);
     const warnings = jobWarnings(item.value);
     this.options.submit(item.value, index).then((fate) => {
       this.#inFlight--;
-      this.#inFlightChars -= chars;
+      this.#addChars(-chars);
       this.#settle(index, fate, warnings);
       this.#wake?.();
     });
     return this.#hasRoom() ? undefined : this.#until(() => this.#hasRoom());
   }
 
+  #addChars(chars: number): void {
+    this.#inFlightChars += chars;
+    const { claim } = this.options;
+    // In steps, so that most jobs change nothing.
+    const bytes = this.#inFlightChars - this.#inFlightChars % SMALL_BYTES;
+    if (claim === undefined) return;
+    this.#fitsBudget = claim.resize(bytes);
+    if (!this.#fitsBudget) claim.force(bytes);
+  }
+
   #hasRoom(): boolean {
-    return this.#inFlight < this.options.inFlightMax &&
+    return this.#fitsBudget && this.#inFlight < this.options.inFlightMax &&
       this.#inFlightChars < BULK_IN_FLIGHT_CHARS_MAX;
   }
 

@@ -90,7 +90,7 @@ export function batchRoute(deps: BatchDeps): Route {
       200: { description: "The outcome of each submission, in order", schema: batchResponseSchema },
     },
     handle: async (request, caller) => {
-      const body = await readBody(request.raw, deps);
+      const body = await readBody(request, deps);
       if (body instanceof Problem) return body;
       const isInTurn = body.after === undefined || order.hasBegun(body.after);
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
@@ -112,12 +112,12 @@ export function batchRoute(deps: BatchDeps): Route {
 }
 
 async function readBody(
-  request: Request,
+  request: RouteRequest,
   { bodies, bodyBytesMax }: BatchDeps,
 ): Promise<Body | Problem> {
-  const type = mediaType(request.headers, JSON_TYPES);
+  const type = mediaType(request.raw.headers, JSON_TYPES);
   if (type instanceof Problem) return type;
-  if (request.headers.has("idempotency-key")) {
+  if (request.raw.headers.has("idempotency-key")) {
     const message = "only applies to a single job: give each submission an idempotencyKey instead";
     return invalid([{ path: "Idempotency-Key", message }]);
   }

@@ -17,6 +17,7 @@ import { readLines } from "./line_reader.ts";
 import { z } from "../../../deps.ts";
 import type { JobTrace } from "../../../actors/trace/job_trace.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import type { Claim } from "../../../runtime/memory/budget.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, decodeUtf8, mediaType } from "../../http/body.ts";
@@ -28,7 +29,7 @@ import { failureProblem } from "../../http/refusals.ts";
 import { traceId } from "../../http/request_headers.ts";
 import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
-import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, BULK_REQUESTS_MAX } from "../../limits.ts";
+import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JOB_STREAMS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { type Submission, type SubmissionParser, submissionProblem } from "./submission_parser.ts";
@@ -61,10 +62,12 @@ interface Asked extends BulkDeps {
 const OPERATION = "submitJobs";
 const LINES = "application/x-ndjson";
 const TYPES = ["application/json", LINES];
+const TOO_MANY = new Problem("overloaded", "too many streams of jobs are in progress");
 
 /** `POST /jobs`. */
 export function bulkRoute(deps: BulkDeps): Route {
-  const state = { open: 0 };
+  /** The keys of the streams under way. */
+  const streams: string[] = [];
   return route({
     method: "POST",
     path: "/jobs",
@@ -82,27 +85,30 @@ export function bulkRoute(deps: BulkDeps): Route {
     rawBody: { schema: z.array(jobRequestSchema).max(BULK_ITEMS_MAX), types: TYPES },
     responses: { 202: { description: "The result for each job", schema: bulkResponseSchema } },
     handle: async (request, caller) => {
-      if (state.open >= BULK_REQUESTS_MAX) {
-        return new Problem("overloaded", "too many bulk requests are in progress");
+      const { name } = caller.principal;
+      const type = mediaType(request.raw.headers, TYPES);
+      if (type === LINES) {
+        const own = streams.filter((key) => key === name).length;
+        if (own >= JOB_STREAMS_MAX.key || streams.length >= JOB_STREAMS_MAX.all) return TOO_MANY;
+        streams.push(name);
       }
-      state.open++;
       deps.lifecycle.begin();
       const done = (): void => {
-        state.open--;
+        if (type === LINES) streams.splice(streams.indexOf(name), 1);
         deps.lifecycle.end();
       };
-      return await submitMany(
-        { ...deps, request, caller, ageOf: request.headers["Retry-Age"] },
-        done,
-      );
+      const asked = { ...deps, request, caller, ageOf: request.headers["Retry-Age"] };
+      return await submitMany(asked, { type, done });
     },
   });
 }
 
 /** `done` is called once, when nothing of the request is under way any more. */
-async function submitMany(asked: Asked, done: () => void): Promise<Response | Problem> {
+async function submitMany(
+  asked: Asked,
+  { type, done }: { type: string | Problem; done: () => void },
+): Promise<Response | Problem> {
   const request = asked.request.raw;
-  const type = mediaType(request.headers, TYPES);
   const streamed = type === LINES && (request.headers.get("accept") ?? "").includes(LINES);
   const keyed = request.headers.has("idempotency-key");
   if (streamed && !keyed && request.body !== null) return streamAnswer(asked, request.body, done);
@@ -120,7 +126,7 @@ async function submitMany(asked: Asked, done: () => void): Promise<Response | Pr
 }
 
 async function collectArray(asked: Asked): Promise<Response | Problem> {
-  const bytes = await asked.bodies.bytes(asked.request.raw, asked.bulkBytesMax);
+  const bytes = await asked.bodies.bytes(asked.request, asked.bulkBytesMax);
   const text = bytes instanceof Problem ? bytes : decodeUtf8(bytes);
   const items = text instanceof Problem ? text : arrayItems(text);
   if (items instanceof Problem) return items;
@@ -137,7 +143,7 @@ async function collectArray(asked: Asked): Promise<Response | Problem> {
 /** The answer waits for the end of the stream (bulk_response.ts says why). */
 async function collectLines(asked: Asked): Promise<Response | Problem> {
   const answer = new CollectedResponse();
-  const { run, settled } = newRun(asked, answer);
+  const { run, settled } = newRun(asked, answer, asked.request.memory.body);
   const { body } = asked.request.raw;
   const incomplete = body === null
     ? undefined
@@ -154,7 +160,7 @@ function streamAnswer(
 ): Response | Problem {
   const reader = body.getReader();
   const answer = new StreamedResponse(() => void reader.cancel().catch(() => {}));
-  const { run, settled } = newRun(asked, answer);
+  const { run, settled } = newRun(asked, answer, asked.request.memory.body);
   readLines(reader, { ...lineOptions(asked), run, answer })
     .then(async (incomplete) => {
       await settled();
@@ -173,7 +179,7 @@ function lineOptions({ idle, lifecycle, lineBytesMax }: BulkDeps) {
 }
 
 /** A run whose submissions turn every failure into a problem: its promises never reject. */
-function newRun(asked: Asked, answer: BulkReport): {
+function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
   readonly run: BulkRun;
   /** Resolves when every item is reported, and written down. */
   readonly settled: () => Promise<void>;
@@ -205,6 +211,7 @@ function newRun(asked: Asked, answer: BulkReport): {
       send(submissions.parse(value, { ...headers, ageS: asked.ageOf(index) })),
     report: audited ?? answer,
     inFlightMax: BULK_IN_FLIGHT_MAX,
+    claim,
   });
   return { run, settled: () => run.settled().then(() => audited?.flush()) };
 }

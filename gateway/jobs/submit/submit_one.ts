@@ -72,10 +72,10 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
           "The id is in use, or another job has the unique key; `id` identifies that job",
       },
     },
-    handle: async ({ headers, raw }, caller) => {
+    handle: async ({ headers, raw, memory }, caller) => {
       const type = mediaType(raw.headers, JSON_TYPES);
       if (type instanceof Problem) return type;
-      const body = await bodies.json(raw, { bytesMax: deps.bodyBytesMax });
+      const body = await bodies.json({ raw, memory }, { bytesMax: deps.bodyBytesMax });
       if (body instanceof Problem) return body;
       const sent = body.value;
       const asked = checkJobRequest(sent);
