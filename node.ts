@@ -48,6 +48,7 @@ import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
 import { MemoryBudget } from "./runtime/memory/budget.ts";
+import { collectWhenPassed, quickCollector } from "./runtime/memory/growing_heap.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
@@ -253,7 +254,11 @@ function assemble(
   const feed = feedOf({ clock, boot, others });
   const versions = others?.versions ?? OPEN_GATE;
   const slots = makeSlots(config);
-  const memory = new MemoryBudget(clock, config.node.memoryBudgetMiB * 2 ** 20);
+  const memory = new MemoryBudget(
+    clock,
+    config.node.memoryBudgetMiB * 2 ** 20,
+    collectWhenPassed(clock, quickCollector()),
+  );
   const queues = queueCacheOf(config);
   const recurrences = new Recurrences(calendars.cache.isExcluded);
   const told: ReturnType<typeof notificationsOf> = notificationsOf({

@@ -42,8 +42,8 @@ export const BATCH_NAMES_MAX = 4_096;
 
 /** How long a request waits for room in the memory budget, ms: less than clients wait for an answer. Beyond it: 503. */
 export const MEMORY_WAIT_MS = 5_000;
-/** The memory of a parsed value beside its text, bytes. */
-export const VALUE_BYTES = 32;
+/** Each value of a large body counts as at least so many bytes: `[{},{},…]` takes twenty times its text when parsed. */
+export const VALUE_COUNTED_BYTES = 8;
 /** A large answer is sent in pieces of this size, bytes. Its client has as long for each as for a request's body. */
 export const ANSWER_PIECE_BYTES = 256 * 1024;
 /** From when a request has room to the end of its body, ms. Beyond it: 408. */

@@ -62,7 +62,7 @@ export class HistoryGate {
     if (reserved === undefined) return;
     this.#reserved.delete(id);
     this.#expected.delete(reserved.kind);
-    reserved.claim.release();
+    reserved.claim.resize(0);
   }
 
   /** The room of the job `id`, if it has any, is now that of its attempt. */

@@ -36,6 +36,7 @@ class Host {
   readonly #links = new Map<number, WorkerLink>();
   readonly #dirty = new Set<WorkerLink>();
   readonly #census = new WorkerCensus();
+  readonly #historyPassed: (chars: number) => void;
   #timer: ReturnType<typeof setInterval> | undefined;
   #timerMs = 0;
   #ordered = 0;
@@ -45,7 +46,7 @@ class Host {
     this.#scheduler = new HostScheduler(settings.limits);
     this.#channel = channel;
     this.#watch(CHECK_IDLE_MS);
-    returnMemoryWhenIdle({ worked: () => this.#ordered });
+    this.#historyPassed = returnMemoryWhenIdle({ worked: () => this.#ordered });
   }
 
   /** Serves the node until the connection ends. */
@@ -67,7 +68,8 @@ class Host {
         return void describeAll(command, (event) => this.#channel.send(event));
       case "run": {
         this.#ordered++;
-        const { beginByMs } = command.order;
+        const { beginByMs, historyChars } = command.order;
+        if (historyChars !== undefined) this.#historyPassed(historyChars);
         if (beginByMs === undefined) return this.#step(command);
         return this.#step({ ...command, beginWithinMs: beginByMs - Date.now() });
       }

@@ -2,6 +2,7 @@
  * Events: the input and the effects of the pool scheduler, and the format of orders for hosts.
  * @module
  */
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import {
   type AttemptKey,
@@ -100,6 +101,7 @@ export function wireOrderOf(
   order: AttemptOrder,
   { ticket, handler, profile }: { ticket: number; handler: PlacedHandler; profile: Profile },
 ): WireOrder {
+  const { historyChars = 0 } = order;
   return {
     ticket,
     jobId: order.key.jobId,
@@ -117,6 +119,7 @@ export function wireOrderOf(
     revision: order.revision,
     steps: [...order.steps],
     ...(order.waits !== undefined && { waits: order.waits }),
+    ...(historyChars > SMALL_BYTES && { historyChars }),
     exclusive: profile.exclusive === true,
     ...(order.beginByMs !== undefined && { beginByMs: order.beginByMs }),
     ...(order.parents !== undefined && { parents: order.parents }),

@@ -13,6 +13,7 @@ const HEADER_BYTES = 4;
 export const FRAME_BYTES_MAX = 256 * 1024 * 1024;
 /** A batch is closed once it is this long, characters, so that small messages do not wait for huge ones. */
 export const BATCH_CHARS_MAX = 1024 * 1024;
+const KEPT_BYTES_MAX = 4 * BATCH_CHARS_MAX;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -57,6 +58,10 @@ export class FrameReader {
     if (at > 0) {
       this.#pending.copyWithin(0, at, this.#held);
       this.#held -= at;
+      // The room of one large history is not kept for ever.
+      if (this.#held === 0 && this.#pending.length > KEPT_BYTES_MAX) {
+        this.#pending = new Uint8Array(0);
+      }
     }
     return texts;
   }

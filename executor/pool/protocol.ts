@@ -69,6 +69,8 @@ export interface WireOrder {
   readonly revision?: AttemptOrder["revision"];
   readonly steps: readonly KeptStep[];
   readonly waits?: StoredWaits;
+  /** The size of these two, characters; absent: it is small. */
+  readonly historyChars?: number;
   /** It needs a worker of its own. */
   readonly exclusive: boolean;
   /** It must not begin from then on (ms, wall clock). */

@@ -76,13 +76,13 @@ async function start(
   const outbox = new ReportBuffer((flush) => setImmediate(flush), new LastLines(lastLines));
   const runner = new Runner({ table, handlers, reports: outbox, spans: codeSpans() });
   const isBusy = () => runner.load > 0;
-  const serve = hostPort(port, { runner, outbox, wake: heartbeat(table, isBusy) });
+  const historyPassed = returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
+  const serve = hostPort(port, { runner, outbox, historyPassed, wake: heartbeat(table, isBusy) });
   redirectOutput({
     line: (parts) =>
       hooks.running && !isBusy() ? hooks.printLine(parts) : runner.consoleLine(parts),
     text: (text) => hooks.running && !isBusy() ? hooks.print(text) : runner.printed(text),
   });
-  returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
   lockDown();
   softenEnvironment(variables);
   addEventListener("unhandledrejection", (event) => {

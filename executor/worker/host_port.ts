@@ -15,9 +15,10 @@ import type { Runner } from "./runner.ts";
  */
 export function hostPort(
   port: MessagePort,
-  { runner, outbox: reports, wake }: {
+  { runner, outbox: reports, historyPassed, wake }: {
     readonly runner: Runner;
     readonly outbox: ReportBuffer;
+    readonly historyPassed: (chars: number) => void;
     readonly wake: () => void;
   },
 ): () => void {
@@ -33,6 +34,13 @@ export function hostPort(
   return () => {
     port.onmessage = ({ data }: MessageEvent<ToWorker>) => {
       if (data.commands.length > 0) wake();
+      // By index: a handler may have replaced the iterators of arrays.
+      for (let at = 0; at < data.commands.length; at++) {
+        const command = data.commands[at]!;
+        if (command.kind === "start" && command.order.historyChars) {
+          historyPassed(command.order.historyChars);
+        }
+      }
       runner.push(data.commands);
       credit += data.credit;
       if (credit > 0) reports.collect(send);

@@ -13,13 +13,15 @@ import { scanJson } from "../../runtime/json/scan.ts";
 import { writesMoreThan } from "../../runtime/json/text.ts";
 import { type Claim, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { NO_MEMORY } from "../http/request_memory.ts";
-import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX, VALUE_BYTES } from "../limits.ts";
+import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX } from "../limits.ts";
 import { documentError } from "./query_complexity.ts";
 import type { RestRequest, RestResponse } from "./rest_fields.ts";
 import { GraphQLError } from "./deps.ts";
 
 /** Asks of one document under way: a page's nested fields would be hundreds, and each may read a page. */
 const CONCURRENT_REQUESTS_MAX = 4;
+/** The memory of a parsed value beside its text, bytes. */
+const VALUE_BYTES = 32;
 
 /** Answers a request as if it had come over the caller's connection. */
 export type Dispatch = (request: Request) => Response | Promise<Response>;

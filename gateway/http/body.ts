@@ -12,7 +12,7 @@
 import { parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
-import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
+import { JSON_DEPTH_MAX, JSON_VALUES_MAX, VALUE_COUNTED_BYTES } from "../limits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
@@ -76,7 +76,8 @@ export class BodyReader {
   async #undeclared({ raw, memory }: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
     const reader = raw.body?.getReader();
     if (reader === undefined) return MISSING;
-    const start = await this.#timed(readBeyond(reader, { bytes: SMALL_BYTES }), bytesMax);
+    const small = Math.min(SMALL_BYTES, bytesMax);
+    const start = await this.#timed(readBeyond(reader, { bytes: small }), bytesMax);
     let whole = start;
     if (!(start instanceof Problem) && start.length > SMALL_BYTES) {
       whole = await memory.roomForBody(bytesMax)
@@ -104,12 +105,23 @@ export class BodyReader {
   /** The whole body as JSON. */
   async json(
     request: BodySource,
-    { bytesMax, readNumbers }: { bytesMax: number; readNumbers?: ReadNumbers },
+    { bytesMax, depthMax = JSON_DEPTH_MAX, readNumbers }: {
+      bytesMax: number;
+      depthMax?: number;
+      readNumbers?: ReadNumbers;
+    },
   ): Promise<{ readonly value: unknown } | Problem> {
     const bytes = await this.bytes(request, bytesMax);
     if (bytes instanceof Problem) return bytes;
     const text = decodeUtf8(bytes);
-    return text instanceof Problem ? text : parseJson(text, JSON_DEPTH_MAX, readNumbers);
+    if (text instanceof Problem) return text;
+    const scan = scanJson(text);
+    const problem = depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX);
+    if (problem !== null) return problem;
+    const counted = scan.values * VALUE_COUNTED_BYTES;
+    const isDense = bytes.length > SMALL_BYTES && counted > bytes.length;
+    if (isDense && !request.memory.body.resize(counted)) return NO_MEMORY;
+    return parseScanned(text, scan, readNumbers);
   }
 
   /** The value of a body that must be called JSON. `optional`: no body at all is `undefined`. */
@@ -149,11 +161,10 @@ export type ReadNumbers = (text: string) => unknown;
 export function parseJson(
   text: string,
   depthMax: number,
-  readNumbers?: ReadNumbers,
 ): { readonly value: unknown } | Problem {
   const scan = scanJson(text);
   return depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX) ??
-    parseScanned(text, scan, readNumbers);
+    parseScanned(text, scan);
 }
 
 /** The refusal of JSON that nests too deep; null when it does not. */

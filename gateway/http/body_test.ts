@@ -1,16 +1,21 @@
 import assert from "node:assert/strict";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { BodyReader, decodeUtf8, mediaType, parseJson } from "./body.ts";
+import { BodyReader, type BodySource, decodeUtf8, mediaType, parseJson } from "./body.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
+import { RequestMemory } from "./request_memory.ts";
 
 function setup(limitMs = 1_000) {
   const clock = new VirtualClock();
   return { clock, bodies: new BodyReader(new Deadlines(clock, limitMs)) };
 }
 
-function post(body: BodyInit | null, headers: Record<string, string> = {}): Request {
-  return new Request("http://x/job", { method: "POST", headers, ...(body !== null && { body }) });
+function post(body: BodyInit | null, headers: Record<string, string> = {}): BodySource {
+  return {
+    raw: new Request("http://x/job", { method: "POST", headers, ...(body !== null && { body }) }),
+    memory: new RequestMemory(new MemoryBudget(new VirtualClock()), "key"),
+  };
 }
 
 function kindOf(value: unknown): string {

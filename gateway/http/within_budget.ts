@@ -36,9 +36,16 @@ export function withinBudget(
     for (;;) {
       if (awaited > 0 && !await memory.roomForAnswer(awaited)) return NO_MEMORY;
       const made = responseOrSize(await call(), { memory, mayWait: mayWait && awaited === 0 });
-      if (typeof made === "number") awaited = made;
-      else if (made instanceof Problem || method === "HEAD") return made;
-      else return sent(made, { memory, deadlines });
+      if (typeof made === "number") {
+        awaited = made;
+        continue;
+      }
+      const text = made instanceof Problem || method === "HEAD" ? undefined : largeTextOf(made);
+      if (text !== undefined) {
+        return pacedAnswer(made as Response, { text, claim: memory.takeAnswer(), deadlines });
+      }
+      if (awaited > 0) memory.answer.resize(0);
+      return made;
     }
   };
 }
@@ -54,18 +61,9 @@ function responseOrSize(
   return chars <= SMALL_BYTES || memory.answer.resize(chars) ? response : chars;
 }
 
-function sent(
-  response: Response,
-  { memory, deadlines }: { memory: RequestMemory; deadlines: Deadlines },
-): Response {
-  const text = largeTextOf(response);
-  if (text === undefined) return response;
-  return pacedAnswer(response, { text, claim: memory.takeAnswer(), deadlines });
-}
-
 /** Tells whether a route reads stored things page by page. */
 function isPaged({ query, body, responses }: Route): boolean {
   const schema = query ?? body?.schema;
   if (!(schema instanceof z.ZodObject) || responses[200]?.type !== undefined) return false;
-  return "cursor" in schema.shape || "after" in schema.shape;
+  return "cursor" in schema.shape || query !== undefined && "after" in schema.shape;
 }

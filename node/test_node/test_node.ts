@@ -50,6 +50,7 @@ export interface TestWorld {
   readonly store: MemoryStore;
   readonly system: NodeSystem;
   readonly gateway: Gateway;
+  readonly memory: MemoryBudget;
   /** Begins to watch the queues for alerts. */
   readonly startMonitors: () => void;
   /** Handlers that are running. */
@@ -181,6 +182,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     clock,
     store,
     system,
+    memory,
     gateway: hasSchedules ? { ...gateway, fetch } : gateway,
     startMonitors: () => told.watch.start(),
     working: () => executor.running,

@@ -42,7 +42,7 @@ export interface Claim {
   force(bytes: number): void;
   /** Gives up what it has, and waits up to `waitMs` for room for `bytes`; false: none came. */
   wait(bytes: number, waitMs: number): boolean | Promise<boolean>;
-  /** Empties it. Idempotent. */
+  /** Empties it, because what it stood for is garbage now. Room that was not used is resized away. Idempotent. */
   release(): void;
 }
 
@@ -86,9 +86,15 @@ export class MemoryBudget {
   readonly #waiters = new Set<Waiter>();
   readonly #waitersOf = new Sums();
   readonly #listeners: (() => void)[] = [];
+  readonly #released: (bytes: number) => void;
 
-  /** `bytes`: the size of the budget. */
-  constructor(clock: Clock, readonly bytes = BUDGET_MIB_DEFAULT * 2 ** 20) {
+  /** `bytes`: the size of the budget. `released` learns the size of each claim that is released. */
+  constructor(
+    clock: Clock,
+    readonly bytes = BUDGET_MIB_DEFAULT * 2 ** 20,
+    released: (bytes: number) => void = () => {},
+  ) {
+    this.#released = released;
     this.#clock = clock;
     this.#free = bytes;
   }
@@ -117,7 +123,10 @@ export class MemoryBudget {
       resize: (bytes) => this.#resize(holding, bytes),
       force: (bytes) => this.#set(holding, bytes),
       wait: (bytes, waitMs) => this.#wait(holding, { bytes, waitMs }),
-      release: () => this.#set(holding, 0),
+      release: () => {
+        this.#released(holding.bytes);
+        this.#set(holding, 0);
+      },
     };
   }
 

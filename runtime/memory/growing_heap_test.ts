@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { collectWhenGrown, GROWTH_BYTES_MAX } from "./growing_heap.ts";
+import { VirtualClock } from "../testing/virtual_clock.ts";
+import { collectWhenGrown, collectWhenPassed, GROWTH_BYTES_MAX } from "./growing_heap.ts";
 
 Deno.test("collectWhenGrown() collects after enough growth, and not again for what stays alive", () => {
   const heap = { alive: 100, garbage: 0, collections: 0 };
@@ -17,4 +18,16 @@ Deno.test("collectWhenGrown() collects after enough growth, and not again for wh
   assert.equal(after({ garbage: GROWTH_BYTES_MAX }), 1);
   assert.equal(after({ alive: 2 * GROWTH_BYTES_MAX }), 2);
   assert.equal(after({}), 2);
+});
+
+Deno.test("garbage is collected once after many large texts, and not for a few", () => {
+  const clock = new VirtualClock();
+  let collections = 0;
+  const passed = collectWhenPassed(clock, () => collections++);
+  const after = (...sizesMiB: number[]) => {
+    for (const size of sizesMiB) passed(size * 2 ** 20);
+    clock.advance(1);
+    return collections;
+  };
+  assert.deepEqual([after(10, 10), after(10, 30, 30), after(10), after(20)], [0, 1, 1, 2]);
 });

@@ -12,7 +12,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
-import { type BodyReader, decodeUtf8, JSON_TYPES, mediaType, parseJson } from "../../http/body.ts";
+import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
@@ -121,10 +121,11 @@ async function readBody(
     const message = "only applies to a single job: give each submission an idempotencyKey instead";
     return invalid([{ path: "Idempotency-Key", message }]);
   }
-  const bytes = await bodies.bytes(request, BATCH_BODIES_MAX * bodyBytesMax);
-  const text = bytes instanceof Problem ? bytes : decodeUtf8(bytes);
-  // A job is three levels deeper here than in a request of its own.
-  const body = text instanceof Problem ? text : parseJson(text, JSON_DEPTH_MAX + 3);
+  const body = await bodies.json(request, {
+    bytesMax: BATCH_BODIES_MAX * bodyBytesMax,
+    // A job is three levels deeper here than in a request of its own.
+    depthMax: JSON_DEPTH_MAX + 3,
+  });
   if (body instanceof Problem) return body;
   const checked = check(compiled ??= z.compile(batchSchema), body.value);
   return checked.ok ? checked.value : invalid(checked.errors);
