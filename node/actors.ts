@@ -6,7 +6,7 @@ import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline
 import { declarationBehaviour } from "../actors/declaration/behaviour.ts";
 import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
-import { HistoryGate } from "../actors/dispatch/history_gate.ts";
+import { HistoryGate } from "../actors/dispatch/history_gate_driver.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
 import { flowBehaviourWith } from "../actors/flow/behaviour.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";

@@ -55,7 +55,7 @@ import {
 import type { AttemptDispatch, RemoteExecutors } from "./remote_executors.ts";
 import type { Slots } from "./slots.ts";
 import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
-import type { HistoryGate } from "./history_gate.ts";
+import type { HistoryGate } from "./history_gate_driver.ts";
 import { HistoryReader } from "./history_reader_driver.ts";
 import { encodeStep, stepStream, withoutValues } from "./step_journal.ts";
 

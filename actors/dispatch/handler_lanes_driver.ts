@@ -28,7 +28,7 @@ import { handlerOfLane } from "../job/codec.ts";
 import type { ExecutorPlace } from "../job/messages.ts";
 import type { RemoteWorkers } from "../worker/remote_workers_driver.ts";
 import type { Dispatcher } from "./dispatcher_driver.ts";
-import type { HistoryGate } from "./history_gate.ts";
+import type { HistoryGate } from "./history_gate_driver.ts";
 import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
 import type { Slots } from "./slots.ts";

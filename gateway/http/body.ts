@@ -161,10 +161,11 @@ export type ReadNumbers = (text: string) => unknown;
 export function parseJson(
   text: string,
   depthMax: number,
+  readNumbers?: ReadNumbers,
 ): { readonly value: unknown } | Problem {
   const scan = scanJson(text);
   return depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX) ??
-    parseScanned(text, scan);
+    parseScanned(text, scan, readNumbers);
 }
 
 /** The refusal of JSON that nests too deep; null when it does not. */

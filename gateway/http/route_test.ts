@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { type Context, Hono, z } from "../../deps.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import type { Caller } from "../auth/access_requirements.ts";
 import { duration, wholeText } from "../schemas/fields.ts";
 import { BodyReader } from "./body.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
+import { RequestMemory } from "./request_memory.ts";
 import { JsonText, Reply, responseOf } from "./reply.ts";
 import { IDEMPOTENCY_KEY } from "./request_headers.ts";
 import { type Answer, callHandler, type Route, route } from "./route.ts";
@@ -39,7 +41,13 @@ async function ask(declared: Route, path: string, init: RequestInit = {}) {
   const bodies = new BodyReader(new Deadlines(new VirtualClock(0), 1_000));
   app.on(declared.method, [honoPath(declared.path)], async (context: Context) => {
     const caller = {} as Caller;
-    const answer = await callHandler(declared, { context, caller, bodies, bodyBytesMax: 100 });
+    const answer = await callHandler(declared, {
+      context,
+      caller,
+      memory: new RequestMemory(new MemoryBudget(new VirtualClock()), "key"),
+      bodies,
+      bodyBytesMax: 100,
+    });
     if (!(answer instanceof Problem)) return responseOf(answer);
     return Response.json(answer.more.errors, { status: answer.status });
   });

@@ -109,15 +109,14 @@ async function watched(node: NodeProcess, what: string, work: () => Promise<unkn
   const working = work().finally(() => isOver = true);
   while (!isOver) {
     const sizes = await Promise.all([node.pid, ...await node.children()].map(residentMiB));
-    if (sizes.reduce((a, b) => a + b) > peak) (globalThis as any).parts = sizes.map(Math.round);
     peak = Math.max(peak, sizes.reduce((sum, size) => sum + size));
     await Promise.race([working, pause(20)]);
   }
   const figures = `${Math.round(peak)} MiB, ${Math.round(performance.now() - beganMs)} ms`;
   const outcome = await working;
-  if (LONG) console.log(`${what}: ${figures}`, outcome ?? "", (globalThis as any).parts);
+  if (LONG) console.log(`${what}: ${figures}`, outcome ?? "");
   node.assertAlive();
-  if (0) assert.ok(peak < PEAK_MIB_MAX, `${what}: ${figures}`);
+  assert.ok(peak < PEAK_MIB_MAX, `${what}: ${figures}`);
 }
 
 Deno.test("a node stays within its memory budget", async (t) => {
@@ -205,10 +204,11 @@ Deno.test("a node stays within its memory budget", async (t) => {
     }
   });
 
-  await t.step("afterwards nothing is held", () =>
-    eventually(async () => {
+  await t.step("afterwards nothing is held", async () => {
+    await eventually(async () => {
       const metrics = await (await fetch(`${node.url}/metrics`)).text();
       const held = metrics.match(/^orrery_memory_held_bytes\{.*/gm) ?? [];
       return held.length > 0 && held.every((line) => line.endsWith(" 0")) || undefined;
-    }, { what: "an empty budget" }));
+    }, { what: "an empty budget" });
+  });
 });
