@@ -22,6 +22,7 @@ import {
 } from "./middleware.ts";
 import { Problem } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
+import { responseOf } from "./reply.ts";
 import { RequestMemory } from "./request_memory.ts";
 import { type BodyOptions, callHandler, type Route } from "./route.ts";
 import {
@@ -31,7 +32,7 @@ import {
   pathBeforeProxy,
   RouteIndex,
 } from "./route_index.ts";
-import { withinBudget } from "./within_budget.ts";
+import { outgoing, withRoomFor } from "./within_budget.ts";
 
 /** What all routes are mounted with. */
 export interface MountOptions extends BodyOptions {
@@ -93,14 +94,15 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
 /** Runs a route, and turns what it returns or throws into a response. */
 function handler(route: Route, options: MountOptions) {
   const { budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
-  const answer = withinBudget(route, deadlines);
+  const withRoom = withRoomFor(route);
   return async (context: Context<RequestEnv>): Promise<Response> => {
     const caller = context.get("caller");
     const memory = new RequestMemory(budget, caller.principal.name, route.memoryKinds);
     const call = () => callHandler(route, { context, caller, memory, bodies, bodyBytesMax });
     try {
-      const result = await answer({ method: context.req.method, memory, call });
-      return result instanceof Problem ? refuse(context, result) : result;
+      const result = await withRoom(call, memory);
+      if (result instanceof Problem) return refuse(context, result);
+      return outgoing(responseOf(result), { context, memory, deadlines });
     } catch (error) {
       // Hono's onError only gets instances of Error.
       return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));

@@ -1,13 +1,12 @@
 /**
- * WithinBudget: runs a route within the node's memory budget. Every route passes here (mount.ts).
+ * WithinBudget: keeps a route's answers within the node's memory budget. Every route passes here (mount.ts).
  *
  * Intuition: the size of an answer is known only when it is made. So a route that reads a page waits for room for the
  * largest one first. Any other read whose answer turns out not to fit drops it, waits, and is done again. The answer
  * to a write is always sent.
  * @module
  */
-import { z } from "../../deps.ts";
-import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
+import { type Context, z } from "../../deps.ts";
 import { LIST_BYTES_MAX } from "../limits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { pacedAnswer } from "./paced_answer.ts";
@@ -16,49 +15,48 @@ import { largeTextOf, responseOf } from "./reply.ts";
 import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
 import type { Route } from "./route.ts";
 
-/** One request. `call` returns what the route's handler does. */
-interface Asked {
-  readonly method: string;
-  readonly memory: RequestMemory;
-  readonly call: () => unknown;
-}
+/** Has `call`, which returns what the route's handler does, run when there is room. */
+type WithRoom = (call: () => unknown, memory: RequestMemory) => unknown;
 
-/** Makes the function that answers the requests of `route`. The caller releases their memory afterwards. */
-export function withinBudget(
-  route: Route,
-  deadlines: Deadlines,
-): (asked: Asked) => Promise<Response | Problem> {
-  const readsPage = isPaged(route);
-  // Whoever watches the node needs its metrics most when it is full.
-  const mayWait = route.method === "GET" && route.path !== "/metrics";
-  return async ({ method, memory, call }) => {
-    let awaited = readsPage ? LIST_BYTES_MAX : 0;
-    for (;;) {
-      if (awaited > 0 && !await memory.roomForAnswer(awaited)) return NO_MEMORY;
-      const made = responseOrSize(await call(), { memory, mayWait: mayWait && awaited === 0 });
-      if (typeof made === "number") {
-        awaited = made;
-        continue;
-      }
-      const text = made instanceof Problem || method === "HEAD" ? undefined : largeTextOf(made);
-      if (text !== undefined) {
-        return pacedAnswer(made as Response, { text, claim: memory.takeAnswer(), deadlines });
-      }
-      if (awaited > 0) memory.answer.resize(0);
-      return made;
-    }
+/** How the requests of `route` get room for their answers. */
+export function withRoomFor(route: Route): WithRoom {
+  if (isPaged(route)) {
+    return (call, memory) => afterWaiting(call, { memory, bytes: LIST_BYTES_MAX });
+  }
+  if (route.method !== "GET") return (call) => call();
+  return async (call, memory) => {
+    const made = responseOrSize(await call(), memory);
+    return typeof made === "number" ? await afterWaiting(call, { memory, bytes: made }) : made;
   };
 }
 
-/** The response to what a handler returned; only its size if it has to wait for room. */
-function responseOrSize(
-  result: unknown,
-  { memory, mayWait }: { memory: RequestMemory; mayWait: boolean },
-): Response | Problem | number {
+async function afterWaiting(
+  call: () => unknown,
+  { memory, bytes }: { memory: RequestMemory; bytes: number },
+): Promise<unknown> {
+  if (!await memory.roomForAnswer(bytes)) return NO_MEMORY;
+  const result = await call();
+  const made = result instanceof Problem ? result : responseOf(result);
+  if (made instanceof Problem || largeTextOf(made) === undefined) memory.answer.resize(0);
+  return made;
+}
+
+/** The response to what a handler returned; only its size if it doesn't fit. */
+function responseOrSize(result: unknown, memory: RequestMemory): Response | Problem | number {
   if (result instanceof Problem) return result;
   const response = responseOf(result);
-  const chars = mayWait ? largeTextOf(response)?.length ?? 0 : 0;
-  return chars <= SMALL_BYTES || memory.answer.resize(chars) ? response : chars;
+  const chars = largeTextOf(response)?.length;
+  return chars === undefined || memory.answer.resize(chars) ? response : chars;
+}
+
+/** `response` as it is sent: a large one keeps its room until then. */
+export function outgoing(
+  response: Response,
+  { context, memory, deadlines }: { context: Context; memory: RequestMemory; deadlines: Deadlines },
+): Response {
+  const text = largeTextOf(response);
+  if (text === undefined || context.req.method === "HEAD") return response;
+  return pacedAnswer(response, { text, claim: memory.takeAnswer(), deadlines });
 }
 
 /** Tells whether a route reads stored things page by page. */

@@ -43,8 +43,7 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly slots: Pick<Slots, "total" | "running" | "taken" | "laneOf" | "takenIn">;
   readonly config: Pick<Config, "shards">;
   readonly store: Store;
-  /** Absent: the node has no memory budget. */
-  readonly memory?: MemoryBudget;
+  readonly memory: MemoryBudget;
   readonly lanes: Pick<HandlerLanes, "isMissing">;
   /** Absent: there are no remote workers. */
   readonly workers?: RemoteWorkers;
@@ -133,7 +132,7 @@ export class Metrics {
       ...this.#schedules.metrics(),
       ...this.store.metrics(),
       ...nodeMetrics({ ...parts, shards }),
-      ...parts.memory ? memoryMetrics(parts.memory) : [],
+      ...memoryMetrics(parts.memory),
       ...this.#process.metrics(),
     ];
   }

@@ -6,6 +6,7 @@ import { start } from "../../actors/job/start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import { Fault } from "../../runtime/fault.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { insert, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { DeadLetters } from "../../runtime/supervision/dead_letters.ts";
@@ -30,6 +31,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     Object.assign(memory, { sweep: () => Promise.reject(away) }),
   );
   metrics.join({
+    memory: new MemoryBudget(clock),
     lanes: { isMissing: () => false },
     listWorkers: () => {
       const worker = { name: "billing", concurrency: 5, handlers: [{ name: "send" }] };
