@@ -14,7 +14,7 @@ export const POLLS_MAX = 10_000;
 /** The same for the workers of one key, and for the characters of their declarations together. */
 export const WORKERS_MAX = 10_000;
 export const DECLARATIONS_CHARS_MAX = 64 * 1024 * 1024;
-/** An answer takes no further attempt once it has this many characters, histories included. */
+/** An answer takes only small attempts once it has this many characters, histories included: it must fit into a message between nodes. */
 export const ANSWER_CHARS_MAX = 512 * 1024;
 /** How long a node waits for the store before it answers a report with `retry`, or a poll with what it has, ms. */
 export const STORE_WAIT_MS = 4_000;

@@ -34,6 +34,22 @@ const LONG_QUEUES_MIN = 16;
  */
 const DUE_SPREAD_MS = 3;
 
+/** A full answer still has this much room, characters, so that small jobs don't wait behind a backlog of large ones. */
+const SPARE_CHARS = 64 * 1024;
+/** Jobs that are woken for that room at most: their size may not be known yet. */
+const SPARE_JOBS_MAX = 16;
+
+/** Tells whether an answer of `total` characters takes an attempt of `chars`. */
+function fits(total: number, chars: number): boolean {
+  return total < ANSWER_CHARS_MAX || total + chars <= ANSWER_CHARS_MAX + SPARE_CHARS;
+}
+
+/** That total with the attempt. The one that fills the answer leaves its spare room. */
+function plus(total: number, chars: number): number {
+  if (total < ANSWER_CHARS_MAX) return Math.min(total + chars, ANSWER_CHARS_MAX);
+  return total + Math.max(chars, SPARE_CHARS / SPARE_JOBS_MAX);
+}
+
 /** A node's request for attempts on behalf of a poll. */
 export interface TakeRequest {
   /** Unique in the cluster. */
@@ -81,7 +97,7 @@ interface Take {
   readonly attempts: HandedAttempt[];
   /** When its first job is due, or was taken if that is later. */
   firstDueMs: number | null;
-  /** It has left a job that is due later to the next take, and waits for no more. */
+  /** It has left a job that is due later, or is too large, to the next take, and waits for no more. */
   hasLeftJob: boolean;
   /** Null once it is answered. */
   answer: ((attempts: HandedAttempt[]) => void) | null;
@@ -202,11 +218,12 @@ export class Takes {
     if (take !== undefined) this.#answer(take);
   }
 
-  #takeFor({ wakeAtMs }: DueEntry, kind: JobKind): Take | undefined {
+  #takeFor({ wakeAtMs }: DueEntry, backlog: Backlog): Take | undefined {
     for (const take of this.#open) {
-      if (!takes(take.worker, kind)) continue;
-      const fits = wakeAtMs <= (take.firstDueMs ?? Infinity) + DUE_SPREAD_MS;
-      if (fits || wakeAtMs <= this.#options.clock.wallMs()) return take;
+      if (!takes(take.worker, backlog)) continue;
+      const isDue = wakeAtMs <= (take.firstDueMs ?? Infinity) + DUE_SPREAD_MS ||
+        wakeAtMs <= this.#options.clock.wallMs();
+      if (isDue && fits(take.expectedChars, backlog.chars)) return take;
       take.hasLeftJob = true;
     }
   }
@@ -223,8 +240,8 @@ export class Takes {
     }
     backlog.taken++;
     take.pending++;
-    take.expectedChars += backlog.chars;
-    if (--take.free > 0 && take.expectedChars < ANSWER_CHARS_MAX) return "held";
+    take.expectedChars = plus(take.expectedChars, backlog.chars);
+    if (--take.free > 0 && fits(take.expectedChars, 1)) return "held";
     this.#close(take);
     // There are probably more, and the next poll needn't wait until that is certain.
     if (backlog.lanes.size === 0) this.#announce(backlog);
@@ -235,12 +252,17 @@ export class Takes {
   #add(take: Take, { attempt, backlog }: { attempt: HandedAttempt; backlog: Backlog }): void {
     const { payload, parents = "", checkpoint = "", historyChars = 0 } = attempt;
     backlog.chars = payload.length + parents.length + checkpoint.length + historyChars;
-    if (take.answer === null) return this.#options.giveBack(take.worker.id, attempt.token);
-    take.chars += backlog.chars;
+    if (take.answer === null || !fits(take.chars, backlog.chars)) {
+      return this.#options.giveBack(take.worker.id, attempt.token);
+    }
+    take.chars = plus(take.chars, backlog.chars);
     take.attempts.push(attempt);
-    if (take.chars < ANSWER_CHARS_MAX) return;
-    this.#answer(take);
-    this.#options.giveBackUnready(take.worker.id, take.request.id);
+    if (take.chars !== ANSWER_CHARS_MAX) return;
+    // It has just become full, and doesn't wait for further histories to be read.
+    this.#options.clock.after(0, () => {
+      this.#answer(take);
+      this.#options.giveBackUnready(take.worker.id, take.request.id);
+    });
   }
 
   #settled(take: Take): void {

@@ -58,12 +58,19 @@ Deno.test("a worker gets large histories one at a time, and only with room; its 
   const full = world.memory.claim(ANONYMOUS_FULL_ACCESS.name, "attempts");
   full.force(world.memory.bytes);
   const small = await submit({ name: "wave" });
-  const handed = [...await one.poll(100), ...await one.poll(100)];
-  assert.equal(only(handed).jobId, small.id);
-  await one.report(only(handed), { kind: "completed", result: "1" });
+  await pass(10);
+  const handed = only(await one.poll(100));
+  assert.equal(handed.jobId, small.id);
+  await one.report(handed, { kind: "completed", result: "1" });
   full.release();
 
-  for (const _ of ids) {
+  const later = await submit({ name: "wave" });
+  await pass(10);
+  const both = await one.poll(100);
+  assert.deepEqual(both.map(({ jobId }) => jobId === later.id).sort(), [false, true]);
+  for (const attempt of both) await one.report(attempt, { kind: "completed", result: "1" });
+
+  for (const _ of ids.slice(1)) {
     const attempt = only(await one.poll(100));
     assert.deepEqual([attempt.attempt, attempt.steps?.length], [1, 4]);
     assert.ok(!("historyChars" in attempt));
