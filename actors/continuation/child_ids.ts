@@ -22,6 +22,15 @@ export function itemId(base: ActorId, index: number): ActorId {
   return actorId(`${base}-${index}`);
 }
 
+/** The id of the job that is stored in this line of its parent's journal of undos. */
+export function undoId(base: ActorId, line: number): ActorId {
+  return actorId(`${base}-u${line}`);
+}
+
+export function isUndoId(id: string): boolean {
+  return isChildId(id) && /-u\d+$/.test(id);
+}
+
 /** Reverses {@link itemId}; undefined for other ids. */
 export function itemIndexOf(id: string, base: ActorId): number | undefined {
   return id.startsWith(`${base}-`) ? Number(id.slice(base.length + 1)) : undefined;

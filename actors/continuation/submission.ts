@@ -33,6 +33,8 @@ export interface Relay {
 export interface SubmissionScope {
   /** Differs between the jobs that had an id one after another, and between a job's runs: each submits jobs of its own. */
   readonly series: string;
+  /** The same for its children, which are new after an undo; absent: `series`. */
+  readonly childSeries?: string;
   readonly queue: string;
   /** Where its submissions may go; absent: anywhere. */
   readonly namespaces?: readonly string[];

@@ -65,7 +65,7 @@ export function withoutValues(line: HistoryLine): HistoryLine {
   const brief = (error: ErrorReport | undefined) =>
     error && { error: { name: error.name, message: "" } };
   if ("wait" in line) {
-    return { wait: { ...line.wait, result: undefined, ...brief(line.wait.error) } };
+    return { wait: { ...line.wait, result: line.wait.result && "", ...brief(line.wait.error) } };
   }
   const [name, , turn, effects] = line.step;
   return {

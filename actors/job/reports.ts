@@ -9,12 +9,15 @@ import { expire, isExpired } from "./deadlines/expiry.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
-import type { JobState } from "./state.ts";
+import { type JobState, LOG_STREAM } from "./state.ts";
 import { NO_WAITS } from "./waits/state.ts";
 
 type Report<Kind extends JobMessage["kind"]> = Extract<JobMessage, { kind: Kind }>;
 
 const STALE = "the attempt is no longer the current one";
+const FINAL_CHECKPOINT =
+  "a checkpoint could skip steps or waits of this job, so it stores no further ones: " +
+  "later attempts replay its steps, and repeat the code outside of them";
 
 /** `commit-start`: the runtime has committed the start before this message is handled (actor.B4). */
 export function commitStart(job: JobState, { token }: Report<"commit-start">): JobStep {
@@ -49,7 +52,10 @@ export function checkpoint(
     return unchanged(job);
   }
   const final = report.final && { waits: { ...waits, checkpointFinal: report.final } };
-  return transitionTo(job, { checkpoint: report.value, ...final }, { nowMs: context.nowMs });
+  const step = transitionTo(job, { checkpoint: report.value, ...final }, { nowMs: context.nowMs });
+  if (!final) return step;
+  const texts = [`${new Date(context.nowMs).toISOString()} ${FINAL_CHECKPOINT}`];
+  return { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };
 }
 
 /** `deadline`: records missed service levels at once, whatever the job's state; an expired job ends. */

@@ -160,7 +160,8 @@ function roundOf({ run = 1, waits }: JobState): string {
 function submitterOf(job: JobState): SubmissionScope {
   const { queue, namespaces, limits } = job.spec;
   return {
-    series: `${job.createdAtMs}.${roundOf(job)}`,
+    series: `${job.createdAtMs}.${job.run ?? 1}`,
+    ...(job.waits?.undoRounds && { childSeries: `${job.createdAtMs}.${roundOf(job)}` }),
     queue,
     ...(namespaces !== undefined && { namespaces }),
     ...(limits !== undefined && { limits }),

@@ -123,7 +123,12 @@ export class Submissions {
   }
 
   #readerOf(attempt: AttemptSubmissions): ReadCall {
-    return (call, { unmetered }) => this.#read(attempt, call, unmetered);
+    const { submitter } = attempt;
+    const series = submitter?.childSeries;
+    const parent = submitter && series
+      ? { ...attempt, submitter: { ...submitter, series } }
+      : attempt;
+    return (call, { unmetered }) => this.#read(parent, call, unmetered);
   }
 
   /** The outcome of an attempt that ran elsewhere, and returned `result` after these calls. */

@@ -40,10 +40,10 @@ interface Trail {
   changes: number;
   /** Work is any use but a sleep. */
   hasWork: boolean;
-  hasWorkSinceChange: boolean;
-  hadWorkBeforeChange: boolean;
-  hasWait: boolean;
-  hadWaitBeforeChange: boolean;
+  hadWorkAtChange: boolean;
+  hasWaitSinceChange: boolean;
+  /** The checkpoint follows a wait, so it isn't stored: that wait may be part of the loop. */
+  isHeldBack: boolean;
   hasStoredWork: boolean;
 }
 
@@ -66,10 +66,9 @@ export class Checkpoints {
       changesAt: new Map(),
       changes: 0,
       hasWork: false,
-      hasWorkSinceChange: false,
-      hadWorkBeforeChange: false,
-      hasWait: false,
-      hadWaitBeforeChange: false,
+      hadWorkAtChange: false,
+      hasWaitSinceChange: false,
+      isHeldBack: false,
       hasStoredWork: false,
     };
     return (this.#parsed ??= { value: this.#parts.parse(this.#text) }).value;
@@ -80,14 +79,11 @@ export class Checkpoints {
     const trail = this.#trail;
     if (trail !== undefined && text !== this.#text) {
       trail.changes++;
-      trail.hadWaitBeforeChange = trail.hasWait;
-      trail.hadWorkBeforeChange = trail.hasWorkSinceChange;
-      trail.hasWorkSinceChange = false;
+      trail.hadWorkAtChange = trail.hasWork;
+      trail.isHeldBack = trail.hasWaitSinceChange;
+      trail.hasWaitSinceChange = false;
     }
-    if (trail?.hadWaitBeforeChange && trail.hasWork && !this.#isFinal) {
-      await this.#replayInOrder(trail, false);
-    }
-    if (!isRepeated && !this.#isFinal) await this.#parts.store(text);
+    if (!isRepeated && !this.#isFinal && !trail?.isHeldBack) await this.#parts.store(text);
     this.#text = text;
     this.#parsed = undefined;
   }
@@ -102,10 +98,12 @@ export class Checkpoints {
     trail.changesAt.set(key, firstAt);
     trail.base ??= this.#text;
     trail.hasStoredWork ||= isStored && kind !== "sleep";
-    if (kind !== "sleep") trail.hasWork = trail.hasWorkSinceChange = true;
-    trail.hasWait ||= kind !== "step";
-    const isInLoop = (firstAt < trail.changes || trail.hadWaitBeforeChange) && trail.hasWork;
-    const waitsInLoop = kind !== "step" && trail.hadWorkBeforeChange;
+    trail.hasWork ||= kind !== "sleep";
+    trail.hasWaitSinceChange ||= kind !== "step";
+    const isInLoop = firstAt < trail.changes && (trail.hasWork || trail.isHeldBack);
+    // Only a second round would show whether the steps of the first come again.
+    const waitsInLoop = kind !== "step" && start === "null" && trail.changes === 1 &&
+      trail.hadWorkAtChange;
     const isPastItsHistory = isStored && start !== "null" && this.#text !== start;
     if (!isInLoop && !waitsInLoop && !isPastItsHistory) return undefined;
     if (!trail.hasWork) return void refuse(new ReplayMismatchError(SKIPPED_SLEEP));

@@ -28,6 +28,7 @@ export function storedReportOf(thrown: unknown): ErrorReport {
     .filter((field) => field.every(isPlain));
   const all = {
     ...(classes && { classes }),
+    ...(read(thrown, "response") !== undefined && { hasResponse: true }),
     ...report.details,
     ...redact(Object.fromEntries(fields)),
   };
@@ -37,9 +38,17 @@ export function storedReportOf(thrown: unknown): ErrorReport {
 }
 
 export function copyOf(report: ErrorReport, { retryable }: { retryable: boolean }): Error {
-  const { classes, ...details } = report.details ?? {};
+  const { classes, hasResponse, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
-  if (typeof classes === "string") {
+  const { status, statusText } = details;
+  if (hasResponse) Object.assign(copy, { response: { status, statusText } });
+  // Unlike the classes of other errors, this one doesn't inherit `instanceof` from `Error`.
+  if (classes === "DOMException") {
+    Object.setPrototypeOf(
+      Object.assign(copy, { code: new DOMException("", report.name).code }),
+      DOMException.prototype,
+    );
+  } else if (typeof classes === "string") {
     classesByCopy.set(copy, classes.split(" "));
     Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true });
   }

@@ -93,7 +93,8 @@ export class StepErrors {
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
     const isAnotherSteps = !escaped.every(isBuiltOn);
     const rerun = this.#tracked.filter((one) =>
-      hasEscaped(one) || !isBuiltOn(one) || !(one.hasWaited || one.isSuperseded || isAnotherSteps)
+      hasEscaped(one) || !isBuiltOn(one) ||
+      !(one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = risky.find(({ hasWaited }) => hasWaited);

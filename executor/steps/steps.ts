@@ -292,12 +292,16 @@ export class Steps {
     throw new StepRefusedError(why);
   }
 
-  async #replay({ uses, listeners }: StepCall, turn: number, kept: StoredStep): Promise<string> {
+  async #replay(
+    { uses, listeners, retry }: StepCall,
+    turn: number,
+    kept: StoredStep,
+  ): Promise<string> {
     await this.timeline.turnOf(kept.position);
     if (kept.error === undefined) return kept.result;
     const error = copyOf(kept.error, { retryable: kept.retryable === true });
     const use = [uses.name, turn, kept.tries] as const;
-    this.errors.add({ use, error, listeners, stored: "replayed", isSpent: false });
+    this.errors.add({ use, error, listeners, stored: "replayed", isSpent: retry !== undefined });
     throw error;
   }
 
@@ -394,29 +398,40 @@ export class Steps {
 
   /** Calls the step's function, and stores what undoes it (executor.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { log: lost, bigint, host } = this.#parts;
-    const { name, turn, tries } = scope;
+    const { log: lost, bigint } = this.#parts;
     const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
     scope.open = false;
-    const what = `the result of step ${JSON.stringify(name)}`;
-    const result = encodeJson(value, {
-      charsMax: RESULT_CHARS_MAX,
-      what,
-      digits: bigint === true,
-      lost,
-    });
-    if (undo === undefined) return result;
-    const { request, payloadOf } = undo;
+    const what = `the result of step ${JSON.stringify(scope.name)}`;
+    let result: string | undefined;
     try {
-      const payload = payloadOf === undefined ? result : encodeJson(
-        await payloadOf(parseOwnJson(result, bigint) as never),
+      return result = encodeJson(value, {
+        charsMax: RESULT_CHARS_MAX,
+        what,
+        digits: bigint === true,
+        lost,
+      });
+    } finally {
+      // A step whose result can't be stored has had its effect all the same.
+      const given = () => result === undefined ? value : parseOwnJson(result, bigint);
+      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
+    }
+  }
+
+  async #storeUndo(
+    { name, turn, tries }: StepScope,
+    { request, payloadOf }: NonNullable<StepRules["undo"]>,
+    { result, given }: { readonly result: string | undefined; readonly given: () => unknown },
+  ): Promise<void> {
+    const { log: lost, host } = this.#parts;
+    try {
+      const payload = payloadOf === undefined && result !== undefined ? result : encodeJson(
+        payloadOf === undefined ? given() : await payloadOf(given() as never),
         { charsMax: PAYLOAD_BYTES_MAX, what: "its payload", digits: true, lost },
       );
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload });
     } catch (error) {
       await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);
     }
-    return result;
   }
 
   /** Resolves when it is the turn of this result. `stored` is called before, as soon as it is durable. */

@@ -26,13 +26,11 @@ func Checkpoint(ctx context.Context, value any) error {
 	a.mu.Lock()
 	if c := a.checkpoints; c != nil && text != orNull(a.Checkpoint) {
 		c.changes++
-		c.workedInRound, c.workedInLastRound, c.passedWait = false, c.workedInRound, c.waited
-		if c.passedWait && c.worked && !a.CheckpointFinal {
-			a.replayInOrder(false)
-		}
+		c.workedAtChange, c.isHeldBack, c.waitedInRound = c.worked, c.waitedInRound, false
 	}
 	var r *report
-	if !a.CheckpointFinal && !a.isRepeating(ctx) {
+	isHeldBack := a.checkpoints != nil && a.checkpoints.isHeldBack
+	if !a.CheckpointFinal && !isHeldBack && !a.isRepeating(ctx) {
 		r = a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text})
 	}
 	a.mu.Unlock()
@@ -80,8 +78,9 @@ type checkpointWatch struct {
 	served    bool              // a use that is no sleep was stored
 	final     *report           // stores the checkpoint that the job keeps
 
-	worked, workedInRound, workedInLastRound bool // a use was no sleep
-	waited, passedWait                       bool // a use was a wait; before the last change
+	worked, workedAtChange bool // a use was no sleep
+	waitedInRound          bool
+	isHeldBack             bool // the checkpoint follows a wait, which may be part of the loop, so it isn't stored
 }
 
 // use is one use of a step outside of others, or of a wait.
@@ -105,15 +104,14 @@ func (a *attempt) checkUse(u use) {
 		c.firstUses[key] = c.changes
 	}
 	c.served = c.served || u.isStored && u.kind != "sleep"
-	c.waited = c.waited || u.kind != "step"
-	if u.kind != "sleep" {
-		c.worked, c.workedInRound = true, true
-	}
-	isInLoop := c.worked && (c.firstUses[key] < c.changes || c.passedWait)
-	endsRound := u.kind != "step" && c.workedInLastRound
+	c.waitedInRound = c.waitedInRound || u.kind != "step"
+	c.worked = c.worked || u.kind != "sleep"
+	isInLoop := c.firstUses[key] < c.changes && (c.worked || c.isHeldBack)
+	// Only a second round would show whether the steps of the first come again.
+	endsRound := u.kind != "step" && start == "null" && c.changes == 1 && c.workedAtChange
 	hasSkipped := u.isStored && start != "null" && inForce != start
 	switch {
-	case hasSkipped && !c.worked:
+	case (hasSkipped || isInLoop) && !c.worked:
 		a.beginFailure(Permanent(Named("ReplayMismatchError", errors.New(
 			"a checkpoint has skipped a sleep that the replay needs: in a handler that waits, do the work of each round in a step"))))
 	case isInLoop || endsRound || hasSkipped:

@@ -224,7 +224,7 @@ func decideRerun(failed, escaped []*failedStep, isReplaying bool) (d rerunDecisi
 		case f.isUnanswered() || !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
 		case hasEscaped && f.from.onHandler && f.waited && f.mayHaveBeenCompensated():
 			d.forbidsRetry, d.mayHaveUndone, d.whyNoRetry = true, true, f.notRetriedMessage()
-		case !hasEscaped && (f.waited || f.superseded || isDirect):
+		case !hasEscaped && (f.waited || f.superseded || f.retry != nil || isDirect):
 			stays = true
 		case f.mayHaveBeenCompensated():
 			d.warning = cmp.Or(d.warning, f.warningMessage())

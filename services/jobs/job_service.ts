@@ -8,6 +8,7 @@
  * Not here: HTTP and validation (gateway/jobs).
  * @module
  */
+import { isUndoId } from "../../actors/continuation/child_ids.ts";
 import { decodeLine, stepStream } from "../../actors/dispatch/step_journal.ts";
 import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
@@ -61,6 +62,7 @@ import type {
   StepRange,
   SubmitOutcome,
 } from "./service.ts";
+import { refusalOfUndoneChild } from "./undone_child.ts";
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends OrderedSubmissionDeps {
@@ -164,7 +166,11 @@ class Jobs implements JobService {
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
     const asked = askedBy(terms);
-    if (command === "retry") await this.#reserveChange(id, terms);
+    if (command === "retry") {
+      const refusal = await refusalOfUndoneChild(this.#system, id, asked);
+      if (refusal !== undefined) return refusal;
+      await this.#reserveChange(id, terms);
+    }
     return await this.#ask(
       id,
       command === "retry" ? { kind: command, ...terms } : { kind: command, ...asked },
@@ -205,6 +211,8 @@ class Jobs implements JobService {
         command === "purge"
           ? purgeJobs(this.#system, ids, asked.onBehalfOf)
           : mapConcurrently(ids, async (id) => {
+            // A search also finds the jobs that undo what it has cancelled.
+            if (command === "cancel" && !request.ids && isUndoId(id)) return { kind: "refused" };
             // Not the whole outcome: it holds the job.
             const { kind } = await this.command(id, command, terms);
             return { kind };

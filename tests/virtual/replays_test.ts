@@ -252,3 +252,25 @@ Deno.test("a loop that fails between a checkpoint and its next wait goes on with
   for (const body of ["a", "b"]) await job.signal("next", body);
   assert.deepEqual(await job.result(), ["a", "b"]);
 });
+
+Deno.test("waits before and after a loop with checkpoints don't make it begin again", async () => {
+  for (const hasSteps of [false, true]) {
+    const pages: number[] = [];
+    const { job } = await start({
+      main: async (ctx) => {
+        const first = resumed(ctx);
+        await ctx.call("noop");
+        for (let page = first; page < 4; page++) {
+          if (page === 2 && ctx.attempt === 1) throw new Error("once");
+          if (hasSteps) await ctx.step(`read ${page}`, () => {});
+          pages.push(page);
+          await ctx.checkpoint(page + 1);
+        }
+        await ctx.sleep("1h");
+        await ctx.sleep("1h");
+      },
+    });
+    await job.result();
+    assert.deepEqual(pages, range(4));
+  }
+});

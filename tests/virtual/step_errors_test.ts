@@ -320,3 +320,42 @@ Deno.test("a child whose error was wrapped is retried with its parent", async ()
   await job.retry();
   assert.equal(await job.result(), "pay");
 });
+
+Deno.test("a step whose retries are used up doesn't run again behind its catch block", async () => {
+  const { done, effect } = effects();
+  const { job } = await start({
+    main: async (ctx) => {
+      try {
+        await ctx.step("pay", effect("pay", 2), { retry: { attempts: 2 } });
+      } catch {
+        await ctx.step("release", effect("release"));
+        throw new Error("the payment has failed");
+      }
+    },
+  });
+  await assert.rejects(job.result(), /the payment has failed/);
+  assert.deepEqual(done, ["pay failed", "pay failed", "release"]);
+});
+
+Deno.test("a replay knows a time-out of fetch, and the status of a response", async () => {
+  const errors = [
+    new DOMException("late", "TimeoutError"),
+    Object.assign(new Error("no"), { response: { status: 402 } }),
+  ];
+  const { job } = await start({
+    main: async (ctx) => {
+      const caught = [];
+      for (const error of errors) {
+        caught.push(await ctx.step("pay", () => Promise.reject(error)).catch((e) => e));
+      }
+      await ctx.sleep("1m");
+      return [
+        caught[0] instanceof DOMException,
+        caught[0].name,
+        caught[0].code,
+        caught[1].response.status,
+      ];
+    },
+  });
+  assert.deepEqual(await job.result(), [true, "TimeoutError", 23, 402]);
+});

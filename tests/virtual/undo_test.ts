@@ -111,11 +111,11 @@ Deno.test("a retry runs undone steps again, with their inner steps, new children
     undo,
     main: async (ctx) => {
       await ctx.step("load", effect("load"));
+      await ctx.waitFor("approval");
       const booking = await ctx.step("book", async () => {
         const seat = await ctx.step("seat", () => keys.push(ctx.idempotencyKey));
         return effect(`book ${seat}`)();
       }, UNDO);
-      await ctx.waitFor("approval");
       return await ctx.call("pay", booking);
     },
     pay: (_, booking) => {
@@ -147,17 +147,21 @@ Deno.test("a retry that would pass over work after an undone step needs fromStar
     confirm: (ctx) => ctx.step("confirm", () => {}),
     echo: (ctx) => ctx.call("echo"),
     noop: (ctx) => ctx.callEach("noop", [1]),
+    confirmed: (ctx) => ctx.waitFor("confirmed", { timeout: "2s" }),
+    charge: (ctx) => ctx.call("charge").catch(() => {}),
   };
   for (const [name, work] of Object.entries(works)) {
     const { done, effect, undo } = shop();
     const { job, node } = await start({
       undo,
+      charge: (ctx) => ctx.step("charge", () => {}).then(() => Promise.reject(fatal("no"))),
       main: async (ctx) => {
         await ctx.step("book", effect("book"), UNDO);
         await work(ctx);
         await ctx.step("pay", effect("pay", 1), { retry: { attempts: 1 } });
       },
     });
+    if (name === "confirmed") await job.signal("confirmed");
     await node.pass("1m");
     await assert.rejects(job.retry(), new RegExp(`"book" was undone, but "${name}" came after it`));
     await job.retry({ fromStart: true });
@@ -258,4 +262,65 @@ Deno.test("ctx.continueAsNew whose value isn't returned fails the job", async ()
   for (const [main, message] of mistakes) {
     await assert.rejects((await start({ main })).job.result(), message);
   }
+});
+
+Deno.test("retrying all failed jobs leaves out the children of undone steps", async () => {
+  const { done, effect, undo } = shop();
+  let bookings = 0;
+  const { job, node } = await start({
+    undo,
+    main: async (ctx) => ctx.call("ship", await ctx.step("book", () => ++bookings, UNDO)),
+    ship: (_, booking) =>
+      done.length === 0 ? Promise.reject(fatal("no")) : effect(`ship ${booking}`)(),
+  });
+  await node.pass("1m");
+  await node.client.matching({ state: "failed" }).apply("retry");
+  await job.result();
+  await node.client.matching({ state: "failed" }).apply("retry");
+  await node.pass("1m");
+  assert.deepEqual(done, ["undo 1", "ship 2"]);
+});
+
+Deno.test("cancelling all jobs of a queue doesn't cancel those that undo steps", async () => {
+  const { done, effect } = shop();
+  const { job, node } = await start({
+    undo: (ctx) => ctx.sleep("1h").then(effect("undo")),
+    main: (ctx) => ctx.step("book", () => {}, UNDO).then(() => ctx.waitFor("never")),
+  });
+  await job.cancel();
+  await node.pass("1m");
+  await node.client.matching({ queue: "default" }).apply("cancel");
+  await node.pass("2h");
+  assert.deepEqual(done, ["undo"]);
+});
+
+Deno.test("a retry after an undo waits anew for a signal that had not come, and keeps the ids of submitted jobs", async () => {
+  const { effect, undo } = shop();
+  const { job, node } = await start({
+    undo,
+    main: async (ctx) => {
+      const id = await ctx.step("mail", () => ctx.submit("noop"));
+      await ctx.step("book", effect("book"), UNDO);
+      if (await ctx.waitFor("confirmed", { timeout: "1h" }) === undefined) throw fatal("too late");
+      return id;
+    },
+  });
+  await node.pass("2h");
+  await job.retry();
+  await job.signal("confirmed");
+  assert.deepEqual([await job.result()], (await job.get()).submitted);
+});
+
+Deno.test("a step whose result can't be stored is undone", async () => {
+  const { done, undo } = shop();
+  const { node } = await start({
+    undo,
+    main: (ctx) =>
+      ctx.step("pay", () => ({ id: 7, text: "x".repeat(300_000) }), {
+        retry: { attempts: 1 },
+        undo: { name: "undo", payload: ({ id }) => id },
+      }),
+  });
+  await node.pass("1m");
+  assert.deepEqual(done, ["undo 7"]);
 });

@@ -51,7 +51,7 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
     finishedAtMs: null,
     error: null,
     progress: null,
-    ...(fromStart ? freshRun(job) : afterUndo(job.waits)),
+    ...(fromStart ? freshRun(job) : afterUndo(job.waits, nowMs)),
   }, { nowMs });
   const isOther = payload !== job.spec.payload || parents !== undefined ||
     spec.expiry !== job.spec.expiry;

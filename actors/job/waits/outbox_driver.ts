@@ -168,7 +168,10 @@ export class ChildNewsDriver {
       const child = await this.#read(childId);
       if (child !== undefined && (child.state !== "cancelled" || isUndoing(child))) return;
     }
-    const message = await readUndo(this.#options.system, { id, job, undo });
+    const message = await readUndo({
+      journal: (query) => this.#options.system.journal(query),
+      job: (id) => this.#read(id),
+    }, { id, job, undo });
     if (message !== undefined) await this.#send(id, message);
   }
 

@@ -88,9 +88,9 @@ export interface StepUndo {
 export interface UndoneHistory {
   /** The steps that are undone, those inside them, and those that have failed. */
   readonly steps: readonly StepTry[];
-  /** The ids of the waits for children that have failed. */
+  /** The ids of the waits for children that have failed, and for signals that have not come. */
   readonly waits: readonly string[];
-  /** The first step that has completed, and that nothing undoes. */
+  /** The first step, signal or unfinished child whose work nothing undoes. */
   readonly kept: string | undefined;
 }
 
@@ -115,6 +115,8 @@ export interface JobWaits {
   readonly undone?: UndoneHistory | undefined;
   /** How often it was retried after its steps were undone. */
   readonly undoRounds?: number | undefined;
+  /** When that last happened. */
+  readonly redoneAtMs?: number | undefined;
   /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
   readonly dropped?: readonly string[] | undefined;
   /** It keeps its checkpoint for good. */

@@ -15,7 +15,7 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
-import { itemId } from "../../continuation/child_ids.ts";
+import { undoId } from "../../continuation/child_ids.ts";
 import { specOfSubmission } from "../../continuation/submission_drafts.ts";
 import { waitId } from "../../continuation/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
@@ -67,7 +67,7 @@ export function beginUndo(
   const undo = nextUndoOf(job);
   if (undo?.line !== line || run !== job.run) return unchanged(job);
   const change = new WaitsChange(job, nowMs);
-  const jobId = itemId(child.id, line);
+  const jobId = undoId(child.id, line);
   const spec = specOfSubmission(child, { parent: { id, spec: job.spec }, nowMs });
   change.inserts.push(...draftsOfJob(spec, { id: jobId, nowMs }));
   if (history !== undefined) change.set({ undone: history });
@@ -118,13 +118,19 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
     "true to run all of it again";
 }
 
+/** Tells whether a child that was created at this time belongs to work that its parent has undone (waits.U3). */
+export function hasUndoneChild({ waits, finishedAtMs }: JobState, createdAtMs: number): boolean {
+  return finishedAtMs !== null && waits?.undos !== undefined ||
+    createdAtMs < (waits?.redoneAtMs ?? 0);
+}
+
 function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
   if (fanOut === undefined) return detached === true;
   return fanOut.created > fanOut.active.length + fanOut.failed;
 }
 
 /** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
-export function afterUndo(waits: JobWaits | undefined): JobPatch {
+export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch {
   if (waits?.undos === undefined) return {};
   const { undos, undone, rerun = [], dropped = [], failedCalls = [], undoRounds = 0 } = waits;
   const steps = [
@@ -140,6 +146,7 @@ export function afterUndo(waits: JobWaits | undefined): JobPatch {
       rerun: [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()],
       dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...failedCalls.map(waitId)])],
       undoRounds: undoRounds + 1,
+      redoneAtMs: nowMs,
       undos: undefined,
       undone: undefined,
       failedCalls: undefined,

@@ -6,6 +6,7 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
+import { itemId } from "../../continuation/child_ids.ts";
 import { waitId } from "../../continuation/waits.ts";
 import {
   decodeLine,
@@ -16,9 +17,12 @@ import {
 import type { KeptStep, StepTry } from "../../executor/port.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { type StepUndo, type UndoneHistory, undoStream } from "./state.ts";
+import { type JobWaits, type StepUndo, type UndoneHistory, undoStream } from "./state.ts";
 
-type Journals = Pick<ActorSystem, "journal">;
+interface Journals extends Pick<ActorSystem, "journal"> {
+  /** Undefined if there is no such job. */
+  job(id: ActorId): Promise<JobState | undefined>;
+}
 
 /** How much of the journal of steps is in memory at once. */
 const READ_BYTES = 1024 * 1024;
@@ -31,10 +35,42 @@ export async function readUndo(
   const { run, waits } = job;
   const [stored] = await system.journal({ id, stream: undoStream(run), after: line - 1, limit: 1 });
   if (stored === undefined) return undefined;
-  const history = waits?.undone === undefined
-    ? undoneHistoryOf(await readLines(system, id, run), waits?.undos ?? [])
-    : undefined;
+  const history = waits === undefined || waits.undone
+    ? undefined
+    : await readUndone(system, { id, run, waits });
   return { kind: "undo-next", run, line, child: JSON.parse(stored.text), history };
+}
+
+/** A retry replaces the children that have not completed, so what these have done and not undone counts too. */
+async function readUndone(
+  system: Journals,
+  { id, run, waits }: { id: ActorId; run: number | undefined; waits: JobWaits },
+): Promise<UndoneHistory> {
+  const lines = await readLines(system, id, run);
+  const history = undoneHistoryOf(lines, waits.undos ?? []);
+  if (history.kept !== undefined) return history;
+  const failed = lines.flatMap((line) =>
+    "wait" in line && history.waits.includes(waitId(line.wait)) ? line.wait : []
+  );
+  for (const wait of [...waits.open, ...waits.failedCalls ?? [], ...failed]) {
+    const { child, name } = wait;
+    const items = "fanOut" in wait ? wait.fanOut?.active : undefined;
+    for (
+      const childId of child === undefined ? [] : items?.map((at) => itemId(child, at)) ?? [child]
+    ) {
+      if (await hasKeptWork(system, childId)) return { ...history, kept: name };
+    }
+  }
+  return history;
+}
+
+async function hasKeptWork(system: Journals, id: ActorId): Promise<boolean> {
+  const job = await system.job(id);
+  if (job === undefined) return false;
+  const lines = await readLines(system, id, job.run);
+  const undos = job.waits?.undos?.filter(({ state }) => state === "completed") ?? [];
+  return lines.some((line) => "wait" in line && line.wait.child && !line.wait.error) ||
+    undoneHistoryOf(lines, undos, { isAfter: true }).kept !== undefined;
 }
 
 /** Without their results. */
@@ -52,7 +88,12 @@ async function readLines(system: Journals, id: ActorId, run?: number): Promise<H
   }
 }
 
-function undoneHistoryOf(lines: readonly HistoryLine[], undos: readonly StepUndo[]): UndoneHistory {
+/** `isAfter`: all lines count, also those before the first undone step. */
+function undoneHistoryOf(
+  lines: readonly HistoryLine[],
+  undos: readonly StepUndo[],
+  { isAfter = false } = {},
+): UndoneHistory {
   const last = new Map<string, KeptStep>();
   for (const line of lines) {
     if ("step" in line) last.set(useOf(line.step[0], line.step[2]), line.step);
@@ -64,10 +105,11 @@ function undoneHistoryOf(lines: readonly HistoryLine[], undos: readonly StepUndo
   const steps: StepTry[] = [];
   const waits: string[] = [];
   let kept: string | undefined;
-  let isAfter = false;
   for (const line of lines) {
     if ("wait" in line) {
-      if (isAfter && line.wait.error !== undefined) waits.push(waitId(line.wait));
+      const { kind, name, result, error } = line.wait;
+      if (isAfter && kind === "signal" && result !== undefined) kept ??= name;
+      else if (isAfter && (kind === "signal" || error !== undefined)) waits.push(waitId(line.wait));
       continue;
     }
     const [name, , turn = 1, effects] = line.step;

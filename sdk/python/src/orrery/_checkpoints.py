@@ -40,7 +40,10 @@ class Checkpoints:
         self._has_worked = self._was_served = False
         self._before_change: set[tuple[str, str]] = set()
         self._since_change: set[tuple[str, str]] = set()
-        self._last_change_follows_work = self._has_passed_wait = False
+        self._changes = 0
+        self._had_worked_at_change = False
+        self._is_held_back = False
+        """The checkpoint follows a wait, which may be part of the loop. So it isn't stored."""
 
     def read(self) -> str:
         self._is_read = True
@@ -54,14 +57,12 @@ class Checkpoints:
                 return None
             if self._is_read and _differ(text, self._in_force):
                 used, self._since_change = self._since_change, set()
-                self._last_change_follows_work = any(kind != "sleep" for kind, _ in used)
                 self._before_change |= used
-                self._has_passed_wait |= any(kind != "step" for kind, _ in used)
-                if self._has_passed_wait and self._has_worked:
-                    self._replay_in_order(is_misplaced=False)
-                    return None
+                self._changes += 1
+                self._had_worked_at_change = self._has_worked
+                self._is_held_back = any(kind != "step" for kind, _ in used)
             self._in_force = text
-            if attempt.is_repeating:
+            if attempt.is_repeating or self._is_held_back:
                 return None
             return attempt.ask({"kind": "checkpoint", "value": text})
 
@@ -76,13 +77,18 @@ class Checkpoints:
         self._since_change.add((kind, name))
         has_resumed = self._start != "null"
         is_misplaced = is_stored and has_resumed and _differ(self._in_force, self._start)
-        is_passed = self._has_passed_wait or (kind, name) in self._before_change
-        is_repeated = is_passed and self._has_worked
-        if is_misplaced and not self._has_worked:
+        is_repeated = (kind, name) in self._before_change
+        is_in_loop = is_repeated and (self._has_worked or self._is_held_back)
+        # Only a second round would show whether the steps of the first come again.
+        is_first_round = not has_resumed and self._changes == 1
+        waits_in_loop = kind != "step" and is_first_round and self._had_worked_at_change
+        if not (is_misplaced or is_in_loop or waits_in_loop):
+            return
+        if self._has_worked:
+            self._replay_in_order(is_misplaced)
+        else:
             error = JobError(_SKIPPED_SLEEP, name="ReplayMismatchError", retryable=False)
             attempt.leave(failure_report(error))
-        elif is_misplaced or is_repeated or (kind != "step" and self._last_change_follows_work):
-            self._replay_in_order(is_misplaced)
 
     def _replay_in_order(self, is_misplaced: bool) -> None:
         if is_misplaced or (self._start != "null" and self._was_served):

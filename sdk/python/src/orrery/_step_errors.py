@@ -127,7 +127,7 @@ class StepErrors:
         for failure in self._failures.values():
             step = failure.step
             is_handled = not failure.is_untouched and (
-                failure.waited or failure.superseded or is_direct
+                failure.waited or failure.superseded or step.retry is not None or is_direct
             )
             if step.error is not None and is_behind(step):
                 stays = True
