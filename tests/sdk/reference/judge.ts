@@ -58,7 +58,6 @@ const REFUSALS: readonly (readonly [RegExp, (one: Statement, real: Outcome) => b
 ];
 /** The loops that skip something if their worker dies right after a checkpoint, as the manual says. */
 const LIMITS: Readonly<Record<string, (loop: Statement & { op: "resume" }) => boolean>> = {
-  "a loop of only checkpoints and sleeps skips a sleep": ({ body }) => !has(body, "step"),
   "a loop of two rounds with one step name and no wait skips a step": ({ body, rounds }) =>
     rounds === 2 &&
     body.every((one) => one.op === "checkpoint" || one.op === "step" && !one.isNamedByItem),
