@@ -3,7 +3,7 @@
  * @module
  */
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/continuation/submit_call.ts";
-import type { StepOptions } from "../../actors/executor/define.ts";
+import type { StepOptions, UndoOptions } from "../../actors/executor/define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import { encodeJson } from "../attempt/json.ts";
@@ -37,8 +37,8 @@ export function rulesOf(options: StepOptions<never>): StepRules {
 }
 
 function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
-  const { payload, ...job } = typeof undo === "string"
-    ? { name: undo, payload: undefined }
+  const { payload, ...job }: UndoOptions<never> = typeof undo === "string"
+    ? { name: undo }
     : { ...undo };
   if (typeof job.name !== "string" || job.name === "") {
     throw new TypeError(
