@@ -81,8 +81,10 @@ export function judge(all: Runs): Verdict {
   const refusal = REFUSALS.find(([message, fits]) =>
     message.test(error) && statementsOf(program.body).some((one) => fits(one, real))
   );
-  const harms = [extras, repetitions, disorders, undos, replays];
-  const checks = refusal ? harms : [endings, retries, omissions, ...harms];
+  // A job that is refused need not get anywhere, but must have done no harm so far.
+  const checks = refusal
+    ? [extras, repetitions, undos, replays]
+    : [endings, retries, omissions, extras, repetitions, disorders, undos, replays];
   const advice = refusal?.[0].exec(error) ?? RETRY_REFUSAL.exec(real.refusal ?? "") ??
     KEPT_CHILD.exec(real.log) ?? WARNING.exec(real.log);
   return {
