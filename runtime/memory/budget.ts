@@ -9,6 +9,7 @@
  *   runtime.MB2. An owner's only claim of a kind is judged as if the owner held nothing else. So one kind never waits
  *     for another, and a claim that waits while holding one of another kind can't deadlock.
  *   runtime.MB3. A claim that is larger than the budget is granted, but is then its owner's only one of that kind.
+ *   runtime.MB4. Histories, which last as long as their attempts, leave room for a request of any size.
  * @module
  */
 import type { Clock } from "../clock.ts";
@@ -21,6 +22,8 @@ export const SMALL_BYTES = 64 * 1024;
 export const WAITING_MAX = { owner: 512, all: 1_024 } as const;
 /** A claim needs no more room than this part of the budget to be granted (runtime.MB3). */
 const NEEDED_PART_MAX = 1 / 8;
+/** Twice that, so that such a claim leaves as much free. */
+const REQUESTS_PART = 2 * NEEDED_PART_MAX;
 
 /** What memory is claimed for. Workers send `reports` and get `attempts`; `documents` are those of GraphQL. */
 export const CLAIM_KINDS = [
@@ -134,7 +137,8 @@ export class MemoryBudget {
   #roomFor({ owner, kind, bytes, counted }: Holding): number {
     const isOnlyOne = this.#ofOwnerAndKind.of(`${kind} ${owner}`) === bytes;
     const others = isOnlyOne ? 0 : this.#ofOwner.of(owner) - bytes;
-    return Math.floor((this.#free + counted - others) / 2);
+    const kept = kind === "histories" ? this.bytes * REQUESTS_PART : 0; // (runtime.MB4)
+    return Math.floor((this.#free + counted - others - kept) / 2);
   }
 
   #resize(holding: Holding, bytes: number): boolean {

@@ -51,3 +51,14 @@ Deno.test("claims wait in turn and for a limited time, and only so many", async 
   assert.deepEqual(new Set(await Promise.all(rest)), new Set([false]));
   assert.equal(budget.waiting, 0);
 });
+
+Deno.test("histories of any number of owners leave room for the largest request (runtime.MB4)", () => {
+  const budget = new MemoryBudget(new VirtualClock(), 6_400);
+  for (const size of [5_000, 500, 50, 1]) {
+    for (let owner = 0; owner < 100; owner++) {
+      for (let job = 0; job < 10; job++) budget.claim(`jobs ${owner}`, "histories").resize(size);
+    }
+  }
+  assert.ok(budget.heldFor("histories") > 3_200);
+  assert.ok(budget.claim("operator", "answers").resize(6_400));
+});

@@ -32,7 +32,7 @@ Deno.test("jobs wait for room for their histories without a slot, an attempt or 
   await node.pass("1s");
   jobs.push(await submit("blue", "blue"));
   await node.pass("20s");
-  assert.deepEqual(running, ["red", "red", "red", "red", "blue"]);
+  assert.deepEqual(running, ["red", "red", "red", "blue"]);
 
   const small = await node.client.submit("light", null, { queue: "red.0" });
   await node.pass("2s");
