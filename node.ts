@@ -31,6 +31,7 @@ import { NodeCalendars } from "./node/calendars.ts";
 import { NodeDeclarations } from "./node/declarations.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import type { NodeCluster, NodeClusterOptions } from "./node/cluster.ts";
+import { memoryBudgetOf } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
@@ -47,8 +48,7 @@ import type { NodeWebhooks } from "./node/webhooks.ts";
 import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
-import { MemoryBudget } from "./runtime/memory/budget.ts";
-import { collectWhenPassed, quickCollector } from "./runtime/memory/growing_heap.ts";
+import type { MemoryBudget } from "./runtime/memory/budget.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
@@ -254,11 +254,7 @@ function assemble(
   const feed = feedOf({ clock, boot, others });
   const versions = others?.versions ?? OPEN_GATE;
   const slots = makeSlots(config);
-  const memory = new MemoryBudget(
-    clock,
-    config.node.memoryBudgetMiB * 2 ** 20,
-    collectWhenPassed(clock, quickCollector()),
-  );
+  const memory = memoryBudgetOf(config, clock);
   const queues = queueCacheOf(config);
   const recurrences = new Recurrences(calendars.cache.isExcluded);
   const told: ReturnType<typeof notificationsOf> = notificationsOf({

@@ -118,9 +118,9 @@ export class BodyReader {
     const scan = scanJson(text);
     const problem = depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX);
     if (problem !== null) return problem;
-    const counted = scan.values * VALUE_COUNTED_BYTES;
-    const isDense = bytes.length > SMALL_BYTES && counted > bytes.length;
-    if (isDense && !request.memory.body.resize(counted)) return NO_MEMORY;
+    const beyond = scan.values * VALUE_COUNTED_BYTES - bytes.length;
+    const isDense = bytes.length > SMALL_BYTES && beyond > SMALL_BYTES;
+    if (isDense && !await request.memory.roomForValues(beyond)) return NO_MEMORY;
     return parseScanned(text, scan, readNumbers);
   }
 

@@ -32,6 +32,7 @@ const USUAL: MemoryKinds = { body: "bodies", answer: "answers" };
 /** One per request. */
 export class RequestMemory {
   #body: Claim | undefined;
+  #values: Claim | undefined;
   #answer: Claim | undefined;
 
   constructor(
@@ -55,6 +56,12 @@ export class RequestMemory {
     return bytes <= SMALL_BYTES || this.body.wait(bytes, MEMORY_WAIT_MS);
   }
 
+  /** The same for what its values take beyond that. */
+  roomForValues(bytes: number): boolean | Promise<boolean> {
+    this.#values ??= this.budget.claim(this.key, "values");
+    return this.#values.wait(bytes, MEMORY_WAIT_MS);
+  }
+
   /** The same for an answer. */
   roomForAnswer(bytes: number, waitMs = MEMORY_WAIT_MS): boolean | Promise<boolean> {
     return bytes <= SMALL_BYTES || this.answer.wait(bytes, waitMs);
@@ -69,6 +76,7 @@ export class RequestMemory {
 
   release(): void {
     this.#body?.release();
+    this.#values?.release();
     this.#answer?.release();
   }
 }

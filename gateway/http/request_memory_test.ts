@@ -128,11 +128,16 @@ Deno.test("a key's streams of jobs leave some for others, and hold nothing while
 });
 
 Deno.test("a body of many tiny values counts for more than its text", async () => {
-  const { memory, status } = withBudget();
+  const { memory, status, pass } = withBudget();
   const body = JSON.stringify({ name: "mail", payload: Array(60_000).fill({}) });
   const send = () =>
     status("red", "POST /job", { body, headers: { "content-length": `${body.length}` } });
   assert.equal(await send(), 202);
-  memory.claim("red", "bodies").force(800_000);
-  assert.equal(await send(), 503);
+  const other = memory.claim("red", "values");
+  other.force(800_000);
+  const waiting = send();
+  await pass(0);
+  assert.deepEqual([memory.waiting, memory.heldFor("bodies")], [1, body.length]);
+  other.release();
+  assert.equal(await waiting, 202);
 });

@@ -25,9 +25,13 @@ const NEEDED_PART_MAX = 1 / 8;
 /** Twice that, so that such a claim leaves as much free. */
 const REQUESTS_PART = 2 * NEEDED_PART_MAX;
 
-/** What memory is claimed for. Workers send `reports` and get `attempts`; `documents` are those of GraphQL. */
+/**
+ * What memory is claimed for. `values` are those of a parsed body that outweigh its text. Workers send `reports` and get
+ * `attempts`; `documents` are those of GraphQL.
+ */
 export const CLAIM_KINDS = [
   "bodies",
+  "values",
   "answers",
   "documents",
   "reports",

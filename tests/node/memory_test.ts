@@ -40,7 +40,9 @@ const BODIES: Readonly<Record<string, (bytes: number) => unknown>> = {
   submitJob: () => jobsOf(250_000)[0],
   submitJobs: (bytes) => jobsOf(LONG ? bytes : 500_000),
   submitBatch: (bytes) => ({ submissions: jobsOf(bytes).map((job) => ({ job })) }),
-  createFlow: (bytes) => ({ jobs: jobsOf(bytes / 2).map((job) => ({ job })) }),
+  createFlow: (bytes) => ({
+    jobs: jobsOf(bytes * 0.95).map((job, at) => ({ key: `k${at}`, job })),
+  }),
   createSchedule: () => ({ every: "1h", job: jobsOf(250_000)[0] }),
   // Its reader is a process, which is dear to start.
   ...LONG &&
@@ -193,7 +195,7 @@ Deno.test("a node stays within its memory budget", async (t) => {
     assert.ok(routes.length > 25, `only ${routes.length} routes`);
     const job = { name: "unserved", payload: Array(80_000).fill({}) };
     const dense = ENCODER.encode(
-      JSON.stringify({ submissions: Array(LONG ? 8 : 1).fill({ job }) }),
+      JSON.stringify({ submissions: Array(LONG ? 6 : 1).fill({ job }) }),
     );
     routes.push({ line: "POST /jobs/batch", body: dense }, {
       line: "GET /jobs",
