@@ -16,6 +16,8 @@ export const BODY_BYTES_MAX = 512 * 1024;
 const BULK_BYTES_MAX = 16 * 1024 * 1024;
 /** Bytes of a flow: it is kept as a whole, and read whenever one of its jobs ends. */
 export const FLOW_BODY_BYTES_MAX = 2 * 1024 * 1024;
+/** A large flow counts so many more times in the memory budget: it is written again while it creates its jobs. */
+export const FLOW_COPIES = 8;
 /** Jobs of one JSON array. */
 export const BULK_ITEMS_MAX = 50_000;
 /** Submissions of one bulk request that wait for the store: two full commits. */

@@ -10,8 +10,9 @@ import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY, TRACEPARENT } from "../http/request_headers.ts";
 import { RETRY_AGE, untraceable } from "../http/retry_age.ts";
+import { NO_MEMORY } from "../http/request_memory.ts";
 import { type Route, route } from "../http/route.ts";
-import { FLOW_BODY_BYTES_MAX, LIST_LIMIT_DEFAULT } from "../limits.ts";
+import { FLOW_BODY_BYTES_MAX, FLOW_COPIES, LIST_LIMIT_DEFAULT } from "../limits.ts";
 import { pageResult } from "../routes/page.ts";
 import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
 import { flowWarnings } from "../schemas/request_warnings.ts";
@@ -58,7 +59,9 @@ function createRoute(reader: FlowParser): Route {
       409: { description: "A flow with this id already exists" },
       422: { description: "A dependency cycle, an unknown or duplicate key, or too many jobs" },
     },
-    handle: async ({ headers, body }, { flows, principal }) => {
+    handle: async ({ headers, body, memory }, { flows, principal }) => {
+      const { bytes } = memory.body;
+      if (bytes > 0 && !await memory.roomForValues(FLOW_COPIES * bytes)) return NO_MEMORY;
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
       const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });

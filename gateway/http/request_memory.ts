@@ -56,7 +56,7 @@ export class RequestMemory {
     return bytes <= SMALL_BYTES || this.body.wait(bytes, MEMORY_WAIT_MS);
   }
 
-  /** The same for what its values take beyond that. */
+  /** The same for what is made of it, where that is much more. */
   roomForValues(bytes: number): boolean | Promise<boolean> {
     this.#values ??= this.budget.claim(this.key, "values");
     return this.#values.wait(bytes, MEMORY_WAIT_MS);

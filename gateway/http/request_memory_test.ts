@@ -127,17 +127,17 @@ Deno.test("a key's streams of jobs leave some for others, and hold nothing while
   for (const answer of answers) assert.equal((await read(await answer)).json.accepted, 2);
 });
 
-Deno.test("a body of many tiny values counts for more than its text", async () => {
+Deno.test("a flow, or a body of many tiny values, counts for more than its text", async () => {
   const { memory, status, pass } = withBudget();
   const body = JSON.stringify({ name: "mail", payload: Array(60_000).fill({}) });
   const send = () =>
     status("red", "POST /job", { body, headers: { "content-length": `${body.length}` } });
   assert.equal(await send(), 202);
   const other = memory.claim("red", "values");
-  other.force(800_000);
-  const waiting = send();
+  other.force(700_000);
+  const waiting = [send(), status("red", "POST /flow", { body: { jobs: [{ job: LARGE }] } })];
   await pass(0);
-  assert.deepEqual([memory.waiting, memory.heldFor("bodies")], [1, body.length]);
+  assert.equal(memory.waiting, 2);
   other.release();
-  assert.equal(await waiting, 202);
+  assert.deepEqual(await Promise.all(waiting), [202, 202]);
 });

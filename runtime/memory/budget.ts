@@ -26,7 +26,7 @@ const NEEDED_PART_MAX = 1 / 8;
 const REQUESTS_PART = 2 * NEEDED_PART_MAX;
 
 /**
- * What memory is claimed for. `values` are those of a parsed body that outweigh its text. Workers send `reports` and get
+ * What memory is claimed for. `values` are made of a body and outweigh its text. Workers send `reports` and get
  * `attempts`; `documents` are those of GraphQL.
  */
 export const CLAIM_KINDS = [
