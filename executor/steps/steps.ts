@@ -150,13 +150,15 @@ export class Steps {
   }
 
   get hasErrorsToStore(): boolean {
-    return this.#unstored !== undefined;
+    return this.#unstored !== undefined && !this.timeline.isClosed;
   }
 
   /** Stores the errors of steps, each at the position at which the handler got it. */
   async storeErrors(): Promise<void> {
     const unstored = this.#unstored ?? [];
     this.#unstored = undefined;
+    // The handler may end before they are.
+    for (const { thrown } of unstored) thrown.stored = "yes";
     for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
       const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
       const effects = {
@@ -167,7 +169,6 @@ export class Steps {
       };
       this.#assertRoom();
       this.#ledger.length++;
-      thrown.stored = "yes";
       await this.#parts.keep(scope.name, "null", scope.turn, effects);
       this.timeline.length++;
     }
@@ -349,7 +350,9 @@ export class Steps {
     if (!host.hasRevision) return;
     timeline.working++;
     try {
-      await timeline.exclusively(async () => void (host.isEnding() || await this.storeErrors()));
+      await timeline.exclusively(async () =>
+        void (this.hasErrorsToStore && !host.isEnding() && await this.storeErrors())
+      );
     } finally {
       timeline.working--;
     }

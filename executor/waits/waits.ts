@@ -259,6 +259,8 @@ export class Waits {
       const isStuck = isIdle || waits.some(({ listeners }) => listeners.holdsUpStep);
       return isStuck ? this.#end(fate) : undefined;
     }
+    const isOver = timeline.isClosed && this.#finished === undefined;
+    if (isOver && !waits.some(({ listeners }) => listeners.holdsUpStep)) return;
     if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
       return this.#exclusively(() => steps.storeErrors());
     }

@@ -324,3 +324,21 @@ Deno.test("a step whose result can't be stored is undone", async () => {
   await node.pass("1m");
   assert.deepEqual(done, ["undo 7"]);
 });
+
+Deno.test("a step that fails while the attempt waits for one with an undo runs again in a retry", async () => {
+  const { done, effect, undo } = shop();
+  const hotel = Promise.withResolvers<void>();
+  const { job, node } = await start({
+    undo,
+    main: (ctx) =>
+      Promise.all([
+        ctx.step("pay", () => done.length === 0 ? Promise.reject(fatal("no")) : "paid"),
+        ctx.step("hotel", () => hotel.promise.then(effect("hotel")), UNDO),
+        ctx.sleep("1m"),
+      ]),
+  }, { patienceMs: 0 });
+  hotel.resolve();
+  await node.pass("1h");
+  await job.retry();
+  assert.deepEqual(await job.result(), ["paid", "hotel", null]);
+});
