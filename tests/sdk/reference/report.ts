@@ -49,7 +49,7 @@ export function textOf(
   });
   const failures = real.failures.map(({ attempt, error }) => `${error?.message} (${attempt})`);
   return [
-    `${program.name}: ${differences.slice(0, 5).join("; ")}`,
+    `${program.name}: ${differences.slice(0, 5).join("; ") || "no difference"}`,
     dialect.print(program),
     `faults:     ${faults.join("; ")}`,
     `reference:  ${traceOf(reference.events)}\n            ${JSON.stringify(reference.ending)}`,
