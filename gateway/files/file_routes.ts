@@ -9,6 +9,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { JsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import {
   calendarFileResponseSchema,
   calendarFileSchema,
@@ -19,7 +20,7 @@ import {
 } from "./file_request.ts";
 import { readInProcess } from "./reader_driver.ts";
 
-/** Files that a node reads at once: each takes a processor. */
+/** Files that a node reads at once: each takes a processor. A large one is read only when no other is, to save memory. */
 const READERS_MAX = 2;
 
 const access = { scope: "write", over: "queues" } as const;
@@ -29,7 +30,7 @@ const bytesMax = FILE_BYTES_MAX * 1.5;
 export function fileRoutes(clock: Clock): Route[] {
   let readers = 0;
   const read = async (request: FileRequest): Promise<JsonText<never> | Problem> => {
-    if (readers >= READERS_MAX) {
+    if (readers >= (request.content.length > SMALL_BYTES ? 1 : READERS_MAX)) {
       return new Problem("overloaded", "the node is reading other files: try again in a moment");
     }
     readers++;
