@@ -76,7 +76,7 @@ async function signals({ page, url, client }: Visit): Promise<void> {
     ["completed", "completed", "completed", "failed", "completed", "waiting", "unread"],
   );
   const lefts = await page.locator(".timeline .track i:visible")
-    .evaluateAll((bars) => bars.map((bar) => bar.offsetLeft as number));
+    .evaluateAll((bars) => bars.map((bar) => (bar as { offsetLeft: number }).offsetLeft));
   assert.ok(lefts.length === 7 && lefts[0]! < lefts[3]! && lefts[3]! < lefts[5]!, `${lefts}`);
   await page.getByText("3 of 3 completed, 0 failed.").waitFor();
   await page.getByRole("button", { name: /^Child reserve/ }).focus();
