@@ -104,7 +104,8 @@ export class Checkpoints {
     // Only a second round would show whether the steps of the first come again.
     const waitsInLoop = kind !== "step" && start === "null" && trail.changes === 1 &&
       trail.hadWorkAtChange;
-    const isPastItsHistory = isStored && start !== "null" && this.#text !== start;
+    const isPastItsHistory = kind !== "step" && isStored && start !== "null" &&
+      this.#text !== start;
     if (!isInLoop && !waitsInLoop && !isPastItsHistory) return undefined;
     if (!trail.hasWork) return void refuse(new ReplayMismatchError(SKIPPED_SLEEP));
     return this.#replayInOrder(trail, isPastItsHistory);

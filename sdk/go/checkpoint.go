@@ -109,7 +109,7 @@ func (a *attempt) checkUse(u use) {
 	isInLoop := c.firstUses[key] < c.changes && (c.worked || c.isHeldBack)
 	// Only a second round would show whether the steps of the first come again.
 	endsRound := u.kind != "step" && start == "null" && c.changes == 1 && c.workedAtChange
-	hasSkipped := u.isStored && start != "null" && inForce != start
+	hasSkipped := u.kind != "step" && u.isStored && start != "null" && inForce != start
 	switch {
 	case (hasSkipped || isInLoop) && !c.worked:
 		a.beginFailure(Permanent(Named("ReplayMismatchError", errors.New(

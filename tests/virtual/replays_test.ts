@@ -274,3 +274,17 @@ Deno.test("waits before and after a loop with checkpoints don't make it begin ag
     assert.deepEqual(pages, range(4));
   }
 });
+
+Deno.test("a handler whose steps have names of their own gets its last checkpoint in every attempt", async () => {
+  const seen: unknown[] = [];
+  const { job } = await start({
+    main: async (ctx) => {
+      seen.push(ctx.lastCheckpoint);
+      await ctx.checkpoint(ctx.attempt);
+      await ctx.step("load", () => {});
+      if (ctx.attempt < 3) throw new Error("again");
+    },
+  });
+  await job.result();
+  assert.deepEqual(seen, [null, 1, 2]);
+});

@@ -14,6 +14,7 @@ import { drawPlan, INITIAL_QUEUES, ORDERED_QUEUE, type Round } from "./plan.ts";
 import { checkRequests } from "./request_checks.ts";
 import { Site } from "./site.ts";
 import type { TestStore } from "./stores.ts";
+import { replaysCheckpoints } from "./programs.ts";
 import { checkWorkflows } from "./workflow_checks.ts";
 
 export interface RunOptions {
@@ -118,7 +119,9 @@ class Run {
     const jobs = await this.#application.jobs();
     const byJob = attemptsByJob(await this.site.record());
     // The handler of a suspended attempt records no end.
-    return (jobs as ProgramJob[]).filter(({ payload }) => !payload?.workflow).filter((job) => {
+    const maySuspend = ({ payload }: ProgramJob) =>
+      payload?.workflow || replaysCheckpoints(payload?.program ?? []);
+    return (jobs as ProgramJob[]).filter((job) => !maySuspend(job)).filter((job) => {
       const attempts = byJob.get(job.id) ?? [];
       return attempts.some(({ begin, end, entries }) =>
         end === undefined && !entries.some(({ what }) => what === "signalled") &&

@@ -76,7 +76,8 @@ class Checkpoints:
         self._was_served |= is_stored and kind != "sleep"
         self._since_change.add((kind, name))
         has_resumed = self._start != "null"
-        is_misplaced = is_stored and has_resumed and _differ(self._in_force, self._start)
+        is_stored_wait = is_stored and kind != "step"
+        is_misplaced = is_stored_wait and has_resumed and _differ(self._in_force, self._start)
         is_repeated = (kind, name) in self._before_change
         is_in_loop = is_repeated and (self._has_worked or self._is_held_back)
         # Only a second round would show whether the steps of the first come again.
