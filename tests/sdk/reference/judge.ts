@@ -115,7 +115,7 @@ function endings(runs: Runs): string[] {
     return [`never retried: ${cause.id}, even by hand`];
   }
   const isSame = "error" in reference.ending &&
-    (blamedBy(reference.ending.error) === cause.id || isInterrupted(cause, reference.events));
+    (blamedBy(reference.ending.error) === cause.id || isLeftBehind(cause, runs));
   return isSame ? [] : [`wrong error: ${ending.error}`];
 }
 
@@ -134,7 +134,8 @@ function omissions(runs: Runs): string[] {
   return skippedBy(runs).map((one) => `skipped ${isSleep(one) ? "sleep" : "action"}: ${one.id}`);
 }
 
-function skippedBy({ real, losses, reference }: Runs): Event[] {
+function skippedBy(runs: Runs): Event[] {
+  const { real, losses, reference } = runs;
   const found = byId(real.events);
   return [...byId(reference.events)].flatMap(([id, wanted]) => {
     const event = wanted[0]!;
@@ -142,7 +143,7 @@ function skippedBy({ real, losses, reference }: Runs): Event[] {
     const excused = event.place.isAfterCheckpoint ? losses.length : 0;
     const least = isSleep(event) ? wanted.length - excused : 1;
     const isMissing = (found.get(id)?.length ?? 0) < least;
-    return isMissing && !isInterrupted(event, reference.events) ? [event] : [];
+    return isMissing && !isLeftBehind(event, runs) ? [event] : [];
   });
 }
 
@@ -151,7 +152,7 @@ function extras(runs: Runs): string[] {
   const wanted = byId(reference.events);
   return real.events
     .filter((event) => !isSleep(event) && !isUndo(event) && !wanted.has(event.id))
-    .filter((event) => !isInterrupted(event, reference.events) && !isCleanUp(event, runs))
+    .filter((event) => !isLeftBehind(event, runs) && !isCleanUp(event, runs))
     .map(({ id }) => `extra action: ${id}`);
 }
 
@@ -185,7 +186,7 @@ function disorders(runs: Runs): string[] {
 function orderedTriesOf(event: Event, runs: Runs): readonly Event[] {
   const { real, reference } = runs;
   const tries = real.events.filter(({ id }) => id === event.id);
-  if (isInterrupted(event, reference.events) || tries.some((one) => isCleanUp(one, runs))) {
+  if (isLeftBehind(event, runs) || tries.some((one) => isCleanUp(one, runs))) {
     return [];
   }
   if (!isSleep(event)) return tries;
@@ -236,7 +237,13 @@ function mayBeLost(event: Event, { real, losses }: Runs): boolean {
     losses.some((one) => Date.parse(one.startedAt) <= atMs && atMs <= Date.parse(one.finishedAt));
 }
 
-/** Code beside it has failed, so it may have been left behind at any point. */
+/** Code beside it has failed for good, in either run: of two such errors, each run may meet another first. */
+function isLeftBehind(event: Event, { real, reference }: Runs): boolean {
+  const lastTries = new Map(real.events.map((one) => [one.id, one])).values();
+  return isInterrupted(event, [...reference.events, ...lastTries]);
+}
+
+/** Code beside it has failed, so its attempt may have ended at any point of it. */
 function isInterrupted({ place }: Event, events: readonly Event[]): boolean {
   return events.some((one) => one.hasFailed && laneBeside(one.place, place)?.mayInterrupt);
 }
