@@ -89,6 +89,7 @@ const LONG_ONES: readonly string[] = [
   "tests/faults/sim_run_test.ts",
   "tests/upgrades/libraries_test.ts",
   "tests/sdk/conformance/conformance_test.ts",
+  "tests/sdk/reference/reference_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
   "tests/databases/postgres_guarantees_test.ts",
   "tests/sdk/git_install_test.ts",

@@ -82,6 +82,8 @@ export class Ledger {
       if (step.tries >= (before?.tries ?? 0)) uses.kept.set(turn, step);
       tries.push([uses, turn, step]);
     }
+    // An attempt without steps uses no method of arrays, which a handler may have replaced.
+    if (tries.length === 0) return;
     const final = tries.filter(([uses, turn, step]) =>
       uses.kept.get(turn) === step && isOver(step)
     );

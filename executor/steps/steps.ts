@@ -176,6 +176,7 @@ export class Steps {
 
   /** Resolves when the running steps are stored or have failed: all, or those that can be undone. Undefined: there are none. */
   settled(which: "all" | "undoable"): Promise<unknown> | undefined {
+    if (this.#ledger.isUnused) return undefined;
     const running = this.#running.filter(({ hasUndo }) => hasUndo || which === "all");
     return running.length === 0 ? undefined : Promise.all(running.map(({ ended }) => ended));
   }

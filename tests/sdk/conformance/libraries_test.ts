@@ -15,6 +15,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
     ".",
     "../../examples/python",
     "../../tests/surface",
+    "../../tests/sdk/reference",
   ];
   const tools = [["ruff", "format", "--check", ...sources], ["ruff", "check", ...sources]];
   for (const tool of [...tools, ["mypy", "--strict"], ["pytest", "--quiet"]]) {
@@ -27,7 +28,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
 Deno.test("the Go library", ignoredWithout("go"), async (test) => {
   await test.step("gofmt", async () => {
     assert.equal(
-      await run(["gofmt", "-l", ".", "../../examples", "../../tests/surface"], { cwd: GO }),
+      await run(["gofmt", "-l", ".", "../../examples", "../../tests"], { cwd: GO }),
       "",
     );
   });

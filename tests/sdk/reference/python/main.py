@@ -9,9 +9,10 @@ import os
 import threading
 from typing import Any
 
-import orrery
 import programs
 from outside import ask
+
+import orrery
 
 
 def run(ctx: Any, payload: Any) -> Any:
