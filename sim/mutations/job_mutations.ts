@@ -200,7 +200,8 @@ export const REDUCER_MUTATIONS: readonly Mutation[] = [
           const { run: _, ...order } = effect.order;
           return { ...effect, order };
         });
-        return { ...step, effects };
+        const { droppedJournals: _, ...carries } = step.carries ?? {};
+        return { ...step, effects, ...(step.carries && { carries }) };
       },
     }),
   },

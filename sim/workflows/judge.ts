@@ -17,6 +17,8 @@ export interface WorkflowJob extends WorkflowPayload {
   readonly attempts: readonly { readonly outcome: string; readonly error: string | undefined }[];
   /** Suspensions that a cancellation has overtaken. The history doesn't keep them. */
   readonly overtaken: number;
+  /** How often a worker may have sent its log lines again, to a node that had not seen them. */
+  readonly resent?: number;
   /** What its handler saw, in all attempts. */
   readonly observations: readonly Observation[];
   readonly log: readonly string[];
@@ -81,7 +83,7 @@ function logs(job: WorkflowJob, expected: Expected, say: Say): void {
   );
   for (const line of expected.logs) {
     const count = job.log.filter((one) => one.endsWith(line)).length;
-    if (count > 1 + repeats.length + job.overtaken) {
+    if (count > 1 + repeats.length + job.overtaken + (job.resent ?? 0)) {
       say("log repeated", `"${line}" is there ${count} times`);
     }
     if (count === 0 && job.state === "completed" && job.isUndisturbed) say("log lost", line);

@@ -26,6 +26,10 @@ async function workflowOf(
 ): Promise<WorkflowJob> {
   const { id, state, error, payload: { label, workflow = [] } } = job;
   const [createdMs, finishedMs] = [Date.parse(job.createdAt), Date.parse(job.finishedAt ?? "")];
+  const disturbances =
+    faults.filter(({ fromMs, toMs }) =>
+      fromMs < finishedMs + 1_000 && toMs + patienceMs / 20 > createdMs
+    ).length;
   return {
     id,
     label,
@@ -37,11 +41,10 @@ async function workflowOf(
     attempts: job.attempts.map(({ outcome, error }) => ({ outcome, error: error?.name })),
     // Nobody retries a cancelled job here.
     overtaken: 0,
+    resent: job.name === "remote" ? disturbances : 0,
     observations: entriesOf(attemptsOf(id), "observed"),
     ...await application.leftBy(id),
     mayBeCancelled: application.cancellations.has(id),
-    isUndisturbed: !faults.some(({ fromMs, toMs }) =>
-      fromMs < finishedMs + 1_000 && toMs + patienceMs / 20 > createdMs
-    ),
+    isUndisturbed: disturbances === 0,
   };
 }
