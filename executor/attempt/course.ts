@@ -70,7 +70,11 @@ export class Course implements StepHost {
 
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
-    return this.steps.timeline.isReplaying && this.steps.current === undefined;
+    return this.steps.timeline.isReplaying && !this.isInStep;
+  }
+
+  get isInStep(): boolean {
+    return this.steps.current !== undefined;
   }
 
   readonly log = (...parts: readonly unknown[]): void => {

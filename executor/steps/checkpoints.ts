@@ -19,6 +19,14 @@ export interface Use {
   readonly isStored: boolean;
 }
 
+/** Where the handler writes a checkpoint. */
+interface Place {
+  /** An earlier attempt has made this call. */
+  readonly isRepeated: boolean;
+  /** Then it is the progress of that step, which no wait before it holds back. */
+  readonly isInStep: boolean;
+}
+
 export interface CheckpointParts {
   /** JSON text. */
   readonly start: string;
@@ -74,13 +82,12 @@ export class Checkpoints {
     return (this.#parsed ??= { value: this.#parts.parse(this.#text) }).value;
   }
 
-  /** `isRepeated`: an earlier attempt has made this call. */
-  async write(text: string, { isRepeated }: { readonly isRepeated: boolean }): Promise<void> {
+  async write(text: string, { isRepeated, isInStep }: Place): Promise<void> {
     const trail = this.#trail;
     if (trail !== undefined && text !== this.#text) {
       trail.changes++;
       trail.hadWorkAtChange = trail.hasWork;
-      trail.isHeldBack = trail.hasWaitSinceChange;
+      trail.isHeldBack = trail.hasWaitSinceChange && !isInStep;
       trail.hasWaitSinceChange = false;
     }
     if (!isRepeated && !this.#isFinal && !trail?.isHeldBack) await this.#parts.store(text);

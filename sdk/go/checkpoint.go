@@ -26,7 +26,8 @@ func Checkpoint(ctx context.Context, value any) error {
 	a.mu.Lock()
 	if c := a.checkpoints; c != nil && text != orNull(a.Checkpoint) {
 		c.changes++
-		c.workedAtChange, c.isHeldBack, c.waitedInRound = c.worked, c.waitedInRound, false
+		c.isHeldBack = c.waitedInRound && stepIn(ctx) == nil
+		c.workedAtChange, c.waitedInRound = c.worked, false
 	}
 	var r *report
 	isHeldBack := a.checkpoints != nil && a.checkpoints.isHeldBack

@@ -179,7 +179,8 @@ export class NodeProcess implements AsyncDisposable {
 
   async #readErrors(): Promise<void> {
     for await (const text of this.#child.stderr.pipeThrough(new TextDecoderStream())) {
-      this.errors += text;
+      // Deno's own notice, when another test's process starts at the same time.
+      this.errors += text.replace(/^.*Blocking.* waiting for file lock on .*\n/gm, "");
     }
   }
 

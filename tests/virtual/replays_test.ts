@@ -288,3 +288,20 @@ Deno.test("a handler whose steps have names of their own gets its last checkpoin
   await job.result();
   assert.deepEqual(seen, [null, 1, 2]);
 });
+
+Deno.test("a step that follows a wait goes on from its checkpoint", async () => {
+  const begun: number[] = [];
+  const { job } = await start({
+    main: async (ctx) => {
+      const from = resumed(ctx);
+      await ctx.sleep("1h");
+      await ctx.step("import", async () => {
+        begun.push(from);
+        await ctx.checkpoint(from + 100);
+        if (begun.length === 1) throw new Error("again");
+      });
+    },
+  });
+  await job.result();
+  assert.deepEqual(begun, [0, 100]);
+});

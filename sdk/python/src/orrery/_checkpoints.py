@@ -15,6 +15,7 @@ from ._errors import JobError
 from ._failure import failure_report
 from ._json import to_text
 from ._outbox import Verdict
+from ._step_runs import current_step
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
@@ -60,7 +61,8 @@ class Checkpoints:
                 self._before_change |= used
                 self._changes += 1
                 self._had_worked_at_change = self._has_worked
-                self._is_held_back = any(kind != "step" for kind, _ in used)
+                follows_wait = any(kind != "step" for kind, _ in used)
+                self._is_held_back = follows_wait and current_step.get() is None
             self._in_force = text
             if attempt.is_repeating or self._is_held_back:
                 return None
