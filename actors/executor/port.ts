@@ -88,6 +88,10 @@ export interface AttemptOrder {
   readonly notBeforeMs: number;
   /** The requested due time, without a schedule's jitter (ms, wall clock): `ctx.scheduledFor`. */
   readonly scheduledForMs: number;
+  /** The number of the job's last attempt under its present rules; absent: its owner is of version 0.3.0. */
+  readonly maxAttempts?: number | undefined;
+  /** The attempts before its last manual retry. Absent: its handler's rules won't replace the present ones. */
+  readonly spentBefore?: number | undefined;
   /** Grows with every attempt of the job: for targets that refuse late writers. */
   readonly fence: number;
   /** The value of the last checkpoint, JSON text. */
@@ -148,6 +152,8 @@ export interface ErrorReport {
   readonly cause?: ErrorReport;
   /** The gathered errors of an `AggregateError`. */
   readonly errors?: readonly ErrorReport[];
+  /** Further names that retry rules match: its base classes. A step's error keeps them, a job's doesn't. */
+  readonly bases?: readonly string[];
 }
 
 /** How an attempt ended. */
@@ -313,3 +319,5 @@ export const CHECKPOINT_CHARS_MAX = 64 * 1024;
 export const LOG_LINE_CHARS_MAX = 4_096;
 /** Longest error message or stack; the rest is cut. */
 export const ERROR_CHARS_MAX = 8_192;
+/** Names of base classes in one error; the rest is dropped. */
+export const ERROR_BASES_MAX = 32;

@@ -19,6 +19,8 @@ export const RETRY_AFTER_MS_MAX = 7 * 86_400_000;
 export interface Failure {
   /** The error's name, for the policy's lists. */
   readonly errorName: string;
+  /** The names of its base classes, which count like its own. */
+  readonly bases?: readonly string[] | undefined;
   /** False: the handler ruled out another attempt. */
   readonly retryable: boolean;
   /** The delay that the handler requested, ms. */
@@ -37,8 +39,10 @@ export type RetryDecision =
 /** Applies `policy` to `failure`; `chance` in [0, 1) determines the jitter. */
 export function decideRetry(policy: RetryPolicy, failure: Failure, chance: number): RetryDecision {
   if (!failure.retryable) return { kind: "give-up", why: "not-retryable" };
-  if (policy.notOn.includes(failure.errorName)) return { kind: "give-up", why: "not-on" };
-  if (policy.on.length > 0 && !policy.on.includes(failure.errorName)) {
+  const names = [failure.errorName, ...failure.bases ?? []];
+  const isIn = (list: readonly string[]) => names.some((name) => list.includes(name));
+  if (isIn(policy.notOn)) return { kind: "give-up", why: "not-on" };
+  if (policy.on.length > 0 && !isIn(policy.on)) {
     return { kind: "give-up", why: "not-listed" };
   }
   if (failure.failures >= policy.attempts) return { kind: "give-up", why: "spent" };

@@ -42,7 +42,7 @@ import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "../trace/job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
-import type { JobEffect, JobMessage } from "./messages.ts";
+import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { orderOf } from "./start.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "../continuation/postponement.ts";
 import {
@@ -98,16 +98,23 @@ export function ended(
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
-  const step = conclude(
+  const concluded = conclude(
     { id: context.id, job, running, nowMs, chance: context.chance, beginTrace },
     message.outcome,
   );
+  const step = running.worker ? { ...concluded, reply: replyToWorker(concluded.state) } : concluded;
   if (message.log === undefined) return step;
   invariant(step.carries?.lines === undefined, "a commit has lines for one journal");
   return {
     ...step,
     carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: message.log } },
   };
+}
+
+/** A worker logs an end, and tells its application, by what the job has become. */
+function replyToWorker({ state, error }: JobState): JobReply {
+  if (error === null || state !== "retrying" && state !== "failed") return { kind: "done", state };
+  return { kind: "done", state, error: { name: error.name, message: error.message } };
 }
 
 /**
@@ -277,7 +284,7 @@ function timedOut(ending: Ending, outcome: End<"timeout">): JobStep {
 function attemptFailed(
   ending: Ending,
   how: "error" | "timeout",
-  { error, retry, rerun, ...judged }: Omit<End<"error">, "kind">,
+  { error: { bases, ...error }, retry, rerun, ...judged }: Omit<End<"error">, "kind">,
 ): JobStep {
   const { nowMs } = ending;
   const past = { ...counted(ending, how, error), ...withRerun(ending, rerun) };
@@ -287,7 +294,7 @@ function attemptFailed(
   const failures = job.counted + 1 - spentBefore;
   const verdict = decideRetry(
     job.spec.retry,
-    { ...judged, errorName: error.name, failures },
+    { ...judged, errorName: error.name, bases, failures },
     ending.chance,
   );
   const step = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(

@@ -5,7 +5,13 @@
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
 import type { Submission } from "../continuation/submission.ts";
 import type { WaitReport } from "../continuation/waits.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome, StepTry } from "../executor/port.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  ErrorReport,
+  StepTry,
+} from "../executor/port.ts";
 import type { OnBehalfOf } from "../ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
 import type { AssignedWorker, JobState } from "./state.ts";
@@ -194,6 +200,10 @@ export type JobReply =
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
+    /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */
+    readonly state?: JobStateName;
+    /** With `state`: why the attempt has failed. */
+    readonly error?: Pick<ErrorReport, "name" | "message">;
   }
   /** Begun: a running attempt is being stopped. */
   | { readonly kind: "stopping" }

@@ -11,6 +11,7 @@
  */
 import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import type { HandlerRetry } from "../executor/define.ts";
+import type { AttemptOrder } from "../executor/port.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "./spec.ts";
 import type { JobState } from "./state.ts";
 
@@ -50,6 +51,27 @@ export function withHandlerRules(job: JobState, rules: RetryRules | undefined): 
   const attempts = Math.max(policy.attempts, counted + 1 - spentBefore); // (job.RR1)
   const retry = withOrigin({ ...policy, attempts }, "handler");
   return { ...job, spec: { ...spec, retry }, maxAttempts: spentBefore + attempts };
+}
+
+type Budget = Pick<AttemptOrder, "maxAttempts" | "spentBefore">;
+
+/** What the job knows about the end of its attempts, for the order of the attempt `number`. */
+export function budgetOf({ spec, maxAttempts }: JobState, number: number): Budget {
+  if (spec.delivery === "at-most-once") return { maxAttempts: number };
+  if (isOwn(spec.retry)) return { maxAttempts };
+  return { maxAttempts, spentBefore: maxAttempts - spec.retry.attempts };
+}
+
+/** The number of the job's last attempt if a handler with `rules` runs this one, as after {@link withHandlerRules}. */
+export function maxAttemptsOf(
+  { key, maxAttempts, spentBefore }: Budget & Pick<AttemptOrder, "key">,
+  rules: RetryRules | undefined,
+): number | undefined {
+  if (maxAttempts === undefined) return undefined;
+  const last = rules === undefined || spentBefore === undefined
+    ? maxAttempts
+    : spentBefore + (rules.attempts ?? RETRY_DEFAULT.attempts);
+  return Math.max(last, key.attempt); // (job.RR1)
 }
 
 /** A base above the default maximum raises it; one above a given maximum is cut to that. */

@@ -18,6 +18,7 @@ import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts"
 import type { ExecutorPlace } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { fenceOf, mayStartProvisionally } from "./provisional_start.ts";
+import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "../continuation/postponement.ts";
 import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
 import { summaryOf } from "./waits/state.ts";
@@ -133,6 +134,7 @@ export function orderOf(
     timeoutMs: spec.timeoutMs,
     notBeforeMs: job.runAtMs,
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
+    ...budgetOf(job, running.number),
     fence,
     checkpoint: job.checkpoint,
     ...(job.waits?.checkpointFinal && { checkpointFinal: true }),

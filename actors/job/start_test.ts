@@ -28,6 +28,8 @@ Deno.test("start() runs a due job under a token of its own", () => {
         timeoutMs: null,
         notBeforeMs: NOW_MS,
         scheduledForMs: NOW_MS,
+        maxAttempts: 3,
+        spentBefore: 0,
         fence: 2,
         checkpoint: "null",
         exclusive: false,

@@ -41,10 +41,12 @@ import {
 } from "../executor/port.ts";
 import { queueOfLane } from "../job/codec.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/messages.ts";
+import { maxAttemptsOf } from "../job/retry_policy.ts";
 import type { AssignedWorker } from "../job/state.ts";
 import { covers } from "../ownership/ownership.ts";
 import { GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
 import {
+  type EndAnswer,
   type HandedAttempt,
   handlerOf,
   type Heartbeat,
@@ -144,8 +146,8 @@ interface Lease {
   /** Its latest request about waits, for a repetition of that. */
   asked?: { readonly seq: number | undefined; readonly verdict: Promise<LocalVerdict> };
   end: PromiseWithResolvers<LocalVerdict> | undefined;
-  /** Its end came from its worker. */
-  isEndReported: boolean;
+  /** The end that came from its worker, if one did. */
+  reportedEnd: AttemptOutcome["kind"] | undefined;
 }
 
 type RunEffect = Extract<JobEffect, { kind: "run" | "take-over" }>;
@@ -351,7 +353,7 @@ export class Leases {
       seqs: undefined,
       writes: undefined,
       end: undefined,
-      isEndReported: false,
+      reportedEnd: undefined,
     };
     this.#leases.set(order.key.token, lease);
     let own = this.#byWorker.get(worker.id);
@@ -408,6 +410,7 @@ export class Leases {
       queue: lease.queue,
       payload: order.payload,
       attempt,
+      maxAttempts: maxAttemptsOf(lease.order, this.#handlerOf(lease)?.retry),
       idempotencyKey: idempotencyKeyOf(lease.order),
       fence: order.fence,
       scheduledForMs: order.scheduledForMs,
@@ -467,7 +470,7 @@ export class Leases {
     if (lease.state === "started" || lease.state === "taking-over") return MOVING;
     if (lease.end !== undefined) {
       return lease.end.promise.then((verdict) =>
-        verdict === null || report.kind === "end" && lease.isEndReported ? verdict : OVER
+        verdict === null || report.kind === "end" && lease.reportedEnd ? verdict : OVER
       );
     }
     this.#renew(lease);
@@ -554,7 +557,7 @@ export class Leases {
     key: WorkerKey,
   ): LocalVerdict | Promise<LocalVerdict> {
     if (outcome.kind === "cancelled" && lease.stop?.reason !== "cancelled") return NOT_CANCELLED;
-    lease.isEndReported = true;
+    lease.reportedEnd = outcome.kind;
     if (outcome.kind === "timeout") this.#end(lease, this.#timedOut(lease));
     else if (outcome.kind === "interrupted" && outcome.waits !== undefined) {
       this.#end(lease, this.#suspension(lease, outcome.waits, key));
@@ -587,7 +590,8 @@ export class Leases {
       const lease = this.#leases.get(message.token);
       if (lease === undefined) return;
       this.#remove(lease);
-      lease.end?.resolve(settled.kind === "handled" && settled.reply?.kind === "done" ? OK : null);
+      const reply = settled.kind === "handled" ? settled.reply : undefined;
+      lease.end?.resolve(reply?.kind === "done" ? verdictOfEnd(lease, reply) : null);
     });
   };
 
@@ -655,6 +659,12 @@ export class Leases {
     const message = `the attempt was lost: worker ${id}${host ? ` on ${host}` : ""} ${why}`;
     return { kind: "lost", error: { name: "AttemptLost", message } };
   }
+}
+
+function verdictOfEnd({ reportedEnd }: Lease, { state, error }: EndAnswer): Verdict {
+  if (state === undefined) return OK;
+  const isNews = error !== undefined && reportedEnd !== "error" && reportedEnd !== "timeout";
+  return isNews ? { verdict: "ok", state, error } : { verdict: "ok", state };
 }
 
 /** True once for each heartbeat's time, from the second missed one on, and when the lease has run out. */

@@ -7,6 +7,7 @@ import type { JobRequestCall } from "../continuation/submit_call.ts";
 import type { WaitAnswer, WaitRequest, WaitSummary } from "../continuation/waits.ts";
 import type { HandlerRetry } from "../executor/define.ts";
 import type { AttemptKey, AttemptOutcome, KeptStep } from "../executor/port.ts";
+import type { JobReply } from "../job/messages.ts";
 import { QUEUE_DEFAULT } from "../job/spec.ts";
 import { covers } from "../ownership/ownership.ts";
 
@@ -72,6 +73,7 @@ export interface HandedAttempt {
   readonly queue: string;
   readonly payload: string;
   readonly attempt: number;
+  readonly maxAttempts: number | undefined;
   readonly idempotencyKey: string;
   readonly fence: number;
   readonly scheduledForMs: number;
@@ -107,8 +109,11 @@ export type Report =
     }
   );
 
+/** What has become of a job through the end of its attempt; `error`: a failure that the worker didn't report. */
+export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "error">;
+
 export type Verdict =
-  | { readonly verdict: "ok"; readonly id?: string } & Omit<WaitAnswer, "refusal">
+  | { readonly verdict: "ok"; readonly id?: string } & Omit<WaitAnswer, "refusal"> & EndAnswer
   | { readonly verdict: "retry" | "stale"; readonly message: string }
   | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
 

@@ -40,6 +40,9 @@ export const errorReport: z.ZodType<unknown> = z.strictObject({
     .meta({
       description: "Other properties of the error, such as status, errno, constraint or stderr.",
     }),
+  bases: z.array(z.string()).optional().meta({
+    description: "Only in the error of a step: the names of its base classes.",
+  }),
   get cause() {
     return errorReport.optional().meta({ description: "The error that caused this one." });
   },

@@ -2,7 +2,7 @@
  * ReportedError: the error of a remote worker's attempt, cut to the bounds that errors of local handlers have.
  * @module
  */
-import { ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
+import { ERROR_BASES_MAX, ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
 import { z } from "../../deps.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 
@@ -20,6 +20,7 @@ const texts = {
   stack: z.string().optional(),
   code: z.union([z.string(), z.number()], "must be text or a number").optional(),
   details: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
+  bases: z.array(z.string()).optional(),
 };
 
 interface SentError extends z.output<z.ZodObject<typeof texts>> {
@@ -60,7 +61,8 @@ export function boundedError(sent: SentError): ErrorReport {
     const errors = error.errors?.slice(0, GATHERED_MAX).flatMap(nested) ?? [];
     return { ...own, ...(cause && { cause }), ...(errors.length > 0 && { errors }) };
   };
-  return bounded(sent, 0);
+  const bases = sent.bases?.slice(0, ERROR_BASES_MAX).map((name) => name.slice(0, NAME_CHARS_MAX));
+  return { ...bounded(sent, 0), ...(bases?.length && { bases }) };
 }
 
 function textsOf(

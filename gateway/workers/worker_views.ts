@@ -3,6 +3,7 @@
  * @module
  */
 import type { KeptStep } from "../../actors/executor/port.ts";
+import { JOB_STATES } from "../../actors/job/messages.ts";
 import { z } from "../../deps.ts";
 import { errorReport } from "../jobs/job_view.ts";
 import type { WorkAnswer, WorkerList } from "../../services/workers/worker_service.ts";
@@ -39,6 +40,7 @@ export const workAnswerSchema = z.object({
     queue: z.string(),
     payload: jsonText,
     attempt: z.int(),
+    maxAttempts: z.int().optional(),
     idempotencyKey: z.string(),
     fence: z.int(),
     scheduledForMs: z.number(),
@@ -63,6 +65,8 @@ export const workAnswerSchema = z.object({
     message: z.string().optional(),
     id: z.string().optional(),
     retryable: z.boolean().optional(),
+    state: z.enum(JOB_STATES).optional(),
+    error: z.object({ name: z.string(), message: z.string() }).optional(),
     begun: z.boolean().optional(),
     ended: z.array(z.object({ ...waitShape, ...endShape })).optional(),
     signals: z.int().optional(),

@@ -35,11 +35,11 @@ class HoldingWorker implements AsyncDisposable {
     this.#loops = Promise.all([this.#poll(), this.#beat()]);
   }
 
-  /** Repeats the reports until none of their verdicts is `retry`. */
+  /** Repeats the reports until none of their verdicts is `retry`. For an end, gives the state of its job. */
   async report(token: string, ...reports: Record<string, unknown>[]): Promise<string[]> {
     const verdicts = await eventually(async () => {
       const answer = await this.#send({ reports: reports.map((report) => ({ token, ...report })) });
-      const got = answer?.verdicts.map(({ verdict }) => verdict);
+      const got = answer?.verdicts.map(({ verdict, state }) => state ?? verdict);
       return got?.includes("retry") ? undefined : got;
     }, { what: "verdicts" });
     if (reports.some(({ kind }) => kind === "completed")) this.#held.delete(token);
@@ -190,7 +190,7 @@ Deno.test(
       // Longer than a lease, and than an ended node keeps its permits.
       await pause(Math.max(LEASE_MS + 500, JOB_MS - (performance.now() - beganMs)));
       assert.deepEqual([one.started.length, one.stopOrders], [1, []]);
-      assert.deepEqual(await one.report(long.token, { kind: "completed" }), ["ok"]);
+      assert.deepEqual(await one.report(long.token, { kind: "completed" }), ["completed"]);
       const { attempts } = await client.reach(long.jobId, "completed");
       assert.deepEqual(attempts.map(({ outcome }) => outcome), ["ok"]);
     });
@@ -208,7 +208,7 @@ Deno.test(
           assert.ok(performance.now() - diedMs < LEASE_MS + 2_000);
         }
         assert.equal(two.started.length, index + 1);
-        assert.deepEqual(await two.report(token, { kind: "completed" }), ["ok"]);
+        assert.deepEqual(await two.report(token, { kind: "completed" }), ["completed"]);
       }
       const { attempts } = await client.reach(second.jobId, "completed");
       assert.deepEqual(attempts.map(({ outcome }) => outcome), ["lost", "ok"]);

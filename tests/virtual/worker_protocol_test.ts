@@ -11,6 +11,7 @@ import {
 } from "../support/protocol_node.ts";
 
 const OK = { verdict: "ok" };
+const okAs = (state: string) => ({ ...OK, state });
 const outcomes = (job: Job) => job.attempts.map(({ outcome }) => outcome);
 
 Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one polls", async () => {
@@ -34,6 +35,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
     revision: 2,
     payload: '{"to":"Ada"}',
     attempt: 1,
+    maxAttempts: 3,
     idempotencyKey: id,
   });
   assert.ok(fence > 0 && scheduledForMs > 0);
@@ -43,7 +45,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
   assert.deepEqual(unserved, []);
 
   const end = { kind: "completed", result: "9007199254740993" };
-  assert.deepEqual(await one.report(attempt, end), [OK]);
+  assert.deepEqual(await one.report(attempt, end), [okAs("completed")]);
   assert.equal((await job(id)).state, "completed");
   assert.equal(only(await one.report(attempt, end)).verdict, "stale");
   await one.beat([], { state: "stopped" });
@@ -102,7 +104,7 @@ Deno.test("workers' jobs take none of the node's slots, but keep the limits of t
     reports: [{ token: first[0]?.token, kind: "completed" }],
     poll: one.nextPoll(10),
   });
-  assert.deepEqual([attempts.length, verdicts], [1, [OK]]);
+  assert.deepEqual([attempts.length, verdicts], [1, [okAs("completed")]]);
   assert.deepEqual(await workerOf("two", { queues: ["other"] }).poll(), []);
 });
 
@@ -207,7 +209,7 @@ Deno.test("a cancellation and a timeout become stop orders, and end an attempt t
   assert.equal(only(await one.report(first, { kind: "cancelled" })).verdict, "refused");
   await ask(`DELETE /job/${cancelled.id}`);
   assert.deepEqual(await one.beat([first]), [{ token: first.token, reason: "cancelled" }]);
-  assert.deepEqual(await one.report(first, { kind: "cancelled" }), [OK]);
+  assert.deepEqual(await one.report(first, { kind: "cancelled" }), [okAs("cancelled")]);
   assert.equal((await job(cancelled.id)).state, "cancelled");
 
   const slow = await submit({ timeout: "2s", retry: { attempts: 1 } });
@@ -276,8 +278,10 @@ Deno.test("malformed and oversized reports are refused one by one, and change no
   // Two calls with one key are found only together.
   const keyed = { ...call, request: '{"name":"noop","key":"k"}' };
   const submitted = [{ ...keyed, number: 1 }, { ...keyed, number: 2 }];
-  assert.deepEqual(await one.report(attempt, { kind: "completed", submitted }), [OK]);
-  assert.equal((await job(id)).error?.name, "SubmissionRefused");
+  const verdict = only(await one.report(attempt, { kind: "completed", submitted }));
+  const { name, message } = (await job(id)).error!;
+  assert.deepEqual(verdict, { ...okAs("failed"), error: { name, message } });
+  assert.equal(name, "SubmissionRefused");
 });
 
 Deno.test("an answer stays small when payloads are large, and no job is left behind", async () => {
@@ -304,7 +308,7 @@ Deno.test("a node that stops answers waiting polls, and still takes reports and 
   assert.equal((await until(poll())).status, 503);
   await pass(10_000);
   assert.deepEqual(await one.beat([attempt]), []);
-  assert.deepEqual(await one.report(attempt, { kind: "completed" }), [OK]);
+  assert.deepEqual(await one.report(attempt, { kind: "completed" }), [okAs("completed")]);
 });
 
 Deno.test("of 500 waiting polls, each job wakes the one that has waited longest", async () => {
@@ -454,10 +458,10 @@ Deno.test("a report of waits can be repeated, and an outdated one begins nothing
 
   const sleep = { kind: "sleep", name: "sleep", turn: 1, delayMs: 5_000 };
   const waiting = { kind: "waiting", begin: [sleep], awaited: ["sleep:1:sleep"] };
-  assert.deepEqual(await worker.report(first, { ...waiting, known: 0 }), [OK]);
+  assert.deepEqual(await worker.report(first, { ...waiting, known: 0 }), [okAs("pending")]);
   const second = only(await worker.poll());
   assert.deepEqual(second.waits?.open, []);
-  assert.deepEqual(await worker.report(second, { ...waiting, known: 1 }), [OK]);
+  assert.deepEqual(await worker.report(second, { ...waiting, known: 1 }), [okAs("scheduled")]);
   assert.equal((await job(id)).state, "scheduled");
   await pass(5_000);
   const third = only(await worker.poll());
@@ -476,9 +480,9 @@ Deno.test("an end as waiting that would wait for ever, or repeat for ever, fails
   for (const [known, message] of [[0, /awaits none/], [1, /has only 0 outcomes/]] as const) {
     const { id } = await submit();
     const waiting = { kind: "waiting", known, begin: [], awaited: ["sleep:1:unknown"] };
-    assert.deepEqual(await worker.report(only(await worker.poll()), waiting), [OK]);
+    const verdict = only(await worker.report(only(await worker.poll()), waiting));
     const { state, error } = await job(id);
-    assert.equal(state, "failed");
+    assert.deepEqual([state, verdict.state, verdict.error], ["failed", "failed", error]);
     assert.match(error!.message, message);
   }
 });
@@ -490,7 +494,7 @@ Deno.test("a fan-out whose items were not sent ends with an error", async () => 
   const child = { request: '{"name":"echo"}', payload: "1", total: 3, concurrency: 1 };
   const begin = [{ kind: "each", name: "echo", turn: 1, ...child }];
   const waiting = { kind: "waiting", known: 0, begin, awaited: ["each:1:echo"] };
-  assert.deepEqual(await worker.report(only(await worker.poll()), waiting), [OK]);
+  assert.deepEqual(await worker.report(only(await worker.poll()), waiting), [okAs("scheduled")]);
   const { error } = only(only(await worker.poll()).waits?.ended);
   assert.equal((error as ErrorReport).name, "ItemsMissing");
 });

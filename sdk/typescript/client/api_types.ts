@@ -1808,6 +1808,8 @@ export interface components {
             readonly details?: {
                 readonly [key: string]: string | number | boolean;
             };
+            /** @description Only in the error of a step: the names of its base classes. */
+            readonly bases?: readonly string[];
             /** @description The error that caused this one. */
             readonly cause?: components["schemas"]["ErrorReport"];
             /** @description The errors inside an AggregateError. */
@@ -3820,6 +3822,7 @@ export interface components {
                 /** @description JSON text. */
                 readonly payload: string;
                 readonly attempt: number;
+                readonly maxAttempts?: number;
                 readonly idempotencyKey: string;
                 readonly fence: number;
                 readonly scheduledForMs: number;
@@ -3880,6 +3883,12 @@ export interface components {
                 readonly message?: string;
                 readonly id?: string;
                 readonly retryable?: boolean;
+                /** @enum {string} */
+                readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
+                readonly error?: {
+                    readonly name: string;
+                    readonly message: string;
+                };
                 readonly begun?: boolean;
                 readonly ended?: readonly {
                     readonly id: string;
@@ -4114,6 +4123,7 @@ export interface components {
             readonly details?: {
                 readonly [key: string]: string | number | boolean;
             };
+            readonly bases?: readonly string[];
             readonly cause?: components["schemas"]["WorkerError"];
             readonly errors?: readonly components["schemas"]["WorkerError"][];
         };
