@@ -6,6 +6,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncIterator, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
 from ._batcher import STALL_SECONDS, Batcher
@@ -16,6 +17,7 @@ from ._handler import Handler
 from ._http import Response, Transport
 from ._job import Job, JobState
 from ._options import JobChanges, NewJob, SubmitOptions, job_request
+from ._per_process import PerProcess
 from ._tls import client_tls
 
 if TYPE_CHECKING:
@@ -43,9 +45,9 @@ class AsyncClient:
     ) -> None:
         self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
         self._calls = Calls(attempts)
-        self._batcher = Batcher(self._transport)
-        self._ends = EndWatcher(self._transport)
-        self._threads = ThreadPoolExecutor(32, "orrery-client")
+        self._batcher = PerProcess(partial(Batcher, self._transport))
+        self._ends = PerProcess(partial(EndWatcher, self._transport))
+        self._threads = PerProcess(partial(ThreadPoolExecutor, 32, "orrery-client"))
 
     @overload
     async def submit(
@@ -143,21 +145,22 @@ class AsyncClient:
             return cast(R, end.value)
 
     async def _send(self, request: Request) -> Response:
-        if self._batcher.takes(request):
-            answer = self._batcher.add(request)
+        batcher = self._batcher()
+        if batcher.takes(request):
+            answer = batcher.add(request)
             awaited = asyncio.wrap_future(answer)
             try:
-                while not awaited.done() and not self._batcher.gives_up(answer):
+                while not awaited.done() and not batcher.gives_up(answer):
                     await asyncio.wait([awaited], timeout=STALL_SECONDS)
                 if awaited.done() and (response := awaited.result()):
                     return response
             finally:
                 awaited.cancel()
         loop = asyncio.get_running_loop()
-        return await loop.run_in_executor(self._threads, self._transport.send, *request)
+        return await loop.run_in_executor(self._threads(), self._transport.send, *request)
 
     async def _end(self, end: End) -> object:
-        ended = asyncio.wrap_future(self._ends.wait(end.job_id))
+        ended = asyncio.wrap_future(self._ends().wait(end.job_id))
         try:
             await asyncio.wait([ended], timeout=end.seconds)
             return ended.result() if ended.done() else None

@@ -6,7 +6,6 @@ its own `POST /job`.
 """
 
 import json
-import os
 import threading
 import time
 from collections import deque
@@ -39,12 +38,15 @@ def is_about_every_call(status: int) -> bool:
 
 
 class Batcher:
-    """Safe to share between threads, and to use after a fork."""
+    """Safe to share between threads."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self._alone_until = 0.0
-        self._reset()
+        self._lock = threading.Lock()
+        self._waiting: deque[tuple[Request, Answer]] = deque()
+        self._sent_at: float | None = None
+        """When the request under way began; None: there is none."""
 
     def takes(self, request: Request) -> bool:
         return (
@@ -83,16 +85,7 @@ class Batcher:
         stalls = sent_at is not None and time.monotonic() - sent_at >= STALL_SECONDS
         return stalls and answer.cancel()
 
-    def _reset(self) -> None:
-        self._pid = os.getpid()
-        self._lock = threading.Lock()
-        self._waiting: deque[tuple[Request, Answer]] = deque()
-        self._sent_at: float | None = None
-        """When the request under way began; None: there is none."""
-
     def _join(self, request: Request, only_if_busy: bool) -> Answer | None:
-        if self._pid != os.getpid():
-            self._reset()
         with self._lock:
             was_idle = self._sent_at is None
             if was_idle:

@@ -6,6 +6,7 @@ import ssl
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent import futures
+from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
 from ._batcher import Batcher
@@ -16,6 +17,7 @@ from ._handler import Handler
 from ._http import Response, Transport
 from ._job import Job, JobState
 from ._options import JobChanges, NewJob, SubmitOptions, job_request
+from ._per_process import PerProcess
 from ._tls import client_tls
 
 if TYPE_CHECKING:
@@ -26,7 +28,7 @@ R = TypeVar("R")
 
 
 class Client:
-    """Submits and reads jobs. Make one and share it between threads.
+    """Submits and reads jobs. Make one and share it between threads, also across a fork.
 
     Args:
         url: of any node. Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
@@ -47,8 +49,8 @@ class Client:
     ) -> None:
         self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
         self._calls = Calls(attempts)
-        self._batcher = Batcher(self._transport)
-        self._ends = EndWatcher(self._transport)
+        self._batcher = PerProcess(partial(Batcher, self._transport))
+        self._ends = PerProcess(partial(EndWatcher, self._transport))
 
     @overload
     def submit(
@@ -145,12 +147,13 @@ class Client:
             return cast(R, end.value)
 
     def _send(self, request: Request) -> Response:
-        if self._batcher.takes(request):
-            return self._batcher.send(request)
+        batcher = self._batcher()
+        if batcher.takes(request):
+            return batcher.send(request)
         return self._transport.send(*request)
 
     def _end(self, end: End) -> object:
-        ended = self._ends.wait(end.job_id)
+        ended = self._ends().wait(end.job_id)
         try:
             return ended.result() if futures.wait([ended], end.seconds).done else None
         finally:

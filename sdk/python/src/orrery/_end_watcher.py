@@ -5,7 +5,6 @@ later jobs get a request of their own, or replace the smallest ones.
 """
 
 import json
-import os
 import re
 import threading
 import time
@@ -45,14 +44,14 @@ class _Group:
 
 
 class EndWatcher:
-    """Safe to share between threads, and to use after a fork."""
-
-    _gathering: _Group | None
+    """Safe to share between threads."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self._alone_until = 0.0
-        self._reset()
+        self._lock = threading.Lock()
+        self._open: list[_Group] = []
+        self._gathering: _Group | None = None
 
     def wait(self, job_id: str) -> Ended:
         """Cancel the future to give up. The job then leaves its request when that is renewed."""
@@ -60,8 +59,6 @@ class EndWatcher:
         if time.monotonic() < self._alone_until or not _ID.fullmatch(str(job_id)):
             ended.set_result(None)
             return ended
-        if self._pid != os.getpid():
-            self._reset()
         with self._lock:
             if self._gathering is None or len(self._gathering.waiters) >= _IDS_MAX:
                 self._gathering = _Group()
@@ -70,12 +67,6 @@ class EndWatcher:
                 ).start()
             self._gathering.waiters.setdefault(job_id, []).append(ended)
         return ended
-
-    def _reset(self) -> None:
-        self._pid = os.getpid()
-        self._lock = threading.Lock()
-        self._open: list[_Group] = []
-        self._gathering = None
 
     def _run(self, group: _Group) -> None:
         if len(self._replaceable(group)) >= _REQUESTS_MAX:

@@ -1,4 +1,8 @@
-"""HTTP requests to a node, on connections that are kept open."""
+"""HTTP requests to a node, on connections that are kept open.
+
+It doesn't use urllib3, which takes twice the processor time for a request, keeps idle connections
+for ever, and can't give up a request that waits.
+"""
 
 import contextlib
 import functools
@@ -6,8 +10,6 @@ import http.client
 import json
 import os
 import re
-import selectors
-import socket
 import ssl
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
@@ -15,11 +17,10 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import RefusedError, UnreachableError, UnsendableError
+from ._per_process import PerProcess
+from ._pool import Pool
 from ._tls import TlsSettings, context_of
 from ._version import SDK_NAME
-
-_IDLE_CONNECTIONS_MAX = 32
-_Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 
 @dataclass(frozen=True)
@@ -44,11 +45,6 @@ def check_header(value: str, what: str) -> str:
     return value
 
 
-def _shut_down(sock: socket.socket) -> None:
-    with contextlib.suppress(OSError):
-        socket.socket.shutdown(sock, socket.SHUT_RDWR)
-
-
 class Transport:
     """Safe to share between threads, and to use after a fork."""
 
@@ -70,9 +66,7 @@ class Transport:
         self._headers = {"user-agent": SDK_NAME}
         if self.key:
             self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
-        self._pid = os.getpid()
-        self._idle: list[http.client.HTTPConnection] = []
-        self._busy: set[http.client.HTTPConnection] = set()
+        self._pool = PerProcess(Pool)
         self._aborted = False
 
     def send(
@@ -102,7 +96,7 @@ class Transport:
         `opened` gets a function that gives the request up, and None when that is too late.
         """
         with self._sending("POST", path, body, timeout, None) as connection:
-            opened(functools.partial(_shut_down, connection.sock))
+            opened(functools.partial(self._pool().give_up, connection, connection.sock))
             try:
                 with connection.getresponse() as response:
                     for line in response:
@@ -125,8 +119,9 @@ class Transport:
         all_headers = {**self._headers, **(headers or {})}
         if body is not None:
             all_headers["content-type"] = "application/json"
-        connection = self._take_connection()
-        self._busy.add(connection)
+        pool = self._pool()
+        connection = pool.take() or self._new_connection()
+        pool.busy.add(connection)
         was_sent = False
         try:
             if connection.sock is None:
@@ -139,28 +134,22 @@ class Transport:
             connection.request(method, self._prefix + path, body, all_headers)
             yield connection
         except BaseException as error:
-            connection.close()
             if isinstance(error, OSError | http.client.HTTPException):
+                pool.drop(connection, is_broken=True)
                 raise self._unreachable(error, was_sent) from error
+            pool.drop(connection, is_broken=False)
             raise
-        finally:
-            self._busy.discard(connection)
-        if len(self._idle) < _IDLE_CONNECTIONS_MAX:
-            self._idle.append(connection)
-        else:
-            connection.close()
+        pool.keep(connection)
 
     def abort(self) -> None:
         """Makes the requests that are under way fail, and all later ones."""
         self._aborted = True
-        for connection in list(self._busy):
-            if (sock := connection.sock) is not None:
-                _shut_down(sock)
+        pool = self._pool()
+        for connection in list(pool.busy):
+            pool.give_up(connection, connection.sock)
 
     def close(self) -> None:
-        idle, self._idle = self._idle, []
-        for connection in idle:
-            connection.close()
+        self._pool().close_idle()
 
     def _unreachable(self, error: Exception, was_sent: bool) -> UnreachableError:
         text = f"no response from {self.url}: {error}"
@@ -171,23 +160,10 @@ class Transport:
         unreachable._was_sent = was_sent
         return unreachable
 
-    def _take_connection(self) -> http.client.HTTPConnection:
-        if self._pid != os.getpid():
-            self.close()
-            self._pid = os.getpid()
-        try:
-            connection = self._idle.pop()
-        except IndexError:
-            if self._tls is None:
-                return http.client.HTTPConnection(self._host)
-            return http.client.HTTPSConnection(self._host, context=self._tls)
-        if connection.sock is not None:
-            # An idle connection is readable only if the other end has closed it.
-            with _Selector() as selector:
-                selector.register(connection.sock, selectors.EVENT_READ)
-                if selector.select(0):
-                    connection.close()
-        return connection
+    def _new_connection(self) -> http.client.HTTPConnection:
+        if self._tls is None:
+            return http.client.HTTPConnection(self._host)
+        return http.client.HTTPSConnection(self._host, context=self._tls)
 
     def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
         ok = 200 <= response.status < 300
