@@ -20,6 +20,7 @@ import { neverBegan, stoppedBefore } from "./host/attempt_outcomes.ts";
 import { type InlineRun, InlineRunner } from "./inline.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
+import { maxAttemptsOf } from "../actors/job/retry_policy.ts";
 import type { HandlerRetry } from "../actors/executor/define.ts";
 import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
@@ -231,10 +232,13 @@ class NodeExecutor implements Executor {
       this.#env.began?.(order);
     }
     if (retry !== undefined) this.#retries.set(order.key, retry);
+    const ruled = retry === undefined
+      ? order
+      : { ...order, maxAttempts: maxAttemptsOf(order, retry) };
     if (inline) {
       const { run, bigint } = inline;
-      this.#inline.start(order, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
-    } else if (handler) this.#pool.of(handler).run(order, handler);
+      this.#inline.start(ruled, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
+    } else if (handler) this.#pool.of(handler).run(ruled, handler);
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }
 

@@ -164,7 +164,9 @@ export class InlineRunner {
       live() ? keep() : Promise.reject(new Error("the attempt is over"));
     const facts = {
       jobId,
+      name: attempt.order.name,
       attempt: number,
+      maxAttempts: attempt.order.maxAttempts,
       fence,
       scheduledForMs,
       checkpoint,

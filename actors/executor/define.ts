@@ -37,7 +37,9 @@ export interface HandlerRetry {
   readonly factor?: number;
   readonly max?: DurationLike;
   readonly jitter?: number;
+  /** Only these errors are retried. A name matches an error's `name`, its class, and its base classes below `Error`. */
   readonly on?: readonly string[];
+  /** These errors are never retried; names match as in `on`. */
   readonly notOn?: readonly string[];
 }
 
@@ -216,8 +218,14 @@ export interface ParentView {
 /** The context of a handler's call. */
 export interface HandlerContext {
   readonly jobId: string;
+  /** The name of the job, and of its handler. */
+  readonly name: string;
   /** 1 for the first. An attempt that was lost or interrupted is repeated under the same number. */
   readonly attempt: number;
+  /** The number of the last attempt that the retry rules allow. Nodes of 0.3.0 don't tell: then it is `attempt`. */
+  readonly maxAttempts: number;
+  /** No retry follows if this attempt fails. An error that isn't retried fails the job earlier. */
+  readonly isLastAttempt: boolean;
   /** The same for every attempt of the job: pass it to services that deduplicate. */
   readonly idempotencyKey: string;
   /** Grows with every attempt: pass it to storage that can refuse late writers. */

@@ -26,7 +26,10 @@ import { createSubmit } from "../continuation/submit.ts";
 /** The part of an attempt's order that its `ctx` shows. */
 export interface AttemptFacts {
   readonly jobId: string;
+  readonly name: string;
   readonly attempt: number;
+  /** Absent: the job's node is too old to tell, so any attempt may be the last. */
+  readonly maxAttempts?: number | undefined;
   readonly fence: number;
   readonly scheduledForMs: number;
   /** JSON text. */
@@ -107,9 +110,13 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
   let oddProgress = false;
   const course = new Course(facts, parts);
   const { steps, log } = course;
+  const { attempt, maxAttempts = attempt } = facts;
   const ctx: PlainContext = {
     jobId: facts.jobId,
-    attempt: facts.attempt,
+    name: facts.name,
+    attempt,
+    maxAttempts,
+    isLastAttempt: attempt >= maxAttempts,
     idempotencyKey: facts.idempotencyKey ?? facts.jobId,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),

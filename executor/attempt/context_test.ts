@@ -9,6 +9,7 @@ function setup(facts: Partial<AttemptFacts> = {}, bigint?: boolean) {
   const ctx = createContext(
     {
       jobId: "j",
+      name: "greet",
       attempt: 2,
       fence: 5,
       scheduledForMs: 1_000,

@@ -7,7 +7,7 @@
  * @module
  */
 import { redact } from "../../runtime/telemetry/redact.ts";
-import { ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
+import { ERROR_BASES_MAX, ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
 import { JSON, Object } from "./primordials.ts";
 import { readableMessage } from "./validation_message.ts";
 
@@ -100,10 +100,14 @@ export function isErrorReport(value: unknown): value is ErrorReport {
 
 function isReport(value: unknown, left: { errors: number }): boolean {
   if (typeof value !== "object" || value === null || --left.errors < 0) return false;
-  const { name, message, stack, code, details, cause, errors } = value as Partial<ErrorReport>;
+  const { name, message, stack, code, details, cause, errors, bases } = value as Partial<
+    ErrorReport
+  >;
   return isText(name) && isText(message) && (stack === undefined || isText(stack)) &&
     (code === undefined || isPlain(code)) &&
     (details === undefined || isDetails(details)) &&
+    (bases === undefined ||
+      Array.isArray(bases) && bases.length <= ERROR_BASES_MAX && bases.every(isText)) &&
     (cause === undefined || isReport(cause, left)) &&
     (errors === undefined || Array.isArray(errors) && errors.every((one) => isReport(one, left)));
 }

@@ -10,6 +10,7 @@
 import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import { RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import { classesOf } from "./error_classes.ts";
 import { read, reportOf } from "./error_report.ts";
 
 /**
@@ -28,9 +29,11 @@ export function failureOf(
     ? { ms: bound }
     : readRetryAfter(read(thrown, "retryAfter"), nowMs);
   if (note !== undefined) log?.(note);
+  const error = reportOf(thrown);
+  const bases = classesOf(thrown).filter((name) => name !== error.name);
   return {
     kind: "error",
-    error: reportOf(thrown),
+    error: bases.length > 0 ? { ...error, bases } : error,
     retryable: read(thrown, "retryable") !== false,
     ...(ms !== undefined && { retryAfterMs: ms }),
     ...(typeof bound === "number" && { retryNoSooner: true }),

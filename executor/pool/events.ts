@@ -106,6 +106,7 @@ export function wireOrderOf(
     ticket,
     jobId: order.key.jobId,
     attempt: order.key.attempt,
+    maxAttempts: order.maxAttempts,
     name: handler.info.name,
     moduleUrl: handler.url,
     profile: profile.id,

@@ -52,6 +52,7 @@ export interface WireOrder {
   readonly ticket: number;
   readonly jobId: string;
   readonly attempt: number;
+  readonly maxAttempts?: number | undefined;
   /** The handler's name. */
   readonly name: string;
   /** The handler's file: errors that belong to no attempt are assigned to it by their stack. */

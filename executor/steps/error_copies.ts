@@ -7,6 +7,7 @@
  */
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
+import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { DETAILS_MAX, PLUMBING, read, reportOf } from "../attempt/error_report.ts";
 import { Error, Object } from "../attempt/primordials.ts";
 import { errorOf } from "../waits/errors.ts";
@@ -16,12 +17,11 @@ const CLASSES_MAX = 10;
 const NOT_COPIED = ["name", "message", "stack", "code", "retryable"];
 
 const isInstance = Function.prototype[Symbol.hasInstance];
-const classesByCopy = new WeakMap<object, readonly string[]>();
 
 export function storedReportOf(thrown: unknown): ErrorReport {
   const report = reportOf(thrown);
   if (!(thrown instanceof Error)) return report;
-  const classes = classesOf(thrown).join(" ");
+  const classes = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
   const fields = Object.keys(thrown)
     .filter((name) => !NOT_COPIED.includes(name) && !PLUMBING.has(name))
     .map((name) => [name, read(thrown, name)] as const)
@@ -61,16 +61,6 @@ function hasInstance(this: { name: string; prototype: object }, value: unknown):
   if (!classesByCopy.get(value as object)?.includes(this.name)) return false;
   Reflect.setPrototypeOf(value as object, this.prototype);
   return true;
-}
-
-function classesOf(error: Error): string[] {
-  const names: string[] = [];
-  let prototype = Object.getPrototypeOf(error);
-  for (; prototype !== Error.prototype && names.length < CLASSES_MAX;) {
-    names.push(String(read(read(prototype, "constructor"), "name")).slice(0, TEXT_CHARS_MAX));
-    prototype = prototype && Object.getPrototypeOf(prototype);
-  }
-  return names;
 }
 
 function isPlain(value: unknown): boolean {

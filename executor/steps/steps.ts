@@ -464,7 +464,7 @@ export class Steps {
     const failure = failureOf(error, { log: this.#parts.log });
     const next = decideRetry(
       policy,
-      { ...failure, errorName: failure.error.name, failures },
+      { ...failure, errorName: failure.error.name, bases: failure.error.bases, failures },
       Math.random(),
     );
     return next.kind === "retry" ? next.delayMs : undefined;

@@ -27,6 +27,8 @@ executorSuite("an executor", {
     const facts = value(
       await run("good", { act: "facts" }, {
         key,
+        maxAttempts: 4,
+        spentBefore: 1,
         fence: 9,
         scheduledForMs: 1_000,
         checkpoint: '{"at":1}',
@@ -34,13 +36,21 @@ executorSuite("an executor", {
     );
     assert.deepEqual({ ...facts, startedAt: 0 }, {
       jobId: "job-x",
+      name: "good",
       attempt: 3,
+      maxAttempts: 8,
+      isLastAttempt: false,
       idempotencyKey: "job-x",
       fence: 9,
       scheduledFor: "1970-01-01T00:00:01.000Z",
       lastCheckpoint: { at: 1 },
       startedAt: 0,
     });
+    const thrown = await run("good", { act: "subclass" });
+    assert.deepEqual(thrown.kind === "error" && thrown.error.bases, [
+      "CardDeclined",
+      "PaymentError",
+    ]);
     assert.equal((await run("nobody", null)).kind, "unknown-handler");
     assert.deepEqual(strays, []);
   },

@@ -1,5 +1,7 @@
-/** What a worker learns about the end of a job's attempts: `maxAttempts` before a failure, and `state` after it. */
+/** Which attempt is a job's last, and what its handler and its worker learn about that. */
 import assert from "node:assert/strict";
+import { defineJob } from "../../mod.ts";
+import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 
 const BOOM = { name: "Boom", message: "no" };
@@ -78,4 +80,71 @@ Deno.test("the verdict of an end tells of a failure that only the node has decid
     await worker.report(only(await worker.poll()), { kind: "interrupted" }),
   );
   assert.deepEqual([state, error?.name], ["failed", "AttemptInterrupted"]);
+});
+
+Deno.test("ctx tells a node's handler its name and its last attempt", async () => {
+  const seen: unknown[] = [];
+  const handler = defineJob({
+    name: "flaky",
+    retry: { attempts: 2 },
+    run({ name, attempt, maxAttempts, isLastAttempt }) {
+      seen.push([name, attempt, maxAttempts, isLastAttempt]);
+      throw new Error("no");
+    },
+  });
+  const node = createTestNode({ handlers: [handler] });
+  await node.client.submit("flaky", null);
+  await node.pass("1h");
+  await node.client.submit("flaky", null, { retry: { attempts: 1 } });
+  await node.pass("1h");
+  assert.deepEqual(seen, [["flaky", 1, 2, false], ["flaky", 2, 2, true], ["flaky", 1, 1, true]]);
+});
+
+class PaymentError extends Error {
+  override name = "PaymentError";
+}
+class CardDeclined extends PaymentError {
+  override name = "CardDeclined";
+}
+/** Has the `name` of its base class. */
+class GatewayDown extends PaymentError {}
+
+Deno.test("on and notOn match the classes of a thrown error, for jobs and for steps", async () => {
+  const errors = { CardDeclined, GatewayDown, RangeError };
+  type Case = { error: keyof typeof errors; retry: object; where: string };
+  let tries = 0;
+  const handler = defineJob({
+    name: "pay",
+    async run(ctx, { error, retry, where }: Case) {
+      const pay = () => {
+        tries++;
+        throw new errors[error]("no");
+      };
+      if (where === "job") pay();
+      if (where === "step") await ctx.step("pay", pay, { retry });
+      // After the sleep, the handler has only a copy of the error.
+      const caught = await ctx.step("pay", pay).catch((error: unknown) => error);
+      await ctx.sleep("1m");
+      throw caught;
+    },
+  });
+  const node = createTestNode({ handlers: [handler] });
+  for (
+    const [error, rules, expected] of [
+      ["CardDeclined", { on: ["PaymentError"] }, 2],
+      ["CardDeclined", { notOn: ["PaymentError"] }, 1],
+      ["GatewayDown", { on: ["GatewayDown"] }, 2],
+      ["GatewayDown", { on: ["PaymentError"], notOn: ["CardDeclined"] }, 2],
+      ["RangeError", { on: ["Error"] }, 1],
+    ] as const
+  ) {
+    for (const where of ["job", "step", "replay"]) {
+      tries = 0;
+      const retry = { attempts: 2, ...rules };
+      const job = await node.client.submit("pay", { error, retry, where }, { retry });
+      await node.pass("1h");
+      const { state } = await job.get();
+      assert.deepEqual([state, tries], ["failed", expected], JSON.stringify([where, error, rules]));
+    }
+  }
 });

@@ -13,7 +13,12 @@ import {
   type SubmitCall,
 } from "../../../actors/continuation/submit_call.ts";
 import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/continuation/waits.ts";
-import type { AttemptOrder, AttemptOutcome, KeptStep } from "../../../actors/executor/port.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  ErrorReport,
+  KeptStep,
+} from "../../../actors/executor/port.ts";
 import { failureOf } from "../../../executor/attempt/failure.ts";
 import { type InlineRun, InlineRunner } from "../../../executor/inline.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
@@ -29,6 +34,8 @@ const OVER = "the attempt is over";
 
 interface HeldAttempt extends Sender {
   readonly jobId: string;
+  /** All nodes know the protocol's present revision. */
+  readonly hasRevision: boolean;
   forgotten: boolean;
   /** Its handler has ended, or its grace period has. */
   ended: boolean;
@@ -98,6 +105,7 @@ export class Attempts {
     this.#held.set(token, {
       token,
       jobId,
+      hasRevision: attempt.revision !== undefined,
       forgotten: false,
       ended: false,
       percent: undefined,
@@ -215,6 +223,10 @@ export class Attempts {
   }
 
   #sendEnd(attempt: HeldAttempt, end: End, isReplacement = false): void {
+    // A node of 0.3.0 refuses `bases`.
+    if (end.kind === "failed" && !attempt.hasRevision) {
+      end = { ...end, error: withoutBases(end.error) };
+    }
     this.#parts.outbox.add(attempt, end, ({ verdict, message = "" }) => {
       if (verdict !== "refused") return this.#forget(attempt);
       if (isReplacement) {
@@ -272,6 +284,7 @@ function orderOf(attempt: Attempt): AttemptOrder {
     timeoutMs: attempt.timeoutMs ?? null,
     notBeforeMs: 0,
     scheduledForMs,
+    maxAttempts: attempt.maxAttempts,
     fence,
     checkpoint: attempt.checkpoint ?? "null",
     checkpointFinal: attempt.checkpointFinal,
@@ -297,6 +310,10 @@ function stepOf([name, result, turn = 1, effects]: KeptStep): Step {
 
 function callOf({ kind: _, ...call }: JobRequestCall): Call {
   return call;
+}
+
+function withoutBases({ bases: _, ...error }: ErrorReport): ErrorReport {
+  return error;
 }
 
 function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {

@@ -54,6 +54,7 @@ export interface Attempt {
   readonly queue: string;
   readonly payload: string;
   readonly attempt: number;
+  readonly maxAttempts?: number;
   readonly idempotencyKey: string;
   readonly fence: number;
   readonly scheduledForMs: number;

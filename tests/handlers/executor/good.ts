@@ -18,13 +18,20 @@ export default defineJob<{ act: string; ms?: number; n?: number; announce?: bool
       case "facts":
         return {
           jobId: ctx.jobId,
+          name: ctx.name,
           attempt: ctx.attempt,
+          maxAttempts: ctx.maxAttempts,
+          isLastAttempt: ctx.isLastAttempt,
           idempotencyKey: ctx.idempotencyKey,
           fence: ctx.fence,
           scheduledFor: ctx.scheduledFor,
           lastCheckpoint: ctx.lastCheckpoint,
           startedAt: Date.now(),
         };
+      case "subclass": {
+        class PaymentError extends RangeError {}
+        throw new (class CardDeclined extends PaymentError {})("no");
+      }
       case "sleep":
         await new Promise((wake) => setTimeout(wake, ms));
         return "slept";
