@@ -48,7 +48,7 @@ def test_a_backoff_follows_the_rules_of_a_job() -> None:
         (RetryPolicy, {"atempts": 3}, "retry has no field 'atempts'"),
         (RetryPolicy, {"attempts": 2.5}, "must be a whole number"),
         (RetryPolicy, {"base": 5}, "retry.base must be a timedelta"),
-        (RetryPolicy, {"on": [KeyError]}, "retry.on must be a list"),
+        (RetryPolicy, {"on": KeyError}, "retry.on must be a list"),
         (UndoCall.of, print, "not a plain function"),
         (UndoCall.of, {"name": "unbook", "id": "a"}, "undo has no field 'id'"),
         (UndoCall.of, {"name": "unbook", "payload": 1}, "undo.payload must be a function"),

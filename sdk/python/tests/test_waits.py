@@ -14,7 +14,7 @@ import pytest
 import orrery
 from orrery._attempt import Attempt
 from orrery._outbox import Report, Verdict
-from orrery._runners import Runners
+from orrery._runners import Threads
 
 
 class Job:
@@ -39,7 +39,7 @@ class Job:
         self._end = Future()
 
         async def run() -> dict[str, Any]:
-            runners = Runners(asyncio.get_running_loop())
+            runners = Threads(asyncio.get_running_loop())
             runners.start([attempt])
             end = await asyncio.wait_for(asyncio.wrap_future(self._end), 120)
             runners.close()

@@ -37,6 +37,7 @@ class Node(ThreadingHTTPServer):
         with self.lock:
             self.due += [
                 {"token": f"{name}-{at}", "jobId": str(at), "name": name, "payload": "null"}
+                | {"attempt": 1}
                 for at in range(count)
             ]
 

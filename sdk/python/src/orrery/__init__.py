@@ -4,7 +4,9 @@ from ._async_client import AsyncClient, AsyncJobHandle
 from ._async_context import AsyncContext
 from ._calls import Outcome
 from ._client import Client, JobHandle
-from ._context import JobLogHandler, Parent
+from ._context import BaseContext, JobLogHandler, Parent, current_context
+from ._default_client import configure, default_client
+from ._discovery import discover
 from ._durations import Duration
 from ._errors import (
     ChildError,
@@ -13,6 +15,7 @@ from ._errors import (
     JobError,
     JobNotCompletedError,
     OrreryError,
+    ProcessDiedError,
     RefusedError,
     ReportRefusedError,
     SignalTimeoutError,
@@ -26,10 +29,12 @@ from ._errors import (
 from ._fan_out import AsyncFanOut, Child, FanOut
 from ._handler import Handler, handler
 from ._job import Job, JobState
+from ._middleware import Middleware
 from ._options import NewJob, Retry, SubmitOptions
 from ._step_options import Undo
 from ._step_types import Json, from_json
 from ._sync_context import Context, Pending
+from ._task import AsyncTask, Submitter, Task, task
 from ._transaction import submit_in, submit_in_async
 from ._version import __version__
 from ._worker import Worker
@@ -39,6 +44,8 @@ __all__ = [
     "AsyncContext",
     "AsyncFanOut",
     "AsyncJobHandle",
+    "AsyncTask",
+    "BaseContext",
     "Child",
     "ChildError",
     "Client",
@@ -55,11 +62,13 @@ __all__ = [
     "JobNotCompletedError",
     "JobState",
     "Json",
+    "Middleware",
     "NewJob",
     "OrreryError",
     "Outcome",
     "Parent",
     "Pending",
+    "ProcessDiedError",
     "RefusedError",
     "ReportRefusedError",
     "Retry",
@@ -67,15 +76,22 @@ __all__ = [
     "StepRefusedError",
     "Stopped",
     "SubmitOptions",
+    "Submitter",
     "Suspended",
+    "Task",
     "Undo",
     "UnreachableError",
     "UnsendableError",
     "WaitRefusedError",
     "Worker",
     "__version__",
+    "configure",
+    "current_context",
+    "default_client",
+    "discover",
     "from_json",
     "handler",
     "submit_in",
     "submit_in_async",
+    "task",
 ]

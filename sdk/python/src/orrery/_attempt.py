@@ -8,10 +8,11 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Literal
+from contextvars import Context, ContextVar
+from types import FrameType
+from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from ._checkpoints import Checkpoints
 from ._errors import (
@@ -23,8 +24,9 @@ from ._errors import (
     Suspended,
     WaitRefusedError,
 )
-from ._failure import failure_report
+from ._failure import failure_report, timeout_error
 from ._json import to_text
+from ._middleware import NO_HOOKS, Hooks
 from ._outbox import Report, Verdict, after, pending_verdict
 from ._sets import in_stable_order, keep_hash_order
 from ._step_runs import StepRuns, current_step
@@ -32,8 +34,8 @@ from ._wait_calls import payload_text
 from ._waits import REVISION, Waits
 
 if TYPE_CHECKING:
+    from ._context import BaseContext
     from ._handler import Handler
-    from ._session import Session
 
 logger = logging.getLogger("orrery")
 
@@ -43,17 +45,50 @@ SHUTDOWN_GRACE_SECONDS_MAX = 2.5
 _UPGRADE_DELAY_MS = 10_000
 
 
+class AttemptHost(Protocol):
+    """Where an attempt's reports go. It calls these with the lock held."""
+
+    @property
+    def lock(self) -> threading.RLock: ...
+
+    def report(self, report: Report) -> None: ...
+
+    def end(self, attempt: Attempt, fields: dict[str, Any]) -> None: ...
+
+    def set_deadline(self, attempt: Attempt, deadline: float) -> None:
+        """Has `reach_deadline` called at this time of `time.monotonic`."""
+
+
 class Attempt:
     """Its methods may be called from any thread."""
 
-    def __init__(self, session: Session, handler: Handler[Any, Any], data: Mapping[str, Any]):
+    def __init__(
+        self,
+        session: AttemptHost,
+        handler: Handler[Any, Any],
+        data: Mapping[str, Any],
+        hooks: Hooks = NO_HOOKS,
+    ) -> None:
         self.handler = handler
+        self.hooks = hooks
         self.data = data
         self.token: str = data["token"]
         self.deadline = math.inf
         """When it times out or, after it was told to stop, when its grace period ends."""
         self.stop_report: dict[str, Any] | None = None
         self.on_stop: Callable[[], object] | None = None
+        self.on_give_up: Callable[[], object] | None = None
+        """Called when its handler still runs after the grace period."""
+        self.end_report: dict[str, Any] = {}
+        """Empty until it has ended."""
+        self.ctx: BaseContext | None = None
+        self.variables: Context | None = None
+        """The handler's context variables."""
+        self.frames: Callable[[], Iterable[FrameType]] = tuple
+        """Where the handler is now, from the outside in."""
+        self.result: object = None
+        self.error: BaseException | None = None
+        """What its handler raised, or its time-out."""
         self.is_suspended = False
         """Its handler is being unwound, and nothing that it still does is reported."""
         self.leaving: dict[str, Any] | None = None
@@ -68,7 +103,7 @@ class Attempt:
         self._waits: Waits | None = None
         self._session = session
         self.lock = session.lock
-        self._begun = False
+        self.has_begun = False
         self._ended = False
         self._is_judged = False
         self._stop_event: threading.Event | None = None
@@ -129,8 +164,7 @@ class Attempt:
         """Returns the payload for the handler."""
         with self.lock:
             self.raise_if_stopped()
-            self._begun = True
-        current_attempt.set(self)
+            self.has_begun = True
         if not self.is_revised or self.is_before("emptyBelow"):
             keep_hash_order()
         parsed = json.loads(self.data["payload"])
@@ -141,6 +175,7 @@ class Attempt:
         return payload if payload is parsed else in_stable_order(payload)
 
     def returned(self, result: object) -> None:
+        self.result = result
         try:
             report = {"kind": "completed", "result": to_text(result, "the result")}
         except Exception as error:
@@ -159,13 +194,14 @@ class Attempt:
     def raised(self, error: BaseException) -> None:
         if self.is_suspended:
             return self._end({})
-        report = failure_report(error)
-        if self.stop_report is None:
-            name, job_id = self.handler.name, self.data["jobId"]
-            logger.info("The handler %s failed for job %s", name, job_id, exc_info=error)
+        report = failure_report(error, self.is_revised)
+        if self.stop_report is not None and isinstance(error, Exception):
+            message = "Job %s (%s) raised an error after it was told to stop"
+            logger.warning(message, self.data["jobId"], self.handler.name, exc_info=error)
         with self.lock:
             self.has_failed = True
             if self.stop_report is None and self.leaving is None:
+                self.error = error
                 self._judge(error, report)
         self._end_after_calls(report)
 
@@ -219,7 +255,9 @@ class Attempt:
             grace = self.handler.grace_seconds
             if report["kind"] == "interrupted":
                 grace = min(grace, SHUTDOWN_GRACE_SECONDS_MAX)
-                report = {**report, "begun": self._begun}
+                report = {**report, "begun": self.has_begun}
+            elif report["kind"] == "timeout":
+                self.error = timeout_error(self.data.get("timeoutMs"), self.frames())
             self.stop_report = report
             self._session.set_deadline(self, time.monotonic() + grace)
             if self._stop_event is not None:
@@ -232,7 +270,24 @@ class Attempt:
         if self.stop_report is None:
             self.stop({"kind": "timeout"})
         else:
+            if self.on_give_up is not None:
+                self.on_give_up()
             self._end_now(self.stop_report)
+
+    def with_rerun(self, report: dict[str, Any]) -> dict[str, Any]:
+        """An end, with the steps that the next attempt must run again."""
+        has_steps = "steps" in self.data or self._steps is not None
+        if report["kind"] in ("failed", "postponed") and has_steps and self.steps.rerun:
+            return report | {"rerun": self.steps.rerun}
+        return report
+
+    def end_with(self, report: dict[str, Any]) -> None:
+        """Reports exactly this end, unless it has ended. The caller holds the lock."""
+        if not self._ended:
+            self._ended = True
+            self.deadline = math.inf
+            self.end_report = report
+            self._session.end(self, report)
 
     def stop_event(self) -> threading.Event:
         with self.lock:
@@ -351,7 +406,9 @@ class Attempt:
     def _final(self, report: dict[str, Any]) -> dict[str, Any]:
         """Adds to the end of a handler that has returned, or replaces it with a refusal."""
         if (refusal := self.refusal()) is not None:
-            return failure_report(refusal)
+            if self.stop_report is None and self.leaving is None:
+                self.error = refusal
+            return failure_report(refusal, self.is_revised)
         if report["kind"] == "failed" or self.stop_report or self.leaving:
             return report
         if self._calls or "steps" in self.data:
@@ -382,10 +439,4 @@ class Attempt:
     def _end_now(self, report: dict[str, Any]) -> None:
         with self.lock:
             if not self._ended:
-                self._ended = True
-                self.deadline = math.inf
-                report = self.stop_report or self.leaving or report
-                has_steps = "steps" in self.data or self._steps is not None
-                if report["kind"] in ("failed", "postponed") and has_steps and self.steps.rerun:
-                    report = report | {"rerun": self.steps.rerun}
-                self._session.end(self, report)
+                self.end_with(self.with_rerun(self.stop_report or self.leaving or report))

@@ -46,6 +46,16 @@ class BaseContext:
         return str(self._data["jobId"])
 
     @property
+    def name(self) -> str:
+        """The name of the job's handler."""
+        return self._attempt.handler.name
+
+    @property
+    def payload(self) -> Any:
+        """The job's payload as parsed JSON, for middleware."""
+        return json.loads(self._data["payload"])
+
+    @property
     def queue(self) -> str:
         return str(self._data["queue"])
 
@@ -53,6 +63,16 @@ class BaseContext:
     def attempt(self) -> int:
         """The number of this attempt, from 1."""
         return int(self._data["attempt"])
+
+    @property
+    def max_attempts(self) -> int:
+        """The number of the job's last attempt. Nodes of 0.3.0 don't tell, and it is `attempt`."""
+        return int(self._data.get("maxAttempts", self.attempt))
+
+    @property
+    def is_last_attempt(self) -> bool:
+        """True if no attempt is left, should this one fail."""
+        return self.attempt >= self.max_attempts
 
     @property
     def idempotency_key(self) -> str:
@@ -158,6 +178,12 @@ class BaseContext:
         if verdict["verdict"] == "refused":
             raise self._attempt.refuse_wait(verdict["message"], verdict.get("retryable") is True)
         return self._attempt.check(verdict)
+
+
+def current_context() -> BaseContext | None:
+    """The `ctx` of the job that this code runs for, or `None` outside of jobs."""
+    attempt = current_attempt.get()
+    return None if attempt is None else attempt.ctx
 
 
 class JobLogHandler(logging.Handler):

@@ -69,7 +69,8 @@ class JobNotCompletedError(OrreryError):
 class JobError(OrreryError):
     """Raise it in a handler to say whether and when the job is retried.
 
-    `name` is what the retry rules `on` and `not_on` match. The default is the class's name.
+    `name` is what the retry rules `on` and `not_on` match, beside its classes. The default is
+    the class's name.
     """
 
     def __init__(
@@ -88,6 +89,10 @@ class JobError(OrreryError):
 
 class InvalidPayloadError(JobError):
     """The payload doesn't fit the handler's annotation. The job fails without a retry."""
+
+
+class ProcessDiedError(JobError):
+    """The child process that ran the attempt has crashed, has exited or was killed."""
 
 
 class StepRefusedError(JobError):

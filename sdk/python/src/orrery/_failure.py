@@ -4,8 +4,9 @@ import asyncio
 import contextlib
 import time
 import traceback
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
+from types import FrameType, TracebackType
 from typing import Any
 
 from ._durations import milliseconds
@@ -13,14 +14,19 @@ from ._errors import ChildError, JobError
 
 _TEXT_MAX = 8_192
 _DEPTH_MAX = 3
+_BASES_MAX = 32
+_NAME_MAX = 200
 _DETAILS = ("status", "status_code", "errno", "sqlstate", "returncode")
 _CLASS = "pythonClass"
 _ATTRIBUTES_MAX = 14
 """With the class and `_DETAILS`, these are the 20 details that an error can have."""
 
 
-def failure_report(error: BaseException) -> dict[str, Any]:
+def failure_report(error: BaseException, with_bases: bool = False) -> dict[str, Any]:
+    """Nodes of 0.3.0 don't know the base classes of an error."""
     report: dict[str, Any] = {"kind": "failed", "error": _describe(error, 0)}
+    if with_bases:
+        report["error"]["bases"] = _bases(error)
     if _attribute(error, "retryable") is False:
         report["retryable"] = False
     after = _attribute(error, "retry_after")
@@ -33,6 +39,21 @@ def failure_report(error: BaseException) -> dict[str, Any]:
             duration = f"{after}s" if is_seconds else after
             report["retryAfterMs"] = max(0, milliseconds(duration, "retry_after"))
     return report
+
+
+def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> TimeoutError:
+    """Its traceback shows where the handler is."""
+    stack = None
+    for frame in reversed(list(frames)):
+        stack = TracebackType(stack, frame, frame.f_lasti, frame.f_lineno or 0)
+    limit = "" if timeout_ms is None else f" of {timeout_ms / 1000:g} s"
+    return TimeoutError(f"the attempt ran longer than its timeout{limit}").with_traceback(stack)
+
+
+def error_name(error: object) -> object:
+    """What stands in `on` and `not_on` for a class. Two libraries' `ConnectionError`s differ."""
+    is_class = isinstance(error, type) and issubclass(error, BaseException)
+    return _path_of(error) if is_class else error  # type: ignore[arg-type]
 
 
 def step_error_report(error: BaseException) -> dict[str, Any]:
@@ -85,6 +106,14 @@ def grouped_errors(error: BaseException) -> tuple[BaseException, ...]:
 
 def _path_of(kind: type) -> str:
     return f"{kind.__module__}.{kind.__qualname__}"
+
+
+def _bases(error: BaseException) -> list[str]:
+    """The further names that `on` and `not_on` match. The most general ones are never cut."""
+    classes = [one for one in type(error).__mro__ if issubclass(one, BaseException)]
+    names = dict.fromkeys(name for one in classes for name in (one.__name__, _path_of(one)))
+    bases = [name for name in names if len(name) <= _NAME_MAX]
+    return bases if len(bases) <= _BASES_MAX else bases[: _BASES_MAX - 8] + bases[-8:]
 
 
 def _subclasses(kind: type[Exception]) -> Iterator[type[Exception]]:

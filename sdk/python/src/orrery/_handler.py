@@ -34,15 +34,14 @@ class Handler(Generic[P, R]):
         self.is_async = inspect.iscoroutinefunction(function)
         self.grace_seconds = milliseconds(declared.get("grace", "5s"), "grace") / 1000
         self.declaration = for_api({"name": self.name, **declared})
-        signature = inspect.signature(function)
-        try:
-            signature.bind(None, None)
-        except TypeError:
-            raise TypeError(f"the handler {self.name} must take (ctx, payload)") from None
-        self._payload_name = list(signature.parameters)[:2][-1]
+        self._read_signature()
 
     def __repr__(self) -> str:
         return f"<Handler {self.name}>"
+
+    def run(self, ctx: Any, payload: P) -> Any:
+        """Calls the function with what `read_payload` returned."""
+        return self.function(ctx, payload)
 
     def read_payload(self, value: object) -> P:
         """Parsed JSON as the type of the function's second parameter."""
@@ -51,6 +50,14 @@ class Handler(Generic[P, R]):
     def read_result(self, value: object) -> R:
         """Parsed JSON as the function's return type."""
         return typing.cast(R, convert(value, self._result_type, "result"))
+
+    def _read_signature(self) -> None:
+        signature = inspect.signature(self.function)
+        try:
+            signature.bind(None, None)
+        except TypeError:
+            raise TypeError(f"the handler {self.name} must take (ctx, payload)") from None
+        self._payload_name = list(signature.parameters)[:2][-1]
 
     @functools.cached_property
     def _payload_type(self) -> Any:

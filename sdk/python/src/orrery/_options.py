@@ -1,11 +1,12 @@
 """The options of jobs, and their translation to the API's names and units."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Set
 from datetime import datetime, timedelta
 from typing import Any, Literal, Protocol, TypedDict
 
 from ._durations import Duration, milliseconds, with_time_zone
+from ._failure import error_name
 
 
 class Named(Protocol):
@@ -22,8 +23,8 @@ class Retry(TypedDict, total=False):
     factor: float
     max: Duration
     jitter: float
-    on: Sequence[str]
-    not_on: Sequence[str]
+    on: Sequence[str | type[BaseException]]
+    not_on: Sequence[str | type[BaseException]]
 
 
 class Unique(TypedDict, total=False):
@@ -117,6 +118,8 @@ def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
 def _value(name: str, value: Any, within: str) -> object:
     if name == "payload" or value is None or isinstance(value, str):
         return value
+    if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
+        return [error_name(one) for one in value]
     if isinstance(value, datetime):
         return with_time_zone(value, name).isoformat()
     if name in _DURATIONS or (within, name) in _DURATIONS_WITHIN or isinstance(value, timedelta):

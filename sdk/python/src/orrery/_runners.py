@@ -1,101 +1,116 @@
-"""Calls handlers: synchronous ones in threads, asynchronous ones as tasks of an event loop."""
+"""Runs handlers in this process: `def` ones in threads, `async def` ones in an event loop."""
 
 import asyncio
 import contextlib
 import contextvars
+import functools
 import queue
 import threading
+from collections.abc import Awaitable, Callable
+from typing import Protocol
 
-from ._async_context import AsyncContext
 from ._attempt import Attempt
-from ._sync_context import Context
+from ._events import announce, has_news
+from ._invoke import run_async, run_def
+from ._outbox import Verdict
+
+LISTENER_SECONDS_AT_STOP = 5
 
 
-class Runners:
+class Runners(Protocol):
+    """What a session needs to have its attempts run."""
+
+    def start(self, attempts: list[Attempt]) -> None: ...
+
+    def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
+        """The attempt's end has this verdict. Called once, with the session's lock held."""
+
+    def close(self) -> None: ...
+
+
+class Threads:
     def __init__(self, loop: asyncio.AbstractEventLoop | None) -> None:
         self._loop = loop
         self._closed: asyncio.Event | None = None
         self._tasks: set[asyncio.Task[None]] = set()
-        self._queue: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
-        self._lock = threading.Lock()
+        self._queue: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._lock = threading.Condition()
         self._threads = 0
-        self._unfinished: set[Attempt] = set()
+        self._unfinished = 0
+        self._announcing = 0
 
     def start(self, attempts: list[Attempt]) -> None:
         with self._lock:
             if tasks := [attempt for attempt in attempts if attempt.handler.is_async]:
-                self._loop = self._loop or self._start_loop()
-                self._loop.call_soon_threadsafe(self._start_tasks, tasks)
-            for attempt in attempts:
-                if not attempt.handler.is_async:
-                    self._unfinished.add(attempt)
-                    self._queue.put(attempt)
-            # A handler that ignores its stop keeps its thread, so the pool has no fixed size. They
-            # are daemon threads, so that such a handler can't keep the process from exiting.
-            while self._threads < len(self._unfinished):
-                threading.Thread(target=self._serve, name="orrery-handler", daemon=True).start()
-                self._threads += 1
+                self._event_loop().call_soon_threadsafe(self._start_tasks, tasks)
+            plain = [attempt for attempt in attempts if not attempt.handler.is_async]
+            self._run_in_threads([functools.partial(run_def, attempt) for attempt in plain])
+
+    def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
+        if has_news(attempt, verdict):
+            # If the system allows no further thread, it waits for a free one.
+            with self._lock, contextlib.suppress(RuntimeError):
+                self._announcing += 1
+                self._run_in_threads([functools.partial(self._announce, attempt, verdict)])
 
     def close(self) -> None:
         with self._lock:
+            self._lock.wait_for(lambda: not self._announcing, LISTENER_SECONDS_AT_STOP)
             for _ in range(self._threads):
                 self._queue.put(None)
             if self._loop is not None and self._closed is not None:
                 self._loop.call_soon_threadsafe(self._closed.set)
 
+    def _run_in_threads(self, works: list[Callable[[], None]]) -> None:
+        self._unfinished += len(works)
+        for work in works:
+            self._queue.put(work)
+        # A handler that ignores its stop keeps its thread, so the pool has no fixed size. They
+        # are daemon threads, so that such a handler can't keep the process from exiting.
+        while self._threads < self._unfinished:
+            threading.Thread(target=self._serve, name="orrery-handler", daemon=True).start()
+            self._threads += 1
+
     def _serve(self) -> None:
-        while (attempt := self._queue.get()) is not None:
-            contextvars.Context().run(self._run, attempt)
+        while (work := self._queue.get()) is not None:
+            contextvars.Context().run(work)
+            del work
+            with self._lock:
+                self._unfinished -= 1
 
-    def _run(self, attempt: Attempt) -> None:
+    def _announce(self, attempt: Attempt, verdict: Verdict) -> None:
         try:
-            result = attempt.handler.function(Context(attempt), attempt.begin())
-        except BaseException as error:
-            self._unfinished.discard(attempt)
-            attempt.raised(error)
-        else:
-            self._unfinished.discard(attempt)
-            attempt.returned(result)
+            announce(attempt, verdict, self._wait_for)
+        finally:
+            with self._lock:
+                self._announcing -= 1
+                self._lock.notify()
 
-    def _start_loop(self) -> asyncio.AbstractEventLoop:
-        started: queue.SimpleQueue[asyncio.AbstractEventLoop] = queue.SimpleQueue()
+    def _wait_for(self, awaitable: Awaitable[object]) -> None:
+        async def run() -> None:
+            await awaitable
 
-        async def serve() -> None:
-            self._closed = asyncio.Event()
-            started.put(asyncio.get_running_loop())
-            await self._closed.wait()
+        with self._lock:
+            loop = self._event_loop()
+        asyncio.run_coroutine_threadsafe(run(), loop).result()
 
-        threading.Thread(
-            target=asyncio.run, args=[serve()], name="orrery-asyncio", daemon=True
-        ).start()
-        return started.get()
+    def _event_loop(self) -> asyncio.AbstractEventLoop:
+        if self._loop is None:
+            started: queue.SimpleQueue[asyncio.AbstractEventLoop] = queue.SimpleQueue()
+
+            async def serve() -> None:
+                self._closed = asyncio.Event()
+                started.put(asyncio.get_running_loop())
+                await self._closed.wait()
+
+            threading.Thread(
+                target=asyncio.run, args=[serve()], name="orrery-asyncio", daemon=True
+            ).start()
+            self._loop = started.get()
+        return self._loop
 
     def _start_tasks(self, attempts: list[Attempt]) -> None:
         for attempt in attempts:
-            task = asyncio.create_task(self._run_async(attempt))
+            task = contextvars.Context().run(asyncio.create_task, run_async(attempt))
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
-
-    async def _run_async(self, attempt: Attempt) -> None:
-        loop, task = asyncio.get_running_loop(), asyncio.current_task()
-        assert task is not None
-
-        ctx = AsyncContext(attempt)
-
-        def cancel() -> None:
-            task.cancel()
-            ctx._close()
-
-        def on_stop() -> None:
-            with contextlib.suppress(RuntimeError):  # The application has closed its loop.
-                loop.call_soon_threadsafe(cancel)
-
-        attempt.on_stop = on_stop
-        try:
-            result = await attempt.handler.function(ctx, attempt.begin())
-        except BaseException as error:
-            attempt.raised(error)
-        else:
-            attempt.returned(result)
-        finally:
-            ctx._close()

@@ -3,12 +3,11 @@
 One lock guards all state. It is never held during a request.
 """
 
-import asyncio
 import logging
 import math
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from ._attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
@@ -18,6 +17,7 @@ from ._handler import Handler
 from ._heartbeat import Heartbeat
 from ._http import Transport
 from ._json import to_bytes
+from ._middleware import Hooks
 from ._outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
 from ._runners import Runners
 
@@ -46,7 +46,8 @@ class Session:
         transport: Transport,
         worker: Mapping[str, Any],
         handlers: Mapping[str, Handler[Any, Any]],
-        loop: asyncio.AbstractEventLoop | None,
+        hooks: Hooks,
+        start_runners: Callable[["Session"], Runners],
     ) -> None:
         self.lock = threading.RLock()
         self._can_poll = threading.Condition(self.lock)
@@ -54,17 +55,18 @@ class Session:
         self._timer_changed = threading.Condition(self.lock)
         self._forgotten = threading.Condition(self.lock)
         self._handlers = handlers
+        self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._request_head = b'{"worker":' + to_bytes(worker, "a handler's declaration")
         self._polls = Transport(transport.url, transport.key, transport.tls)
         self._reports = Transport(transport.url, transport.key, transport.tls)
-        self._runners = Runners(loop)
         self._outbox = Outbox()
         self._held: dict[str, Attempt] = {}
         """The attempts whose leases are renewed: until their ends have a verdict."""
         self._running: dict[str, Attempt] = {}
         """The attempts that use a slot: until their ends are sent."""
+        self._closed_slots = 0
         self._dropped: list[str] = []
         self._open_polls: dict[int, int] = {}
         self._last_poll = 0
@@ -73,7 +75,8 @@ class Session:
         self._state: str | None = None
         self._warned_at: float | None = None
 
-        self._announce()
+        # First, so that child processes inherit none of the connections and threads.
+        self._runners = start_runners(self)
         settings = {
             "url": transport.url,
             "key": transport.key,
@@ -81,7 +84,12 @@ class Session:
             "worker": worker,
             "silenceSeconds": self._lease_seconds / 2,
         }
-        self._heartbeat = Heartbeat(settings, self._obey, self._tell_all)
+        try:
+            self._announce()
+            self._heartbeat = Heartbeat(settings, self._obey, self._tell_all)
+        except BaseException:
+            self._runners.close()
+            raise
         self._tell_all()
         self._threads = [
             threading.Thread(target=loop, name=f"orrery-{name}", daemon=True)
@@ -128,6 +136,12 @@ class Session:
             for attempt in list(self._running.values()):
                 attempt.stop({"kind": "interrupted"})
 
+    def close_slots(self, count: int) -> None:
+        """Takes no jobs for so many slots. A negative count opens them again."""
+        with self.lock:
+            self._closed_slots += count
+            self._can_poll.notify()
+
     # Attempts call these three with the lock held.
 
     def report(self, report: Report) -> None:
@@ -141,15 +155,19 @@ class Session:
         if attempt.token in self._held:
             self.report(Report(attempt.token, fields, is_end=True))
         else:
-            self._running.pop(attempt.token, None)
-            self._can_poll.notify()
-            self._forgotten.notify_all()
+            self._free_slot(attempt.token)
+            self._runners.conclude(attempt, _STALE)
 
     def set_deadline(self, attempt: Attempt, deadline: float) -> None:
         attempt.deadline = deadline
         if deadline < self._next_timer:
             self._next_timer = deadline
             self._timer_changed.notify()
+
+    def _free_slot(self, token: str) -> None:
+        self._running.pop(token, None)
+        self._can_poll.notify()
+        self._forgotten.notify_all()
 
     def _wait_until_idle(self, timeout: float) -> bool:
         return self._forgotten.wait_for(
@@ -222,7 +240,8 @@ class Session:
 
     def _open_poll(self, wait_ms: int) -> _Poll | None:
         """Reserves the free slots, if there are any."""
-        room = min(self._concurrency - len(self._running), HELD_MAX - len(self._held))
+        slots = self._concurrency - self._closed_slots - len(self._running)
+        room = min(slots, HELD_MAX - len(self._held))
         free = min(_POLL_SIZE_MAX, room - sum(self._open_polls.values()))
         if free <= 0 or self._state is not None:
             return None
@@ -252,7 +271,7 @@ class Session:
                 self._forgotten.notify_all()
             else:
                 for data in received:
-                    attempt = Attempt(self, self._handlers[data["name"]], data)
+                    attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
                     self._held[attempt.token] = self._running[attempt.token] = attempt
                     if "timeoutMs" in data:
                         self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
@@ -312,7 +331,7 @@ class Session:
                     again.append(report)
                     continue
                 if kind == "stale" or (report.is_end and kind == "ok"):
-                    self._forget(report.token)
+                    self._forget(report.token, verdict)
                 elif report.is_end:
                     self._replace_refused_end(report, verdict["message"])
                 if report.verdict is not None:
@@ -326,22 +345,27 @@ class Session:
                 self._can_poll.notify()
 
     def _replace_refused_end(self, report: Report, message: str) -> None:
-        fields = failure_report(JobError(message, name="ReportRefusedError", retryable=False))
+        error = JobError(message, name="ReportRefusedError", retryable=False)
+        fields = failure_report(error)
         if fields == report.fields:
             logger.error("The node refuses the end of a job: %s", message)
             self._forget(report.token)
-        else:
+        elif (attempt := self._held.get(report.token)) is not None:
+            attempt.end_report, attempt.error = fields, error
             self.report(Report(report.token, fields, is_end=True))
 
-    def _forget(self, token: str) -> None:
+    def _forget(self, token: str, verdict: Verdict = _STALE) -> None:
         attempt = self._held.pop(token, None)
         if attempt is None:
             return
         self._dropped.append(token)
-        attempt.stop({"kind": "stale"})
+        if attempt.end_report:
+            self._runners.conclude(attempt, verdict)
+        else:
+            attempt.stop({"kind": "stale"})
         for report in self._outbox.discard(token):
             if report.is_end:
-                self.end(attempt, report.fields)
+                self._free_slot(token)
             elif report.verdict is not None:
                 report.verdict.set_result(_STALE)
         if self._state is not None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any, TypedDict
 
 from ._durations import milliseconds
+from ._failure import error_name
 from ._handler import Handler
 from ._options import Named, Retry
 from ._wait_calls import DELAY_MS_MAX, ChildOptions, child_request, payload_text
@@ -76,8 +77,8 @@ class RetryPolicy:
 
     def backoff_ms(self, failed: Mapping[str, Any], failures: int) -> int | None:
         """The delay after so many failures, the last with this report. `None`: no try follows."""
-        name = failed["error"]["name"]
-        is_listed = name not in self._not_on and (not self._on or name in self._on)
+        names = {failed["error"]["name"], *failed["error"].get("bases", ())}
+        is_listed = not names & self._not_on and (not self._on or names & self._on)
         if failed.get("retryable") is False or not is_listed or failures >= self._attempts:
             return None
         if "retryAfterMs" in failed:
@@ -145,11 +146,13 @@ def _delay_ms(rules: Mapping[str, Any], key: str, default: int) -> int:
     return delay
 
 
-def _error_names(rules: Mapping[str, Any], key: str) -> Sequence[str]:
-    names = rules.get(key, ())
-    is_list = isinstance(names, Sequence) and not isinstance(names, str)
+def _error_names(rules: Mapping[str, Any], key: str) -> frozenset[object]:
+    given = rules.get(key, ())
+    is_list = isinstance(given, Sequence) and not isinstance(given, str)
+    names = [error_name(one) for one in given] if is_list else []
     if not is_list or len(names) > _ERROR_NAMES_MAX or not all(type(one) is str for one in names):
         raise ValueError(
-            f'retry.{key} must be a list of up to {_ERROR_NAMES_MAX} names, such as ["KeyError"]'
+            f"retry.{key} must be a list of up to {_ERROR_NAMES_MAX} names or classes, such as"
+            " [KeyError]"
         )
-    return tuple(names)
+    return frozenset(names)

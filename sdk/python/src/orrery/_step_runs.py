@@ -213,7 +213,7 @@ class StepRuns:
         is_over = attempt.stop_report is not None or attempt.has_failed or attempt.refusal()
         if is_over or not (is_cancelled or isinstance(error, Exception)):
             return
-        failed = failure_report(error)
+        failed = failure_report(error, with_bases=True)
         fields = step.report("null") | {"error": step_error_report(error)}
         if attempt.is_revised and failed.get("retryable") is not False:
             fields["retryable"] = True

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import queue
-import signal
 import socket
 import ssl
 import threading
@@ -13,16 +13,26 @@ import uuid
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from ._default_client import configured
 from ._durations import Duration, milliseconds
 from ._errors import OrreryError
 from ._handler import Handler
 from ._http import Transport
+from ._middleware import Hooks, Middleware
+from ._processes import Processes
+from ._runners import Runners, Threads
+from ._sentry import sentry_middleware
 from ._session import HELD_MAX, Session
+from ._signals import handling_stop_signals
 from ._tls import TlsSettings, worker_tls
 from ._version import SDK_NAME
 
 if TYPE_CHECKING:
     from typing_extensions import Self
+
+logger = logging.getLogger("orrery")
+
+_PROCESSES_MAX = 256
 
 
 class Worker:
@@ -32,10 +42,14 @@ class Worker:
     `async with worker:` to run async handlers on the application's event loop.
 
     Args:
-        handlers: functions that are decorated with `handler`.
-        url: of any node. Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
+        handlers: functions that are decorated with `task` or `handler`.
+        url: of any node. Default: that of `configure`, `ORRERY_URL` or `http://127.0.0.1:8080`.
         key: an API key with the scope `work`. Default: `ORRERY_KEY`.
-        concurrency: how many jobs run at once.
+        concurrency: how many jobs run at once, in this process. Default: 10.
+        processes: instead of `concurrency`: so many child processes run one job at a time each.
+        max_jobs_per_process: a child process is replaced after so many attempts.
+        middleware: runs around each attempt, the first one outermost, and is told how it ended.
+        timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
         lease: a job runs again elsewhere after this long without a heartbeat.
@@ -53,7 +67,11 @@ class Worker:
         *,
         url: str | None = None,
         key: str | None = None,
-        concurrency: int = 10,
+        concurrency: int | None = None,
+        processes: int | None = None,
+        max_jobs_per_process: int | None = None,
+        middleware: Iterable[Middleware] = (),
+        timezone: str | None = None,
         queues: Sequence[str] | None = None,
         name: str | None = None,
         lease: Duration = "15s",
@@ -66,33 +84,47 @@ class Worker:
         self._handlers: dict[str, Handler[Any, Any]] = {}
         for one in handlers:
             if not isinstance(one, Handler):
-                raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.handler")
+                raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
             if self._handlers.setdefault(one.name, one) is not one:
                 raise ValueError(f"two handlers are named {one.name}")
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")
-        if not isinstance(concurrency, int) or not 1 <= concurrency <= HELD_MAX:
-            raise ValueError(f"concurrency must be from 1 to {HELD_MAX}, not {concurrency!r}")
+        if processes is not None and concurrency is not None:
+            raise ValueError("give concurrency or processes, not both: each process runs one job")
+        if processes is None and max_jobs_per_process is not None:
+            raise ValueError("max_jobs_per_process needs processes")
+        _check_count(concurrency, "concurrency", HELD_MAX)
+        _check_count(processes, "processes", _PROCESSES_MAX)
+        _check_count(max_jobs_per_process, "max_jobs_per_process", 1_000_000_000)
+        self._processes = processes
+        self._jobs_per_process = max_jobs_per_process
+        self._middleware = list(middleware)
+        Hooks(self._middleware)
         if isinstance(queues, str):
             raise TypeError(f"queues must be a list of names, such as [{queues!r}]")
         lease_ms = milliseconds(lease, "lease")
         if not 1_000 <= lease_ms <= 3_600_000:
             raise ValueError(f"lease must be from 1 second to 1 hour, not {lease}")
         description = {
-            "handlers": [one.declaration for one in self._handlers.values()],
+            "handlers": [_in_zone(one.declaration, timezone) for one in self._handlers.values()],
             "queues": None if queues is None else list(queues),
             "leaseMs": lease_ms,
-            "concurrency": concurrency,
+            "concurrency": processes or concurrency or 10,
             "name": name,
             "host": socket.gethostname()[:200],
             "sdk": SDK_NAME,
         }
         self._description = {key: value for key, value in description.items() if value is not None}
+        if url is None:
+            url, key = configured("url"), key or configured("key")
+            if ca_file is None and ssl_context is None:
+                ca_file, ssl_context = configured("ca_file"), configured("ssl_context")
         files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
         self._transport = Transport(url, key, worker_tls(files, ssl_context))
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
         self._session: Session | None = None
+        self._breakdown: OrreryError | None = None
         self._signals: queue.SimpleQueue[None] | None = None
 
     def start(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
@@ -107,7 +139,20 @@ class Worker:
             if self._session is not None:
                 raise OrreryError("the worker is already running")
             worker = {"id": str(uuid.uuid4()), "pid": os.getpid(), **self._description}
-            self._session = Session(self._transport, worker, self._handlers, loop)
+            hooks = Hooks([*sentry_middleware(), *self._middleware])
+            # By default, `logging.config` switches off the loggers that it isn't told about.
+            logger.disabled = False
+
+            def start_runners(session: Session) -> Runners:
+                threads = Threads(loop)
+                if self._processes is None:
+                    return threads
+                counts = (self._processes, self._jobs_per_process)
+                return Processes(session, self._handlers, hooks, threads, *counts, self._break_down)
+
+            self._breakdown = None
+            self._session = Session(self._transport, worker, self._handlers, hooks, start_runners)
+        logger.info("The worker runs %s for %s", ", ".join(self._handlers), self._transport.url)
 
     def stop(self) -> None:
         """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
@@ -121,23 +166,27 @@ class Worker:
     def run(self) -> None:
         """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs."""
         signals = self._signals = queue.SimpleQueue()
-        previous = {
-            number: signal.signal(number, lambda *_: signals.put(None))
-            for number in (signal.SIGTERM, signal.SIGINT)
-        }
         try:
-            self.start()
-            _wait_for(signals)
-            stopping = threading.Thread(target=self.stop, name="orrery-stop")
-            stopping.start()
-            _wait_for(signals)
-            if (session := self._session) is not None:
-                session.interrupt()
-            stopping.join()
+            with handling_stop_signals(lambda: signals.put(None)):
+                self.start()
+                _wait_for(signals)
+                logger.info("The worker takes no more jobs, and stops when its jobs have ended")
+                stopping = threading.Thread(target=self.stop, name="orrery-stop")
+                stopping.start()
+                _wait_for(signals)
+                if (session := self._session) is not None:
+                    session.interrupt()
+                stopping.join()
         finally:
             self._signals = None
-            for number, action in previous.items():
-                signal.signal(number, action)
+        if self._breakdown is not None:
+            raise self._breakdown
+
+    def _break_down(self, error: OrreryError) -> None:
+        if self._breakdown is None:
+            self._breakdown = error
+            logger.error("The worker stops: %s", error)
+            threading.Thread(target=self.stop, name="orrery-stop").start()
 
     def __enter__(self) -> Self:
         self.start()
@@ -152,6 +201,18 @@ class Worker:
 
     async def __aexit__(self, *_: object) -> None:
         await asyncio.to_thread(self.stop)
+
+
+def _check_count(count: object, what: str, most: int) -> None:
+    if count is not None and (not isinstance(count, int) or not 1 <= count <= most):
+        raise ValueError(f"{what} must be from 1 to {most}, not {count!r}")
+
+
+def _in_zone(declaration: dict[str, Any], timezone: str | None) -> dict[str, Any]:
+    schedule = declaration.get("schedule")
+    if timezone is None or schedule is None or not {"cron", "rrule"} & schedule.keys():
+        return declaration
+    return {**declaration, "schedule": {"timezone": timezone, **schedule}}
 
 
 def _wait_for(signals: queue.SimpleQueue[None]) -> None:

@@ -1,0 +1,100 @@
+"""The command `orrery-worker`."""
+
+import argparse
+import logging
+import os
+import sys
+from collections.abc import Sequence
+from typing import Any
+
+from ._discovery import discover, load_middleware
+from ._errors import OrreryError
+from ._worker import Worker
+
+_LEVELS = ("debug", "info", "warning", "error")
+_OPTIONS: dict[str, dict[str, Any]] = {
+    "url": {"help": "of any node (default: ORRERY_URL); the key comes from ORRERY_KEY"},
+    "queues": {
+        "metavar": "A,B",
+        "type": lambda text: [name.strip() for name in text.split(",")],
+        "action": "extend",
+        "help": "takes jobs only from these queues (default: all)",
+    },
+    "concurrency": {"metavar": "N", "type": int, "help": "jobs at once, in threads (default: 10)"},
+    "processes": {"metavar": "N", "type": int, "help": "runs jobs in N child processes instead"},
+    "max_jobs_per_process": {
+        "metavar": "N",
+        "type": int,
+        "help": "replaces a child process after N jobs",
+    },
+    "middleware": {
+        "metavar": "CLASS",
+        "action": "append",
+        "help": "such as shop.jobs.Audit; can be repeated",
+    },
+    "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
+    "name": {"help": "the application's name in the list of workers"},
+    "lease": {
+        "metavar": "DURATION",
+        "help": "a job runs again elsewhere after this long without a heartbeat (default: 15s)",
+    },
+    "stop_timeout": {
+        "metavar": "DURATION",
+        "help": "how long running jobs may take to finish at a stop (default: 25s)",
+    },
+    "ca_file": {"metavar": "FILE", "help": "the certificates to trust for HTTPS"},
+    "cert_file": {"metavar": "FILE", "help": "the worker's own certificate"},
+    "key_file": {"metavar": "FILE", "help": "its key"},
+}
+
+
+def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
+    for name, settings in _OPTIONS.items():
+        parser.add_argument("--" + name.replace("_", "-"), **settings)
+
+
+def worker_options(namespace: argparse.Namespace) -> dict[str, Any]:
+    """The arguments of `Worker` that were given."""
+    options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
+    if "middleware" in options:
+        options["middleware"] = [load_middleware(path) for path in options["middleware"]]
+    return options
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(
+        "orrery-worker", description="Runs the tasks and handlers of modules, until it is stopped."
+    )
+    parser.add_argument("modules", nargs="+", metavar="MODULE", help="such as shop.tasks")
+    add_worker_arguments(parser)
+    parser.add_argument(
+        "--log-level",
+        type=str.lower,
+        choices=_LEVELS,
+        default="info",
+        help="unless the modules set up logging (default: info)",
+    )
+    namespace = parser.parse_args(arguments)
+    modules = [path.removesuffix(".py").strip("./").replace("/", ".") for path in namespace.modules]
+    sys.path.insert(0, os.getcwd())
+    try:
+        handlers = discover(*modules)
+    except ModuleNotFoundError as error:
+        if not any(f"{module}.".startswith(f"{error.name}.") for module in modules):
+            raise
+        parser.error(f"there is no module {error.name} in {os.getcwd()} or on Python's path")
+    if not handlers:
+        parser.error(f"nothing in {', '.join(modules)} has @orrery.task or @orrery.handler")
+    logging.basicConfig(
+        level=namespace.log_level.upper(), format="%(asctime)s %(levelname)s %(name)s: %(message)s"
+    )
+    try:
+        worker = Worker(handlers, **worker_options(namespace))
+    except (TypeError, ValueError) as error:
+        parser.error(str(error))
+    try:
+        worker.run()
+    except OrreryError as error:
+        print(f"orrery-worker: {error}", file=sys.stderr)
+        return 1
+    return 0

@@ -1,0 +1,74 @@
+"""Tells the application how an attempt has ended: in its log, and through its middleware."""
+
+import contextvars
+import inspect
+import logging
+from collections.abc import Awaitable, Callable
+
+from ._attempt import Attempt
+from ._context import BaseContext
+from ._errors import JobError
+from ._outbox import Verdict
+
+logger = logging.getLogger("orrery")
+
+Await = Callable[[Awaitable[object]], object]
+"""Blocks until an `async def` listener has run."""
+
+
+def has_news(attempt: Attempt, verdict: Verdict) -> bool:
+    """False if `announce` would do nothing, as for most attempts."""
+    kind = attempt.end_report["kind"]
+    if kind == "completed" and attempt.hooks.on_completed:
+        return True
+    return kind in ("failed", "timeout", "stale") or "error" in verdict
+
+
+def announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
+    """Call it with the verdict of the attempt's end, without holding its lock."""
+    if has_news(attempt, verdict):
+        variables = contextvars.Context() if attempt.variables is None else attempt.variables.copy()
+        variables.run(_announce, attempt, verdict, wait_for)
+
+
+def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
+    ctx = attempt.ctx or BaseContext(attempt)
+    kind, hooks = attempt.end_report["kind"], attempt.hooks
+    state = verdict.get("state")
+    job = {"job_id": ctx.job_id, "job_name": ctx.name}
+    value: object
+    if kind == "stale":
+        message = "Job %s (%s) was stopped, because this worker no longer holds it"
+        return logger.warning(message, ctx.job_id, ctx.name, extra=job)
+    if kind == "completed" and "error" not in verdict:
+        is_stored = verdict["verdict"] == "ok" and state in (None, "completed")
+        listeners, value = hooks.on_completed if is_stored else [], attempt.result
+    else:
+        value = error = _error_of(attempt, verdict)
+        if state is None:
+            is_final = ctx.is_last_attempt or attempt.end_report.get("retryable") is False
+            state = "failed" if is_final else "retrying"
+        level, message, listeners = {
+            "failed": (logging.ERROR, "and the job has failed for good", hooks.on_failed),
+            "cancelled": (logging.WARNING, "and the job was cancelled", []),
+        }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
+        facts = (ctx.job_id, ctx.name, ctx.attempt)
+        message = f"Job %s (%s) failed in attempt %d, {message}"
+        logger.log(level, message, *facts, exc_info=error, extra=job)
+    for listener in listeners:
+        try:
+            if inspect.isawaitable(returned := listener(ctx, value)):
+                wait_for(returned)
+        except BaseException:
+            name = getattr(listener, "__qualname__", "A listener")
+            logger.exception("%s failed for job %s", name, ctx.job_id, extra=job)
+
+
+def _error_of(attempt: Attempt, verdict: Verdict) -> BaseException:
+    """The node may have recorded another failure than the one that was reported."""
+    if "error" not in verdict and attempt.error is not None:
+        return attempt.error
+    recorded = verdict.get("error") or attempt.end_report["error"]
+    error = JobError(recorded["message"], name=recorded["name"])
+    error.__cause__ = attempt.error
+    return error

@@ -1,0 +1,128 @@
+"""Calls an attempt's middleware and handler, and ends it with what they return or raise.
+
+Call each in a `contextvars.Context` of its own.
+"""
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import sys
+import threading
+import traceback
+from collections.abc import Iterator
+from types import FrameType
+from typing import Any
+
+from ._async_context import AsyncContext
+from ._attempt import Attempt, current_attempt
+from ._errors import JobError
+from ._sync_context import Context
+
+
+def run_def(attempt: Attempt) -> None:
+    current_attempt.set(attempt)
+    ctx = attempt.ctx = Context(attempt)
+    thread = threading.get_ident()
+    attempt.frames = lambda: _frames_of_thread(thread)
+    result = None
+    try:
+        if not attempt.hooks.around:
+            result = _call(attempt, ctx)
+        else:
+            with contextlib.ExitStack() as stack:
+                for around in attempt.hooks.around:
+                    stack.enter_context(_without_await(around(ctx), around))
+                result = _call(attempt, ctx)
+    except BaseException as error:
+        attempt.raised(error)
+    else:
+        attempt.returned(result)
+
+
+async def run_async(attempt: Attempt) -> None:
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    assert task is not None
+    current_attempt.set(attempt)
+    ctx = attempt.ctx = AsyncContext(attempt)
+    attempt.frames = lambda: _frames_of_coroutine(task.get_coro())
+
+    def cancel() -> None:
+        task.cancel()
+        ctx._close()
+
+    def on_stop() -> None:
+        with contextlib.suppress(RuntimeError):  # The application has closed its loop.
+            loop.call_soon_threadsafe(cancel)
+
+    attempt.on_stop = on_stop
+    result = None
+    try:
+        if not attempt.hooks.around:
+            result = await _call_async(attempt, ctx)
+        else:
+            async with contextlib.AsyncExitStack() as stack:
+                for around in attempt.hooks.around:
+                    if hasattr(manager := around(ctx), "__aenter__"):
+                        await stack.enter_async_context(manager)
+                    else:
+                        stack.enter_context(manager)
+                result = await _call_async(attempt, ctx)
+    except BaseException as error:
+        attempt.raised(error)
+    else:
+        attempt.returned(result)
+    finally:
+        ctx._close()
+
+
+def _call(attempt: Attempt, ctx: Context) -> object:
+    # Events see the variables that middleware and the handler have set, or that of a stuck handler.
+    attempt.variables = contextvars.copy_context()
+    try:
+        result = attempt.handler.run(ctx, attempt.begin())
+    finally:
+        attempt.variables = contextvars.copy_context()
+    if inspect.iscoroutine(result):
+        result.close()
+        raise JobError(
+            f"{attempt.handler.name} returned a coroutine, which nothing would await: write it, and"
+            " the wrappers of its decorators, with async def",
+            name="TypeError",
+            retryable=False,
+        )
+    return result
+
+
+async def _call_async(attempt: Attempt, ctx: AsyncContext) -> object:
+    attempt.variables = contextvars.copy_context()
+    try:
+        return await attempt.handler.run(ctx, attempt.begin())
+    finally:
+        attempt.variables = contextvars.copy_context()
+
+
+def _without_await(manager: Any, around: Any) -> Any:
+    if hasattr(manager, "__aenter__") and not hasattr(manager, "__enter__"):
+        raise TypeError(
+            f"{around.__qualname__} is asynchronous, but this handler is written with def: return"
+            " a plain context manager unless ctx is an orrery.AsyncContext"
+        )
+    return manager
+
+
+def _frames_of_thread(thread: int) -> Iterator[FrameType]:
+    """From the handler inwards."""
+    frames = []
+    for frame, _ in traceback.walk_stack(sys._current_frames().get(thread)):
+        if frame.f_code is _call.__code__:
+            break
+        frames.append(frame)
+    return reversed(frames)
+
+
+def _frames_of_coroutine(coroutine: Any) -> Iterator[FrameType]:
+    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
+        if frame.f_globals is not globals():
+            yield frame
+        coroutine = coroutine.cr_await

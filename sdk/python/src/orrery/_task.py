@@ -1,0 +1,195 @@
+"""The `task` decorator: a handler that is an ordinary function, with `.delay`."""
+
+# Of the overloads of the decorator, the first one that fits is meant.
+# mypy: disable-error-code="overload-overlap"
+
+from __future__ import annotations
+
+import functools
+import importlib
+import inspect
+import sys
+from collections.abc import Callable, Coroutine, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
+
+from ._arguments import Arguments
+from ._async_client import AsyncJobHandle
+from ._client import JobHandle
+from ._default_client import default_async_client, default_client
+from ._durations import Duration
+from ._handler import Handler
+from ._json import to_text
+from ._options import NewJob, Retry, SubmitOptions, job_request
+from ._transaction import submit_in, submit_in_async
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+A = ParamSpec("A")
+R = TypeVar("R")
+
+
+class TaskOptions(SubmitOptions, total=False):
+    idempotency_key: str
+
+
+_OPTIONS = frozenset(TaskOptions.__annotations__)
+
+
+class Submitter(Generic[A, R]):
+    """Submits jobs of one task, with the options that `Task.options` was given."""
+
+    def __init__(self, task: Task[A, R], options: TaskOptions) -> None:
+        self._task = task
+        self._options = options
+
+    def delay(self, /, *args: A.args, **kwargs: A.kwargs) -> JobHandle[R]:
+        """Submits a job that calls the function so, and returns when it is stored."""
+        payload = self._task.payload(*args, **kwargs)
+        return default_client().submit(self._task, payload, **self._options)
+
+    async def delay_async(self, /, *args: A.args, **kwargs: A.kwargs) -> AsyncJobHandle[R]:
+        """As `delay`, without blocking the event loop."""
+        payload = self._task.payload(*args, **kwargs)
+        return await default_async_client().submit(self._task, payload, **self._options)
+
+    def delay_on_commit(self, /, *args: A.args, **kwargs: A.kwargs) -> None:
+        """As `delay`, once Django's transaction has committed; at once, if there is none."""
+        payload = self._task.payload(*args, **kwargs)
+        # A mistake must raise while the transaction can still roll back.
+        to_text(job_request(self._task, {**self._options, "payload": payload}), "the job")
+        importlib.import_module("django.db.transaction").on_commit(
+            lambda: default_client().submit(self._task, payload, **self._options)
+        )
+
+    def delay_in(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
+        """Submits the job in the connection's transaction, as `submit_in`, and returns its id."""
+        payload = self._task.payload(*args, **kwargs)
+        return submit_in(connection, self._task, payload, **self._options)
+
+    async def delay_in_async(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
+        """As `delay_in`, for the connections of `submit_in_async`."""
+        payload = self._task.payload(*args, **kwargs)
+        return await submit_in_async(connection, self._task, payload, **self._options)
+
+    def job(self, /, *args: A.args, **kwargs: A.kwargs) -> NewJob:
+        """Describes the job for `submit_many`, without submitting it."""
+        if "idempotency_key" in self._options:
+            raise TypeError("a job of submit_many has no idempotency_key: use id or unique")
+        payload = self._task.payload(*args, **kwargs)
+        return cast(NewJob, {**self._options, "name": self._task, "payload": payload})
+
+
+class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
+    """A function with the parameters `A` and a result `R` that can run as a job. Made by `task`."""
+
+    def __init__(
+        self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
+    ) -> None:
+        inner = inspect.unwrap(function)
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError(f"the task {inner.__name__} has a yield, so a call wouldn't run it")
+        functools.update_wrapper(self, function, updated=())
+        Handler.__init__(self, function, name or _default_name(inner), declared)
+        Submitter.__init__(self, self, {})
+
+    def __repr__(self) -> str:
+        return f"<Task {self.name}>"
+
+    def __reduce__(self) -> str:
+        """It is copied and pickled by its name, like a function."""
+        return self.function.__qualname__
+
+    def __call__(self, /, *args: A.args, **kwargs: A.kwargs) -> R:
+        return cast(R, self.function(*args, **kwargs))
+
+    def options(self, **options: Unpack[TaskOptions]) -> Submitter[A, R]:
+        """The options of the jobs, as in `send.options(delay="5m").delay(7)`."""
+        if unknown := options.keys() - _OPTIONS:
+            known = ", ".join(sorted(_OPTIONS))
+            raise TypeError(f"{self.name}.options() has no option {min(unknown)}, only {known}")
+        return Submitter(self, options)
+
+    def payload(self, /, *args: A.args, **kwargs: A.kwargs) -> Any:
+        """The payload of a job with these arguments, for `ctx.call` and the like."""
+        return self._arguments.payload(args, kwargs)
+
+    def read_payload(self, value: object) -> Any:
+        return self._arguments.read(value)
+
+    def run(self, ctx: object, payload: Any) -> Any:
+        return self.function(*payload[0], **payload[1])
+
+    def _read_signature(self) -> None:
+        self._arguments = Arguments(self.function)
+
+
+class AsyncTask(Task[A, R]):
+    """A task that is written with `async def`."""
+
+    def __call__(  # type: ignore[override]
+        self, /, *args: A.args, **kwargs: A.kwargs
+    ) -> Coroutine[Any, Any, R]:
+        return cast(Coroutine[Any, Any, R], self.function(*args, **kwargs))
+
+
+def _default_name(function: Callable[..., Any]) -> str:
+    """A script's tasks have the same names as when it is imported."""
+    module = function.__module__
+    if module == "__main__":
+        main = sys.modules[module]
+        if main.__spec__ is not None:
+            module = main.__spec__.name
+        elif path := getattr(main, "__file__", None):
+            module = Path(path).stem
+    return f"{module}.{function.__name__}"
+
+
+class _Decorator:
+    def __init__(self, name: str | None, declared: Mapping[str, Any]) -> None:
+        self._name = name
+        self._declared = declared
+
+    @overload
+    def __call__(self, function: Callable[A, Coroutine[Any, Any, R]]) -> AsyncTask[A, R]: ...
+    @overload
+    def __call__(self, function: Callable[A, R]) -> Task[A, R]: ...
+    def __call__(self, function: Callable[..., Any]) -> Task[..., Any]:
+        kind = AsyncTask if inspect.iscoroutinefunction(function) else Task
+        return kind(function, self._name, self._declared)
+
+
+@overload
+def task(name: Callable[A, Coroutine[Any, Any, R]], /) -> AsyncTask[A, R]: ...
+@overload
+def task(name: Callable[A, R], /) -> Task[A, R]: ...
+@overload
+def task(
+    name: str | None = None,
+    *,
+    queue: str | None = None,
+    retry: Retry | None = None,
+    timeout: Duration | None = None,
+    grace: Duration | None = None,
+    schedule: Mapping[str, Any] | None = None,
+) -> _Decorator: ...
+def task(
+    name: str | Callable[..., Any] | None = None,
+    *,
+    queue: str | None = None,
+    retry: Retry | None = None,
+    timeout: Duration | None = None,
+    grace: Duration | None = None,
+    schedule: Mapping[str, Any] | None = None,
+) -> Task[..., Any] | _Decorator:
+    """Makes a task of a function with any parameters, with `def` or `async def`.
+
+    It can still be called, and `.delay(…)` submits a job that calls it in a worker. The arguments
+    are those of `handler`, but the default name is `module.function`.
+    """
+    if callable(name):
+        return cast("Task[..., Any]", _Decorator(None, {})(name))
+    given = {"queue": queue, "retry": retry, "timeout": timeout, "grace": grace}
+    declared = {**given, "schedule": schedule}
+    return _Decorator(name, {key: value for key, value in declared.items() if value is not None})
