@@ -422,6 +422,7 @@ function gatewayOf(
     retention: config.retention,
     retryOf: (name) => retries.get(name),
     queueOf: parts.declarations.queueOf,
+    declaredRetry: parts.declarations.declaredRetry,
     version: VERSION,
     traceUrl: config.dashboard.traceUrl,
     webhooks: {

@@ -186,6 +186,10 @@ Deno.test("loadConfig() recognises store URLs", () => {
     const [problem] = problemsOf({ args: ["--store", url] });
     assert.match(problem ?? "", /^--store: must be sqlite:PATH/, url);
   }
+  const [ofPath = "", ofAddress = ""] = ["data/o.db", "me:secret@db/x"]
+    .flatMap((url) => problemsOf({ args: ["--store", url] }));
+  assert.match(ofPath, /for a SQLite file, write sqlite:data\/o\.db$/);
+  assert.doesNotMatch(ofAddress, /SQLite file|secret/);
 });
 
 Deno.test("loadConfig() answers --help whatever else is wrong", () => {

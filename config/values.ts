@@ -69,8 +69,15 @@ export function instant() {
 
 /** A store's URL, as the store itself reads it. */
 export function storeUrl() {
-  return z.string().regex(STORE_URL, `must be ${STORE_FORMS}`);
+  return z.string().regex(STORE_URL, {
+    error: ({ input }) =>
+      `must be ${STORE_FORMS}` +
+      (FILE_PATH.test(`${input}`) ? `; for a SQLite file, write sqlite:${input}` : ""),
+  });
 }
+
+/** Without the characters of addresses, which may have a password. */
+const FILE_PATH = /^([A-Za-z]:\\)?[^:@=]+$/;
 
 const TRACE_PLACE = "{traceId}";
 

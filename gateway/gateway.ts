@@ -40,6 +40,7 @@ import type { InTrace } from "./jobs/submit/submit_batch.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
 import { healthRoutes } from "./routes/operations.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
+import type { DeclaredRetry } from "../services/declarations/declarations.ts";
 import type { FlowService } from "../services/flows/service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
@@ -68,6 +69,8 @@ export interface GatewayOptions {
   readonly retryOf?: (name: string) => RetryPolicy | undefined;
   /** The queue that the handler of this name declares. */
   readonly queueOf?: QueueOf;
+  /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
+  readonly declaredRetry?: DeclaredRetry;
   /** What webhooks may do; absent: https alone, and no files of secrets. */
   readonly webhooks?: WebhookRules;
   /** False: health is all that is answered. For a node without the role `gateway`. */
@@ -143,7 +146,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const dispatch = (request: Request, connection?: Connection) => app.fetch(request, connection);
   const bodies = new BodyReader(bodyDeadlines);
   const parts = { audit, limits, lifecycle, streams, bodies, idle, unexpected, dispatch };
-  const guard = new Guard(services, { security, clock });
+  const guard = new Guard(services, { security, clock, declaredRetry: options.declaredRetry });
   const { bodyBytesMax } = limits;
   const memory = { budget: options.memory ?? new MemoryBudget(clock), deadlines: bodyDeadlines };
   const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };

@@ -17,7 +17,7 @@ import type { Clock } from "../runtime/clock.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
-import { Declarations } from "../services/declarations/declarations.ts";
+import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
 import { withDeclarations } from "../services/declarations/declared_schedules.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 
@@ -65,6 +65,9 @@ export class NodeDeclarations {
 
   readonly queueOf: QueueOf = (name, namespaces) => this.#declarations.queueOf(name, namespaces);
 
+  readonly declaredRetry: DeclaredRetry = (name, namespaces) =>
+    this.#declarations.retryOf(name, namespaces);
+
   /** True while declarations or their schedules are being written. */
   get isBusy(): boolean {
     return this.#writer.isBusy;
@@ -86,8 +89,9 @@ export class NodeDeclarations {
 
   /** The node has these handlers now. */
   loaded(all: readonly HandlerInfo[]): void {
-    const handlers = all.map(({ name, queue, schedule }) => ({
+    const handlers = all.map(({ name, queue, schedule, retry }) => ({
       name,
+      ...(retry !== undefined && { retry }),
       ...(queue !== undefined && { queue }),
       ...(schedule !== undefined && { schedule }),
     }));
@@ -128,16 +132,18 @@ export class NodeDeclarations {
   }
 
   #scheduleOf({ handler, key }: LiveVersion) {
-    const { config, calendars } = this.#options;
+    const { config, calendars, others } = this.#options;
     const queue = scheduleQueueOf(handler, key);
     const read = readDeclaredSchedule({ ...handler, queue }, config.retention);
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`).join("; ");
-    const { id, spec } = read.value;
+    const { id, spec, paused } = read.value;
+    const refusal = paused && others?.versions.refusal("declared-pause");
+    if (refusal) return refusal.message;
     const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
     if (missing !== undefined) {
       return `there is no calendar ${missing}: create it with PUT /calendar/${missing}`;
     }
-    return { id, spec: { ...spec, job: { ...spec.job, ...(key && restrictionsOf(key)) } } };
+    return { id, paused, spec: { ...spec, job: { ...spec.job, ...(key && restrictionsOf(key)) } } };
   }
 }
 

@@ -2,6 +2,7 @@
  * Workers of a node: connects the attempts of remote workers with its metrics, traces and submissions.
  * @module
  */
+import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/continuation/submission.ts";
 import { type ReadSubmission, SubmissionRefused } from "../actors/continuation/submit_call.ts";
 import { covers } from "../actors/ownership/ownership.ts";
 import type { AttemptHooks } from "../actors/worker/leases_driver.ts";
@@ -32,6 +33,10 @@ export function workerHooks(
     },
     check: ({ key: { jobId }, submitter }, { call, number, key }) => {
       if (submitter === undefined) throw new SubmissionRefused("this job can submit no others");
+      // The attempt's end counts them all, but this stops the handler at the line that submits too many.
+      if ((call.step?.[2] ?? number) > SUBMITTED_ACTORS_MAX) {
+        throw new SubmissionRefused(TOO_MANY_SUBMITTED);
+      }
       return withinKey(submissions.check, key)(call, { jobId, submitter, count: number }).id;
     },
     checkWaits: (order, request, key) =>

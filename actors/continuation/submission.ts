@@ -46,3 +46,10 @@ export interface SubmissionScope {
 export const SUBMITTED_ACTORS_MAX = ATOMIC_INSERTS_MAX - 4;
 /** Characters of the submissions of one attempt: a commit shares its batch with others. */
 export const SUBMITTED_CHARS_MAX = 1024 * 1024;
+
+/** Why a submission beyond these bounds is refused. Handlers in every language get this text. */
+export const TOO_MANY_SUBMITTED: string =
+  `an attempt can submit at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or expires counts ` +
+  `twice) and ${SUBMITTED_CHARS_MAX} characters in total. For more, use ctx.callEach, which also ` +
+  "waits for them, or a client's submitMany (in Python call_each and submit_many, in Go CallEach " +
+  "and SubmitMany)";

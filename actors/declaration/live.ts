@@ -8,7 +8,7 @@ import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declarat
 
 const VERSION_CHARS = 12;
 
-export type DeclaringHandler = Pick<WorkerHandler, "name" | "queue" | "schedule">;
+export type DeclaringHandler = Pick<WorkerHandler, "name" | "queue" | "schedule" | "retry">;
 
 /** A node or a worker. */
 export interface Declarer {

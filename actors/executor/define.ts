@@ -48,6 +48,8 @@ export interface HandlerSchedule<Payload = unknown> {
   /** Default: the handler's name. */
   readonly id?: string;
   readonly payload?: Payload;
+  /** True switches it off, until it is declared without this again. */
+  readonly paused?: boolean;
   /** Exactly one of `cron`, `every` and `rrule` is given. */
   readonly cron?: string;
   readonly every?: DurationLike;

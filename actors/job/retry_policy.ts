@@ -36,6 +36,20 @@ export function handlerPolicy(rules: RetryRules): RetryPolicy {
   return withOrigin(policyOf(rules), "handler");
 }
 
+/** The rules of its handler that a job loses, because it has its own `policy`, and was `given` nothing for them. */
+export function droppedRules(
+  handler: RetryRules,
+  given: RetryRules,
+  policy: RetryPolicy = jobPolicy(given),
+): (keyof RetryRules)[] {
+  if (!isOwn(policy) || policy.attempts === 1) return [];
+  const wanted = policyOf(handler);
+  return (Object.keys(handler) as (keyof RetryRules)[]).filter((rule) => {
+    const field = rule === "base" || rule === "max" ? `${rule}Ms` as const : rule;
+    return given[rule] === undefined && `${wanted[field]}` !== `${policy[field]}`;
+  });
+}
+
 /** `policy` in place of `before`: from now on the job's own, unless it is the same. */
 export function changedPolicy(before: RetryPolicy, policy: RetryPolicy): RetryPolicy {
   return isSame(before, policy) ? before : withOrigin(policy, "job");

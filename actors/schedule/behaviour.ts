@@ -32,7 +32,7 @@ import type {
 } from "./messages.ts";
 import type { ScheduleContext, TimetableOf } from "./context.ts";
 import { NO_STREAK } from "./run/streak.ts";
-import type { ScheduleState } from "./state.ts";
+import { DECLARED_PAUSE_NOTE, type ScheduleState } from "./state.ts";
 import { type ScheduleStep, ScheduleTransition } from "./transition.ts";
 
 /** The behaviour of schedules. */
@@ -147,7 +147,30 @@ function replaced(
     turn.set({ state: "active", ...begun });
     countAnew(turn);
   } else if (state === "ended") turn.set({ state: "active" });
+  if (spec.declared?.paused) {
+    if (turn.state.state === "active") {
+      pause(turn, DECLARED_PAUSE_NOTE, "was paused by its handler");
+    }
+  } else if (spec.declared !== undefined && turn.state.pauseNote === DECLARED_PAUSE_NOTE) {
+    resume(turn);
+  }
   return turn.step();
+}
+
+/** `why` is for the incidents that this closes. */
+function pause(turn: ScheduleTransition, note: string | null, why: string): void {
+  turn.decide(); // (schedule.H5)
+  turn.passOver();
+  if (turn.state.state === "active") countAnew(turn);
+  turn.closeIncidents(why);
+  turn.set({ state: "paused", pauseNote: note });
+}
+
+function resume(turn: ScheduleTransition): void {
+  turn.passOver();
+  turn.tellPaused("resolved");
+  turn.set({ state: "active", pauseNote: null });
+  countAnew(turn);
 }
 
 function commanded(
@@ -169,18 +192,10 @@ function commanded(
       if (turn.state.state === "ended") {
         return refused(turn, "the schedule has ended and has no runs left");
       }
-      turn.decide(); // (schedule.H5)
-      turn.passOver();
-      if (turn.state.state === "active") countAnew(turn);
-      turn.closeIncidents("was paused manually");
-      turn.set({ state: "paused", pauseNote: command.note ?? turn.state.pauseNote });
+      pause(turn, command.note ?? noteOfUsers(turn.state), "was paused manually");
       return turn.step();
     case "resume":
-      if (turn.state.state !== "paused") return turn.step();
-      turn.passOver();
-      turn.tellPaused("resolved");
-      turn.set({ state: "active", pauseNote: null });
-      countAnew(turn);
+      if (turn.state.state === "paused") resume(turn);
       return turn.step();
     case "trigger":
       return turn.step({ kind: "fired", jobIds: [turn.trigger()] });
@@ -190,6 +205,11 @@ function commanded(
     default:
       return unreachable(command);
   }
+}
+
+/** A user's pause takes the place of a declared one, so that it outlasts the declaration. */
+function noteOfUsers({ pauseNote }: ScheduleState): string | null {
+  return pauseNote === DECLARED_PAUSE_NOTE ? null : pauseNote;
 }
 
 function deleted(turn: ScheduleTransition, nowMs: number): ScheduleStep {

@@ -12,7 +12,7 @@ import { label, queueOfTally, tallyOf } from "../job/codec.ts";
 import type { OnBehalfOf } from "../ownership/ownership.ts";
 import { scheduleActorId } from "./ids.ts";
 import type { ScheduleSpec } from "./spec.ts";
-import type { ScheduleState, ScheduleStateName } from "./state.ts";
+import { DECLARED_PAUSE_NOTE, type ScheduleState, type ScheduleStateName } from "./state.ts";
 
 /** `Snapshot.kind` of a schedule. */
 export const SCHEDULE_KIND = "schedule";
@@ -103,14 +103,15 @@ export function draftOfSchedule(
   spec: ScheduleSpec,
   { id, nowMs }: { readonly id: string; readonly nowMs: number },
 ): Omit<Draft, "shard"> {
+  const isPaused = spec.declared?.paused === true;
   const schedule: ScheduleState = {
     spec,
     createdAtMs: nowMs,
-    state: "active",
-    pauseNote: null,
+    state: isPaused ? "paused" : "active",
+    pauseNote: isPaused ? DECLARED_PAUSE_NOTE : null,
     deletedAtMs: null,
     decidedToMs: nowMs,
-    wakeAtMs: nowMs,
+    wakeAtMs: isPaused ? null : nowMs,
     fired: 0,
     last: null,
     open: [],

@@ -120,8 +120,14 @@ export interface ScheduleSpec {
    * traced.
    */
   readonly madeBy?: string;
-  /** The handler that declared it, and the revision of that declaration; absent: it was made through the API. */
-  readonly declared?: { readonly handler: string; readonly revision: number };
+  /** Absent: it was made through the API. */
+  readonly declared?: {
+    readonly handler: string;
+    /** Of the handler's declaration. */
+    readonly revision: number;
+    /** That declaration switches it off. */
+    readonly paused?: true;
+  };
 }
 
 /** The defaults of schedules. */

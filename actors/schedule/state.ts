@@ -12,7 +12,7 @@ export interface WaitingFire {
 }
 
 /**
- * `active`: it fires; `paused`: by a user, or after failures; `ended`: there are no more occurrences; `deleted`: users
+ * `active`: it fires; `paused`: by a user, by its declaration, or after failures; `ended`: there are no more occurrences; `deleted`: users
  * don't see it any more.
  */
 export type ScheduleStateName = typeof SCHEDULE_STATES[number];
@@ -48,6 +48,9 @@ export interface ScheduleState {
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
 }
+
+/** The note of a pause that a declaration has begun, and that a later one ends. */
+export const DECLARED_PAUSE_NOTE = "its handler declares it as paused";
 
 /** Open jobs that one schedule tracks; beyond it the oldest count as ended. */
 export const OPEN_MAX = 100;

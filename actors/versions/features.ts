@@ -204,6 +204,11 @@ const TABLE = {
     title: "a job that runs a step again, undoes steps or continues as new",
     stored: { [JOB_KIND]: usesSecondRevision },
   },
+  "declared-pause": {
+    since: "0.4.0",
+    title: "a schedule that its handler declares as paused",
+    schedule: ({ declared }) => declared?.paused === true,
+  },
 } as const satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof TABLE;

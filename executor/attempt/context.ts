@@ -155,8 +155,8 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), log),
-    postpone: createPostpone((outcome) => course.endWith(outcome), now),
+    submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), course),
+    postpone: createPostpone(course, now),
     log,
   };
   const text = facts.parents;

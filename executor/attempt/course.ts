@@ -10,6 +10,7 @@ import { postponedReport } from "../../actors/continuation/postponement.ts";
 import type { WaitRequest } from "../../actors/continuation/waits.ts";
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import { Checkpoints } from "../steps/checkpoints.ts";
 import { type Backoff, type StepHost, Steps } from "../steps/steps.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
@@ -47,6 +48,7 @@ export class Course implements StepHost {
   #fate: AttemptOutcome | undefined;
   /** The payload with which the job continues, as JSON text. */
   #next: string | undefined;
+  #warned: Set<string> | undefined;
 
   constructor(facts: AttemptFacts, parts: ContextParts) {
     const { sink, signal, spans, bigint, nextTurn } = parts;
@@ -81,6 +83,14 @@ export class Course implements StepHost {
     if (!this.isRepeated) this.#write(...parts);
   };
 
+  /** Logs once for each `path` that `value` is taken as ms, if it is so small that seconds may be meant. */
+  warnOfUnit(path: string, value: unknown): void {
+    const [warning] = unitWarnings(path, value, TIMEOUT_UNIT);
+    if (warning === undefined || this.#warned?.has(path)) return;
+    (this.#warned ??= new Set()).add(path);
+    this.log(warning);
+  }
+
   get checkpoints(): Checkpoints {
     const { sink, bigint } = this.#parts;
     return this.#checkpoints ??= new Checkpoints({
@@ -107,6 +117,7 @@ export class Course implements StepHost {
       signal,
       bigint,
       log,
+      warnOfUnit: (path, value) => this.warnOfUnit(path, value),
       after,
       ask: sink.wait,
       end: sink.end,

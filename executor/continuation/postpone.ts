@@ -9,7 +9,7 @@ import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/du
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { POSTPONED_NAME, postponedReport } from "../../actors/continuation/postponement.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { Course } from "../attempt/course.ts";
 import { failureOf } from "../attempt/failure.ts";
 
 const DAY_MS = 86_400_000;
@@ -25,9 +25,9 @@ class PostponeRefused extends TypeError {
   readonly retryable = false;
 }
 
-/** `ctx.postpone`; `note` is called with the attempt's end, `now` returns the time from which a duration is counted, ms. */
+/** `ctx.postpone`; `now` returns the time from which a duration is counted, ms. */
 export function createPostpone(
-  note: (outcome: AttemptOutcome) => void,
+  course: Pick<Course, "endWith" | "warnOfUnit">,
   now: () => number = Date.now,
 ): HandlerContext["postpone"] {
   return (when) => {
@@ -37,11 +37,12 @@ export function createPostpone(
         `ctx.postpone takes a duration of up to ${DURATION_MS_MAX / DAY_MS} days ` +
           `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
       );
-      note(failureOf(refused));
+      course.endWith(failureOf(refused));
       throw refused;
     }
     const error = postponedReport(atMs);
-    note({ kind: "interrupted", error, postponedToMs: atMs });
+    course.warnOfUnit("ctx.postpone", when);
+    course.endWith({ kind: "interrupted", error, postponedToMs: atMs });
     throw new Postponed(error.message);
   };
 }

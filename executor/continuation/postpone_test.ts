@@ -5,7 +5,7 @@ import { createPostpone } from "./postpone.ts";
 
 function call(when: unknown): { readonly noted: AttemptOutcome; readonly thrown: Error } {
   const notes: AttemptOutcome[] = [];
-  const postpone = createPostpone((outcome) => notes.push(outcome));
+  const postpone = createPostpone({ endWith: (outcome) => notes.push(outcome), warnOfUnit() {} });
   try {
     postpone(when as never);
   } catch (error) {

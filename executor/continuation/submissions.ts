@@ -24,6 +24,7 @@ import {
   type SubmissionScope,
   SUBMITTED_ACTORS_MAX,
   SUBMITTED_CHARS_MAX,
+  TOO_MANY_SUBMITTED,
 } from "../../actors/continuation/submission.ts";
 import {
   refusedWaits,
@@ -189,11 +190,7 @@ export class Submissions {
     attempt.actors += draftCountOf(submission.job);
     attempt.chars += call.payload.length + call.request.length;
     if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.chars > SUBMITTED_CHARS_MAX) { // (executor.SU3)
-      throw new SubmissionRefused(
-        `an attempt can submit at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or ` +
-          `expires counts twice) and ${SUBMITTED_CHARS_MAX} characters in total: submit a job ` +
-          "that submits the rest",
-      );
+      throw new SubmissionRefused(TOO_MANY_SUBMITTED);
     }
     return submission;
   }

@@ -12,19 +12,21 @@ import {
   type SubmitCall,
 } from "../../actors/continuation/submit_call.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
+import type { Course } from "../attempt/course.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
 
 /**
- * `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `log` gets a line about values
+ * `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. The job's log gets a line about values
  * that JSON does not keep.
  */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  log: (line: string) => void,
+  course: Pick<Course, "log" | "warnOfUnit">,
 ): HandlerContext["submit"] {
   return (name, payload, options) => {
-    const submitted = submit(callOf({ name, payload, options, log }));
+    course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
+    const submitted = submit(callOf({ name, payload, options, log: course.log }));
     submitted.catch(() => {}); // (executor.SU1)
     return submitted;
   };

@@ -9,7 +9,7 @@ function setup(answer: () => Promise<string> = () => Promise.resolve("j/~1")) {
   const submit = createSubmit((call) => {
     calls.push(call);
     return answer();
-  }, (line) => assert.fail(line));
+  }, { log: (line) => assert.fail(`${line}`), warnOfUnit() {} });
   return { calls, submit };
 }
 

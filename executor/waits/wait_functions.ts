@@ -33,6 +33,7 @@ import { Watched } from "./watched.ts";
 
 export interface WaitFunctionParts extends WaitParts {
   readonly log: (...parts: readonly unknown[]) => void;
+  readonly warnOfUnit: (path: string, value: unknown) => void;
   readonly bigint?: BigIntChoice;
 }
 
@@ -57,6 +58,7 @@ export class WaitFunctions {
     return this.#use("ctx.sleep", () => {
       const { name = "sleep" } = optionsOf(options, ["name"]);
       const time = timeOf(when, "the time");
+      this.#parts.warnOfUnit("ctx.sleep", when);
       return { kind: "sleep", name, terms: () => ({ kind: "sleep", ...time }), valueOf: () => {} };
     });
   }
@@ -73,6 +75,7 @@ export class WaitFunctions {
         throw new TypeError(`the name of a signal ${SIGNAL_NAME_RULE}`);
       }
       const time = timeout === undefined ? {} : timeOf(timeout, "timeout");
+      this.#parts.warnOfUnit("the timeout of ctx.waitFor", timeout);
       return {
         kind: "signal",
         name,
@@ -88,6 +91,7 @@ export class WaitFunctions {
       const { name, detached = false, ...job } = optionsOf(options);
       if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
       const request = requestOf(handler, job);
+      this.#parts.warnOfUnit("the timeout of ctx.call", job.timeout);
       const payload = this.#encode(value, "the payload");
       return {
         kind: "call",
@@ -112,6 +116,7 @@ export class WaitFunctions {
       }
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
       const request = requestOf(handler, job);
+      this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
       const { timeline, steps, hasRevision } = this.#parts;
       const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);

@@ -6,6 +6,7 @@
  */
 import { Problem } from "../http/problem.ts";
 import type { Principal, Scope } from "../../services/access/permissions.ts";
+import type { KnownHandlers } from "../schemas/request_warnings.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
 
 /** What a route asks for. */
@@ -21,7 +22,7 @@ export type AccessRequirement =
   | { readonly scope: Scope; readonly over: "queues" | "cluster"; readonly or?: Scope };
 
 /** Who asks, with the services that he may use: a route cannot reach by mistake what he must not. */
-export interface Caller extends CallerServices {
+export interface Caller extends CallerServices, KnownHandlers {
   readonly principal: Principal;
   /** Why one more job of a long request may not be taken: the key has expired, or its rate is used up; null: it may. */
   recheck(): Problem | null | Promise<Problem | null>;

@@ -24,6 +24,7 @@ import {
   unauthorized,
 } from "./access_requirements.ts";
 import { type CallerServices, withinNamespaces } from "../../services/access/caller.ts";
+import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
 import { readCredentials } from "./credentials.ts";
 import type { KeyRing } from "../../services/keys/key_ring.ts";
 import type { JwtVerifier } from "./jwt/verifier_driver.ts";
@@ -62,19 +63,22 @@ export class Guard {
   readonly #services: CallerServices;
   readonly #security: Security | undefined;
   readonly #clock: Pick<Clock, "wallMs">;
+  readonly #declaredRetry: DeclaredRetry | undefined;
   /** Made once per principal: they hold nothing of a request. */
   readonly #callers = new WeakMap<Principal, Caller>();
 
   constructor(
     services: CallerServices,
-    { security, clock }: {
+    { security, clock, declaredRetry }: {
       readonly security: Security | undefined;
       readonly clock: Pick<Clock, "wallMs">;
+      readonly declaredRetry?: DeclaredRetry | undefined;
     },
   ) {
     this.#services = services;
     this.#security = security;
     this.#clock = clock;
+    this.#declaredRetry = declaredRetry;
   }
 
   /** The caller of a request to a route that asks for `access`, or why it is refused (auth.U1, auth.U2). */
@@ -143,6 +147,7 @@ export class Guard {
       schedules,
       flows,
       principal,
+      declaredRetry: (name) => this.#declaredRetry?.(name, principal.namespaces),
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;
         return this.#expired(principal) ? EXPIRED : this.#limit(principal);

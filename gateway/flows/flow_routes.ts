@@ -59,14 +59,18 @@ function createRoute(reader: FlowParser): Route {
       409: { description: "A flow with this id already exists" },
       422: { description: "A dependency cycle, an unknown or duplicate key, or too many jobs" },
     },
-    handle: async ({ headers, body, memory }, { flows, principal }) => {
+    handle: async ({ headers, body, memory }, caller) => {
+      const { flows, principal } = caller;
       const { bytes } = memory.body;
       if (bytes > 0 && !await memory.roomForValues(FLOW_COPIES * bytes)) return NO_MEMORY;
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
       const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });
       if (asked instanceof Problem) return asked;
-      return creationResult(await flows.create(asked.plan, asked.naming), flowWarnings(body));
+      return creationResult(
+        await flows.create(asked.plan, asked.naming),
+        flowWarnings(body, caller),
+      );
     },
   });
 }

@@ -16,7 +16,7 @@ import { LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { jobId } from "../schemas/fields.ts";
-import { jobWarnings } from "../schemas/request_warnings.ts";
+import { changeWarnings } from "../schemas/request_warnings.ts";
 import { payloadText, retryRequestSchema } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
 import { logQuery, stepsQuery } from "./job_filter.ts";
@@ -153,12 +153,15 @@ function updateRoute(clock: Clock): Route {
         description: "The job is running or finished, or would expire before its new start time",
       },
     },
-    handle: async ({ params: { id }, body, sent }, { jobs }) => {
+    handle: async ({ params: { id }, body, sent }, caller) => {
       const nowMs = clock.wallMs();
       const changes = jobChangesOf(body, nowMs);
       if ("errors" in changes) return invalid(changes.errors, "too-large");
-      const outcome = await jobs.update(id, changes);
-      return commandResult(outcome, { id, nowMs, warnings: jobWarnings(sent) });
+      const outcome = await caller.jobs.update(id, changes);
+      const warnings = "record" in outcome
+        ? changeWarnings(sent, outcome.record.job.spec, caller)
+        : [];
+      return commandResult(outcome, { id, nowMs, warnings });
     },
   });
 }

@@ -18,6 +18,8 @@ import { check, type Checked, type FieldError, refused } from "../schemas/valida
 import { scheduleId, scheduleSpec } from "./schedule_request.ts";
 import { checkTiming, timingShape } from "./schedule_timing.ts";
 
+type ScheduledHandler = Omit<DeclaringHandler, "retry">;
+
 const handlerSchema = z.object({
   name: jobShape.name,
   queue: jobShape.queue,
@@ -27,18 +29,20 @@ const handlerSchema = z.object({
       (value) => scanJson(JSON.stringify(value ?? null)).depth <= JSON_DEPTH_MAX,
       `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
     ),
+    paused: z.boolean("must be true or false").optional(),
     ...timingShape,
   }, "must be an object").superRefine(checkTiming),
 });
 
 /** The schedule of a handler that declares one. The paths of errors begin at the handler. */
 export function readDeclaredSchedule(
-  handler: DeclaringHandler,
+  handler: ScheduledHandler,
   retention = RETENTION_DEFAULT,
-): Checked<{ readonly id: string; readonly spec: ScheduleSpec }> {
+): Checked<{ readonly id: string; readonly spec: ScheduleSpec; readonly paused: boolean }> {
   const checked = check(handlerSchema, handler);
   if (!checked.ok) return checked;
-  const { name, queue, schedule: { id = name, payload, ...timing } } = checked.value;
+  const { name, queue, schedule: { id = name, payload, paused = false, ...timing } } =
+    checked.value;
   // Its jobs have no retry rules of their own, so they follow the handler's.
   const defaults = { retention, retryOf: () => undefined };
   const made = scheduleSpec({ timing, job: { name, queue, payload } }, defaults);
@@ -49,17 +53,17 @@ export function readDeclaredSchedule(
     if (!(error instanceof InvalidRuleError)) throw error;
     return refused(`schedule.${error.field}`, error.message);
   }
-  return { ok: true, value: { id, spec: made.spec } };
+  return { ok: true, value: { id, spec: made.spec, paused } };
 }
 
 /** What is wrong with a handler's schedule, if it has one. */
-export function declaredScheduleErrors(handler: DeclaringHandler): readonly FieldError[] {
+export function declaredScheduleErrors(handler: ScheduledHandler): readonly FieldError[] {
   if (handler.schedule === undefined) return [];
   const read = readDeclaredSchedule(handler);
   return read.ok ? [] : read.errors;
 }
 
 /** The same as text, for handlers that the node loads itself. */
-export function declaredScheduleProblems(handler: DeclaringHandler): readonly string[] {
+export function declaredScheduleProblems(handler: ScheduledHandler): readonly string[] {
   return declaredScheduleErrors(handler).map(({ path, message }) => `${path}: ${message}`);
 }

@@ -94,7 +94,8 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
     responses: {
       200: { description: "The times, soonest first", schema: previewResponseSchema },
     },
-    handle: async ({ query, body, sent }, { schedules, principal }) => {
+    handle: async ({ query, body, sent }, caller) => {
+      const { schedules, principal } = caller;
       const asked = reader.parsePreview(body, principal);
       if (asked instanceof Problem) return asked;
       const { id, timing, spec } = asked;
@@ -111,7 +112,7 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       const warnings = [
         ...warningsOf(timing),
         ...preview.warnings ?? [],
-        ...scheduleWarnings(sent),
+        ...scheduleWarnings(sent, caller),
       ];
       return {
         next: preview.occurrences.map(occurrenceView),

@@ -59,11 +59,15 @@ function createRoute(reader: ScheduleParser): Route {
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
       409: { description: "A schedule with this id already exists" },
     },
-    handle: async ({ body, sent, raw }, { schedules, principal }) => {
+    handle: async ({ body, sent, raw }, caller) => {
+      const { schedules, principal } = caller;
       const asked = idempotencyKeyProblem(raw.headers) ??
         reader.parse(body, principal);
       if (asked instanceof Problem) return asked;
-      return creationResult(await schedules.create(asked.spec, asked.id), scheduleWarnings(sent));
+      return creationResult(
+        await schedules.create(asked.spec, asked.id),
+        scheduleWarnings(sent, caller),
+      );
     },
   });
 }
@@ -105,13 +109,14 @@ function putRoute(reader: ScheduleParser): Route {
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
       409: { description: "A handler declares the schedule, or it would never fire again" },
     },
-    handle: async ({ params: { id }, body, sent }, { schedules, principal }) => {
+    handle: async ({ params: { id }, body, sent }, caller) => {
+      const { schedules, principal } = caller;
       const asked = reader.parseReplacement(id, body, principal);
       if (asked instanceof Problem) return asked;
       return replacementResult(
         await schedules.replace(id, asked.spec),
         id,
-        scheduleWarnings(sent),
+        scheduleWarnings(sent, caller),
       );
     },
   });

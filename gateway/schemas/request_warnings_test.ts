@@ -12,7 +12,7 @@ const JOB = { name: "mail", timeout: 30, retention: { completed: 1 } };
 const PLAIN = { name: "mail", timeout: "30ms", retention: { completed: 1_000, failed: 0 } };
 
 Deno.test("jobWarnings() tells of numbers that hardly mean milliseconds, and of nothing else", () => {
-  assert.deepEqual(jobWarnings(JOB, "job."), [`job.${SECONDS}`, `job.${DAYS}`]);
+  assert.deepEqual(jobWarnings(JOB, undefined, "job."), [`job.${SECONDS}`, `job.${DAYS}`]);
   assert.deepEqual(jobWarnings({ timeout: 99, retention: { failed: 999 } }).length, 2);
   for (const job of [PLAIN, {}, null, 7, { timeout: 100 }, { timeout: null, retention: null }]) {
     assert.deepEqual(jobWarnings(job), []);

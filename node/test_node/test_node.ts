@@ -170,6 +170,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     retention: config.retention,
     retryOf: (name) => retries.get(name),
     queueOf,
+    declaredRetry: declarations.declaredRetry,
     pages: false,
   });
   system.start();

@@ -3,7 +3,7 @@
  *
  * Intuition: every node does this whenever the handlers change, and the first one's write makes the others' needless.
  * A schedule carries the revision of the declaration that made it, so a node that is behind can't undo a change.
- * Schedules are never deleted or paused here: a handler that is gone may only be restarting.
+ * The schedule of a handler that is gone is neither deleted nor paused: it may only be restarting.
  *
  * Invariant: declaration.W1. A schedule that was made through the API, or that another handler declares, is not changed.
  * Not here: which version is in force (actors/declaration/declaration.ts).
@@ -47,7 +47,9 @@ export interface DeclarationWriterDeps {
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "readAll">;
   readonly declarations: Declarations;
   /** The schedule of a handler that has one, or why it can't be used now. */
-  readonly scheduleOf: (declared: LiveVersion) => { id: string; spec: ScheduleSpec } | string;
+  readonly scheduleOf: (
+    declared: LiveVersion,
+  ) => { id: string; spec: ScheduleSpec; paused: boolean } | string;
   /** False while the cluster has older nodes, or nodes whose handlers aren't known yet. */
   readonly mayWrite: () => boolean;
   /** True: there are no other nodes. */
@@ -153,7 +155,11 @@ export class DeclarationWriter {
       this.#report(live, schedule);
       return this.#writeIn(UNUSABLE_RETRY_MS);
     }
-    const spec = { ...schedule.spec, declared: { handler: live.handler, revision } };
+    const { paused } = schedule;
+    const spec = {
+      ...schedule.spec,
+      declared: { handler: live.handler, revision, ...(paused && { paused }) },
+    };
     const outcome = await this.#put(schedule.id, { spec, revision, live });
     if (outcome === "done") notes.applied = revision;
     if (outcome === "retry") this.#writeIn(RETRY_AFTER_MS);

@@ -28,9 +28,17 @@ import {
   type LiveDeclaration,
   liveDeclarations,
 } from "../../actors/declaration/live.ts";
+import type { HandlerRetry } from "../../actors/executor/define.ts";
+import { covers } from "../../actors/ownership/ownership.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+
+/** The retry rules of a handler that a node or a connected worker has, for a caller with these namespaces. */
+export type DeclaredRetry = (
+  name: string,
+  namespaces: readonly string[] | null,
+) => HandlerRetry | undefined;
 
 /** What follows from the declarers and the stored declarations. */
 interface View {
@@ -61,6 +69,15 @@ export class Declarations {
   queueOf(name: string, namespaces: readonly string[] | null): string | undefined {
     const all = this.#current().byHandler.get(name);
     return all && declaredQueue(all, namespaces);
+  }
+
+  /** As {@link DeclaredRetry}. The rules of another team's workers are not shown. */
+  retryOf(name: string, namespaces: readonly string[] | null): HandlerRetry | undefined {
+    const { live, byHandler } = this.#current();
+    const owner = byHandler.get(name)?.find((one) =>
+      one.isLive && (one.namespaces?.some((team) => covers(namespaces, team)) ?? true)
+    );
+    return owner && live.get(ownerKey({ ...owner, handler: name }))?.versions[0]?.handler.retry;
   }
 
   live(): Iterable<LiveDeclaration> {

@@ -141,3 +141,31 @@ Deno.test("a worker's invalid schedule is refused, and a built-in handler can't 
   await ask("GET /schedule/echo", undefined, 404);
   assert.equal((await ask("POST /job", { name: "echo" })).queue, "default");
 });
+
+Deno.test("a declaration switches its schedule off and on again, but ends no pause of a user", async () => {
+  const { ask, start, wait } = setup();
+  let stop = () => Promise.resolve();
+  /** The schedule's state after a deploy, and how often it fires in the following minute. */
+  const deploy = async (more: object) => {
+    await stop();
+    stop = await start({ name: "report", schedule: { every: "20s", overlap: "allow", ...more } });
+    await wait(31_000);
+    const jobs = async () =>
+      (await ask("GET /jobs?scheduleId=report") as unknown as { jobs: unknown[] }).jobs.length;
+    const before = await jobs();
+    await wait(60_000);
+    return [(await ask("GET /schedule/report")).state, Math.min(3, await jobs() - before)];
+  };
+  assert.deepEqual(await deploy({ paused: true }), ["paused", 0]);
+  assert.deepEqual(await deploy({ paused: false }), ["active", 3]);
+  assert.deepEqual(await deploy({ paused: true }), ["paused", 0]);
+  assert.deepEqual(await deploy({}), ["active", 3]);
+
+  await ask("POST /schedule/report/pause", {});
+  await deploy({ paused: true });
+  assert.deepEqual(await deploy({}), ["paused", 0]);
+  await ask("POST /schedule/report/resume", {});
+  await deploy({ paused: true });
+  await ask("POST /schedule/report/pause", {});
+  assert.deepEqual(await deploy({}), ["paused", 0]);
+});

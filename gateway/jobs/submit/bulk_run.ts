@@ -13,7 +13,7 @@
 import { type Claim, SMALL_BYTES } from "../../../runtime/memory/budget.ts";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
-import { jobWarnings } from "../../schemas/request_warnings.ts";
+import { jobWarnings, type KnownHandlers } from "../../schemas/request_warnings.ts";
 
 /** Where the fates go; calls come in the order of completion. */
 export interface BulkReport {
@@ -44,6 +44,7 @@ export class BulkRun {
       /** Submits one parsed item; must not reject. */
       readonly submit: (value: unknown, index: number) => Promise<string | Problem>;
       readonly report: BulkReport;
+      readonly handlers?: KnownHandlers;
       readonly inFlightMax: number;
       /** Counts the submissions under way; absent: their source is counted as a whole. */
       readonly claim?: Claim | undefined;
@@ -65,7 +66,7 @@ export class BulkRun {
     const { chars = 0 } = item;
     this.#inFlight++;
     this.#addChars(chars);
-    const warnings = jobWarnings(item.value);
+    const warnings = jobWarnings(item.value, this.options.handlers);
     this.options.submit(item.value, index).then((fate) => {
       this.#inFlight--;
       this.#addChars(-chars);

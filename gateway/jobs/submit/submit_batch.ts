@@ -147,7 +147,7 @@ class Batch {
 
   /** The outcome of one submission (submit.SB1); never rejects. */
   async submit(item: Item, refusal: Problem | null, ageS: number): Promise<Outcome> {
-    const warnings = jobWarnings(item.job);
+    const warnings = jobWarnings(item.job, this.asked.caller);
     const traceId = traceIdOf(item.traceparent ?? null);
     try {
       const submission = refusal ?? this.#parse(item, traceId, ageS);

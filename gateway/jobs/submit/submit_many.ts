@@ -210,6 +210,7 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
     submit: (value, index) =>
       send(submissions.parse(value, { ...headers, ageS: asked.ageOf(index) })),
     report: audited ?? answer,
+    handlers: caller,
     inFlightMax: BULK_IN_FLIGHT_MAX,
     claim,
   });

@@ -90,7 +90,11 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       const submission = submissions.submission(asked.value, context);
       if (submission instanceof Problem) return submission;
       const outcome = await caller.jobs.submit(submission.spec, submission.naming);
-      return answer(outcome, { minimal, nowMs: clock.wallMs(), warnings: jobWarnings(sent) });
+      return answer(outcome, {
+        minimal,
+        nowMs: clock.wallMs(),
+        warnings: jobWarnings(sent, caller),
+      });
     },
   });
 }
@@ -98,15 +102,18 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
 /** The job becomes the one of a new schedule, under its id. */
 async function createSchedule(
   request: JobRequest,
-  { caller: { schedules, principal }, sent, reader }: {
+  { caller, sent, reader }: {
     readonly caller: Caller;
     readonly sent: unknown;
     readonly reader: ScheduleParser;
   },
 ) {
-  const asked = reader.parseFromJob(request, principal);
+  const asked = reader.parseFromJob(request, caller.principal);
   if (asked instanceof Problem) return asked;
-  return creationResult(await schedules.create(asked.spec, asked.id), jobWarnings(sent));
+  return creationResult(
+    await caller.schedules.create(asked.spec, asked.id),
+    jobWarnings(sent, caller),
+  );
 }
 
 /** How the job is shown: whole as at `nowMs`, or by its id alone. */

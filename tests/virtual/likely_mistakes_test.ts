@@ -1,0 +1,88 @@
+/** What a node says about requests and calls that are probably not meant as they are written. */
+import assert from "node:assert/strict";
+import { defineJob } from "../../mod.ts";
+import { createTestNode } from "../../testing.ts";
+import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+import { start } from "../support/workflow_node.ts";
+
+const RULES = { attempts: 5, base: "1m", jitter: 0.2, notOn: ["CardDeclined"] };
+
+/** The rules that each warning in this answer calls dropped. */
+function dropped(answer: unknown): string[] {
+  return Array.from(JSON.stringify(answer).matchAll(/get greet's (.*?);/g), (match) => match[1]!);
+}
+
+Deno.test("a job whose retry drops rules of a worker's handler is warned, however it is submitted", async () => {
+  const { ask, submit, workerOf } = await protocolNode();
+  const early = await submit({ delay: "1h" });
+  await workerOf("one", { leaseMs: 60_000, handlers: [{ name: "greet", retry: RULES }] }).work({});
+  const job = { name: "greet", retry: { attempts: 3 } };
+  const requests: [string, unknown][] = [
+    ["POST /job", job],
+    ["POST /job", { ...job, schedule: { every: "1h" } }],
+    ["POST /jobs", [job, { ...job, retry: { on: { toString: 1 } } }]],
+    ["POST /jobs/batch", { submissions: [{ job }, { job: { ...job, retry: [null] } }] }],
+    ["POST /flow", { jobs: [{ job }] }],
+    ["POST /schedule", { every: "1h", job }],
+    ["POST /schedule/preview", { every: "1h", job }],
+    ["PUT /schedule/s", { every: "1h", flow: { jobs: [{ job }] } }],
+    [`PATCH /job/${early.id}`, { retry: { attempts: 4 } }],
+  ];
+  for (const [line, body] of requests) {
+    assert.deepEqual(dropped(await ask(line, body)), ["base, notOn"], line);
+  }
+  const harmless: Json[] = [{}, { attempts: 1 }, { base: "2m", attempts: 2, notOn: [] }];
+  for (const retry of harmless) assert.deepEqual(dropped(await submit({ retry })), []);
+  const ofOthers = await submit({ ...job, name: "other" });
+  assert.equal("warnings" in ofOthers, false);
+});
+
+Deno.test("a job whose retry drops rules of a node's handler is warned, and runs by its own", async () => {
+  const run = () => Promise.reject(Object.assign(new Error("no"), { name: "CardDeclined" }));
+  const node = createTestNode({ handlers: [defineJob({ name: "greet", retry: RULES, run })] });
+  const job = await node.client.submit("greet", null, { retry: { attempts: 2, base: "1s" } });
+  assert.deepEqual(dropped(job.warnings), ["notOn"]);
+  await node.pass("1m");
+  assert.equal((await job.get()).attempts?.length, 2);
+});
+
+Deno.test("a small bare number in a wait gets one warning in the job's log", async () => {
+  const { node, job, log } = await start({
+    child: () => {},
+    async main(ctx) {
+      for (const ms of [30, 30, 100, 60_000, 30]) await ctx.sleep(ms);
+      await ctx.waitFor("go", { timeout: 5 });
+      await ctx.call("child", null, { timeout: 60 });
+      await ctx.callEach("child", [1], { timeout: "60ms" });
+      await ctx.submit("child", null, { timeout: 99 });
+      if (await ctx.step("first", () => ctx.fence) === ctx.fence) ctx.postpone(1);
+    },
+  });
+  await node.pass("5m");
+  assert.equal((await job.get()).state, "completed");
+  assert.deepEqual([...new Set((await log()).split("\n"))], [
+    'ctx.sleep: 30 is 30 milliseconds; "30s" is 30 seconds',
+    'the timeout of ctx.waitFor: 5 is 5 milliseconds; "5s" is 5 seconds',
+    'the timeout of ctx.call: 60 is 60 milliseconds; "60s" is 60 seconds',
+    'the timeout of ctx.submit: 99 is 99 milliseconds; "99s" is 99 seconds',
+    'ctx.postpone: 1 is 1 millisecond; "1s" is 1 second',
+  ]);
+  assert.equal((await log()).match(/ctx\.sleep/g)?.length, 1);
+});
+
+Deno.test("a worker's 97th submission is refused at its call, with what to use instead", async () => {
+  const { submit, workerOf } = await protocolNode();
+  const worker = workerOf("one");
+  await submit();
+  const attempt = only(await worker.poll());
+  const places = [{ number: 96 }, { number: 97 }, { step: ["all", 1, 97] }];
+  const verdicts = await worker.report(
+    attempt,
+    ...places.map((place) => ({
+      kind: "submit",
+      call: { request: '{"name":"noop"}', payload: "1", ...place },
+    })),
+  );
+  assert.deepEqual(verdicts.map(({ verdict }) => verdict), ["ok", "refused", "refused"]);
+  assert.match(verdicts[1]!.message!, /at most 96 jobs.*callEach.*submitMany.*call_each.*CallEach/);
+});
