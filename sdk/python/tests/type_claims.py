@@ -62,3 +62,27 @@ async def with_asyncio(ctx: orrery.AsyncContext) -> None:
     assert_type(await ctx.step("record", book, 1, retry={}), dict[str, Any])
     assert_type(await ctx.step("time", datetime.now), orrery.Json)
     ctx.continue_as_new(1)
+
+
+@orrery.task(queue="mail")
+def remind(user: int, *, force: bool = False) -> Booking:
+    return Booking(user)
+
+
+@orrery.task
+async def remind_async(user: int) -> str:
+    return ""
+
+
+async def with_tasks(ctx: orrery.AsyncContext) -> None:
+    assert_type(remind(1), Booking)
+    assert_type(remind.delay(1, force=True).result(), Booking)
+    assert_type(remind.options(delay="5m").delay(1).result(), Booking)
+    assert_type(await remind_async(1), str)
+    assert_type(remind_async.delay(1).result(), str)
+    assert_type(await (await remind_async.delay_async(1)).result(), str)
+    assert_type(await ctx.call(remind, remind.payload(1)), Booking)
+    remind.delay("1")  # type: ignore[arg-type]
+    remind.delay_on_commit(1, True)  # type: ignore[misc]
+    remind.options(priority="high")  # type: ignore[arg-type]
+    remind.options(priority=1).delay()  # type: ignore[call-arg]

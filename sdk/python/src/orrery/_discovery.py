@@ -30,7 +30,10 @@ def discover(*module_names: str) -> list[Handler[Any, Any]]:
 
 def load_middleware(path: str) -> Middleware:
     """The instance at a path such as `shop.jobs.Audit`, or a new one of the class there."""
-    found = pkgutil.resolve_name(path)
+    try:
+        found = pkgutil.resolve_name(path)
+    except (ImportError, AttributeError) as error:
+        raise ValueError(f"the middleware {path} can't be imported: {error}") from error
     if isinstance(found, type) and issubclass(found, Middleware):
         return found()
     if not isinstance(found, Middleware):

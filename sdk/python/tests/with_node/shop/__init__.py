@@ -1,0 +1,1 @@
+"""An application whose worker the tests start with `orrery-worker`."""

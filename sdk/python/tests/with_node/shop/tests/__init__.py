@@ -1,0 +1,1 @@
+raise AssertionError("a worker must not import the tests of a package")

@@ -1,0 +1,212 @@
+"""`orrery-worker` as its own process, with threads and with `--processes`."""
+
+import os
+import signal
+import subprocess
+import sys
+import uuid
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import ParamSpec, TypeVar
+
+import pytest
+from rig import HANGS_AFTER_SECONDS, failure_of, log_of, result_of, until, until_waiting
+from shop import tasks
+
+import orrery
+
+A = ParamSpec("A")
+R = TypeVar("R")
+
+HERE = Path(__file__).parent
+JOURNAL = ("--middleware", "shop.journal.Journal")
+
+
+class Command:
+    """A worker with a queue of its own."""
+
+    def __init__(self, folder: Path, *arguments: str, **env: str) -> None:
+        self.queue = uuid.uuid4().hex
+        self._output = folder / self.queue
+        source = str(Path(orrery.__file__).parent.parent)
+        with self._output.open("w") as output:
+            self.process = subprocess.Popen(
+                [sys.executable, "-m", "orrery", *arguments, "--queues", f"{self.queue},default"],
+                cwd=HERE,
+                env={**os.environ, "PYTHONPATH": source, **env},
+                stdout=output,
+                stderr=output,
+            )
+
+    @property
+    def output(self) -> str:
+        return self._output.read_text()
+
+    def of(self, task: orrery.Task[A, R]) -> orrery.Submitter[A, R]:
+        return task.options(queue=self.queue)
+
+    def prints(self, text: str) -> None:
+        until(lambda: text in self.output)
+
+    def exit_code(self) -> int:
+        return self.process.wait(HANGS_AFTER_SECONDS)
+
+
+Start = Callable[..., Command]
+
+
+@pytest.fixture
+def start(tmp_path: Path) -> Iterator[Start]:
+    started: list[Command] = []
+
+    def start(*arguments: str, **env: str) -> Command:
+        started.append(Command(tmp_path, *arguments, **env))
+        return started[-1]
+
+    yield start
+    for command in started:
+        command.process.terminate()
+        try:
+            command.exit_code()
+        finally:
+            command.process.kill()
+            print(command.output)
+    orrery.default_client().close()
+
+
+def is_running(pid: int) -> bool:
+    state = subprocess.run(["ps", "-o", "stat=", "-p", str(pid)], capture_output=True, text=True)
+    return state.stdout.strip()[:1] not in ("", "Z")
+
+
+def parent_of(pid: int) -> int:
+    return int(subprocess.check_output(["ps", "-o", "ppid=", "-p", str(pid)]))
+
+
+def waiting_at(gate: Path, count: int) -> list[int]:
+    """The processes whose jobs have come to the gate."""
+    until(lambda: len(list(gate.parent.glob(f"{gate.name}.*"))) >= count)
+    return [int(path.suffix[1:]) for path in gate.parent.glob(f"{gate.name}.*")]
+
+
+@pytest.mark.parametrize("mode", [(), ("--processes", "1")], ids=["threads", "processes"])
+def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> None:
+    worker = start("shop", *JOURNAL, *mode)
+    declined = worker.of(tasks.decline).delay("visa")
+    order = orrery.default_client().submit(tasks.order, 4200, queue=worker.queue)
+    pools = worker.of(tasks.use_pools).delay()
+    loops = [worker.of(tasks.loop_id).delay() for _ in range(2)]
+
+    assert failure_of(declined) == (1, "ValueError: visa was declined")
+    worker.prints(f"failed {declined.id} ValueError")
+    assert f"ERROR orrery: Job {declined.id} (shop.tasks.decline) failed" in worker.output
+    assert 'raise ValueError(f"{card} was declined")' in worker.output
+
+    until_waiting(order, "approval")
+    order.signal("approval", "ann")
+    assert result_of(order) == [4200, "ann", True]
+    assert log_of(order).count("charged 4200") == 1
+    assert result_of(pools) == [-signal.SIGTERM] * 3
+    assert result_of(loops[0]) == result_of(loops[1])
+    assert (result_of(loops[0])[0] == worker.process.pid) == (not mode)
+
+    worker.process.terminate()
+    assert worker.exit_code() == 0
+    assert worker.output.count(f"completed {order.id}") == 1
+
+
+def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> None:
+    worker = start("shop.tasks", *JOURNAL, "--processes", "4")
+    gate = tmp_path / "gate"
+    neighbours = [worker.of(tasks.wait_at).delay(str(gate)) for _ in range(2)]
+    waiting_at(gate, 2)
+    notes = {is_locked: tmp_path / f"spin-{is_locked}" for is_locked in (False, True)}
+    loops = [worker.of(tasks.spin).delay(str(note), how) for how, note in notes.items()]
+    crashes = {
+        how: worker.of(tasks.crash).delay(how) for how in ("exit", "segfault", "beside a fork")
+    }
+    others = [worker.of(tasks.process_id).delay() for _ in range(50)]
+
+    for loop in loops:
+        assert "timeout" in failure_of(loop)[1].lower()
+        worker.prints(f"failed {loop.id} TimeoutError")
+    for note in filter(Path.exists, notes.values()):  # A very slow machine may not get so far.
+        until(lambda: not any(is_running(int(pid)) for pid in note.read_text().split()))  # noqa: B023
+    exited = (2, "ProcessDiedError: the job's process exited with code 3")
+    assert failure_of(crashes["exit"]) == failure_of(crashes["beside a fork"]) == exited
+    assert "ended by signal 11" in failure_of(crashes["segfault"])[1]
+    worker.prints(f"retry {crashes['exit'].id} ProcessDiedError")
+    worker.prints(f"failed {crashes['exit'].id} ProcessDiedError")
+    gate.touch()
+    for job in [*neighbours, *others]:
+        ended = job.wait(HANGS_AFTER_SECONDS)
+        assert (ended.state, ended.attempt) == ("completed", 1)
+    assert len(waiting_at(gate, 2)) == 2
+
+
+def test_a_process_is_replaced_after_its_jobs_or_its_death(start: Start) -> None:
+    worker = start("shop.tasks", *JOURNAL, "--processes", "1", "--max-jobs-per-process", "2")
+    jobs = [worker.of(tasks.process_id).delay() for _ in range(5)]
+    pids = [result_of(job) for job in jobs]
+    assert sorted(pids.count(pid) for pid in set(pids)) == [1, 2, 2]
+    (idle,) = (pid for pid in pids if pids.count(pid) == 1)
+    for pid in set(pids) - {idle}:
+        assert worker.output.index(f"started {pid}") < worker.output.index(f"stopped {pid}")
+
+    worker.prints(f"completed {jobs[pids.index(idle)].id}")
+    os.kill(idle, signal.SIGKILL)
+    until(lambda: not is_running(idle))
+    job = worker.of(tasks.process_id).delay()
+    assert result_of(job) not in pids
+    assert job.get().attempt == 1
+
+
+def test_a_job_finishes_when_all_processes_get_sigterm(start: Start, tmp_path: Path) -> None:
+    worker = start("shop.tasks", "--processes", "1")
+    gate = tmp_path / "gate"
+    job = worker.of(tasks.wait_at).delay(str(gate))
+    (child,) = waiting_at(gate, 1)
+    for pid in (child, parent_of(child), worker.process.pid):
+        os.kill(pid, signal.SIGTERM)
+    worker.prints("takes no more jobs")
+    gate.touch()
+    assert result_of(job) == "passed"
+    assert worker.exit_code() == 0
+    assert not is_running(child)
+
+
+def test_cancelling_ends_a_process_and_no_child_outlives_the_worker(
+    start: Start, tmp_path: Path
+) -> None:
+    worker = start("shop.tasks", "--processes", "2", "--lease", "4s")
+    gates = [tmp_path / "first", tmp_path / "second"]
+    jobs = [worker.of(tasks.wait_at).delay(str(gate)) for gate in gates]
+    (cancelled,), (orphan,) = (waiting_at(gate, 1) for gate in gates)
+    forker = parent_of(orphan)
+    jobs[0].cancel()
+    until(lambda: not is_running(cancelled))
+    assert is_running(orphan)
+    worker.process.kill()
+    until(lambda: not is_running(orphan) and not is_running(forker))
+    jobs[1].cancel()
+
+
+def test_the_worker_exits_if_it_can_start_no_more_processes(start: Start) -> None:
+    worker = start("shop.tasks", "--processes", "1", "--max-jobs-per-process", "2")
+    os.kill(parent_of(result_of(worker.of(tasks.process_id).delay())), signal.SIGKILL)
+    assert result_of(worker.of(tasks.process_id).delay())
+    assert worker.exit_code() == 1
+    assert "the process that starts its child processes was killed" in worker.output
+
+
+def test_a_mistake_ends_the_command_with_its_cause(start: Start) -> None:
+    cases: list[tuple[Command, int, str]] = [
+        (start("shop.task"), 2, "there is no module shop.task in"),
+        (start("shop/journal.py"), 2, "nothing in shop.journal has @orrery.task"),
+        (start("shop", "--processes", "2", "--concurrency", "8"), 2, "not both"),
+        (start("shop", "--middleware", "shop.journal.Diary"), 2, "shop.journal.Diary"),
+        (start("shop", *JOURNAL, "--processes", "2", SHOP_FAILS_TO_START="1"), 1, "no database"),
+    ]
+    for command, code, text in cases:
+        assert command.exit_code() == code
+        assert text in command.output

@@ -1,0 +1,95 @@
+"""Tasks: functions with ordinary arguments."""
+
+import asyncio
+import functools
+import uuid
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from rig import HANGS_AFTER_SECONDS, failure_of, result_of, until
+
+import orrery
+
+
+@orrery.task(queue="tasks")
+def greet(name: str, /, *others: str, greeting: str = "Hello", **titles: str) -> str:
+    names = [f"{titles.get(one, '')}{one}" for one in (name, *others)]
+    return f"{greeting}, {' and '.join(names)}"
+
+
+@orrery.task
+async def add(self: int, delay: int = 1) -> int:
+    """Its parameters have names that the library uses too."""
+    return self + delay
+
+
+@orrery.task
+@functools.wraps(add.function, assigned=())
+def wrongly_wrapped(*args: Any, **kwargs: Any) -> Any:
+    return add(*args, **kwargs)
+
+
+@orrery.handler
+def greet_all(ctx: orrery.Context, names: list[str]) -> list[str]:
+    return [child.result() for child in ctx.call_each(greet, map(greet.payload, names))]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker() -> Iterator[None]:
+    with orrery.Worker(orrery.discover(__name__)):
+        yield
+    orrery.configure()
+
+
+def test_arguments_arrive_as_in_a_call() -> None:
+    job = greet.delay("Ada", "Bo", greeting="Hi", Bo="Dr ")
+    assert result_of(job) == greet("Ada", "Bo", greeting="Hi", Bo="Dr ") == "Hi, Ada and Dr Bo"
+    assert (job.get().name, job.get().queue) == ("test_tasks.greet", "tasks")
+    assert result_of(add.delay(self=2, delay=3)) == 5
+
+
+def test_options_belong_to_the_job() -> None:
+    later = add.options(delay="1h", priority=9, idempotency_key=uuid.uuid4().hex)
+    job = later.delay(1)
+    assert later.delay(1).id == job.id
+    assert (job.get().state, job.get().raw["priority"]) == ("scheduled", 9)
+    assert job.get().payload == {"self": 1}
+    job.cancel()
+    assert result_of(add.delay(1)) == 2
+
+
+def test_other_ways_to_submit() -> None:
+    async def from_asyncio() -> int:
+        return await (await add.delay_async(4)).result(HANGS_AFTER_SECONDS)
+
+    client = orrery.default_client()
+    assert asyncio.run(from_asyncio()) == 5
+    outcomes = client.submit_many([add.job(1), add.options(priority=9).job(2)])
+    assert [result_of(client.job(str(one.id))) for one in outcomes] == [2, 3]
+    assert result_of(client.submit(greet_all, ["Ada", "Bo"])) == ["Hello, Ada", "Hello, Bo"]
+    assert result_of(client.submit(add.name, {"self": 1, "delay": 9})) == 10
+
+
+def test_a_coroutine_is_never_dropped() -> None:
+    job = orrery.default_client().submit(wrongly_wrapped, {"self": 1})
+    assert "returned a coroutine, which nothing would await" in failure_of(job)[1]
+
+
+def test_schedules_get_the_worker_s_time_zone() -> None:
+    zones = {
+        "cron": ({"cron": "0 2 1 1 *"}, "Asia/Tokyo"),
+        "own": ({"cron": "0 2 1 1 *", "timezone": "Europe/Paris"}, "Europe/Paris"),
+        "every": ({"every": "300d"}, None),
+    }
+    tasks = [
+        orrery.task(f"zone-{id}", schedule=one)(lambda: None) for id, (one, _) in zones.items()
+    ]
+
+    def found() -> dict[str, Any]:
+        listed = orrery.default_client().request("GET", "/schedules")["schedules"]
+        return {one["id"]: one.get("timezone") for one in listed if one["id"].startswith("zone-")}
+
+    with orrery.Worker(tasks, timezone="Asia/Tokyo"):
+        until(lambda: len(found()) == len(zones))
+    assert found() == {f"zone-{id}": zone for id, (_, zone) in zones.items()}
