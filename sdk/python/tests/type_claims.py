@@ -83,6 +83,6 @@ async def with_tasks(ctx: orrery.AsyncContext) -> None:
     assert_type(await (await remind_async.delay_async(1)).result(), str)
     assert_type(await ctx.call(remind, remind.payload(1)), Booking)
     remind.delay("1")  # type: ignore[arg-type]
-    remind.delay_on_commit(1, True)  # type: ignore[misc]
+    remind.delay_on_commit(1, True)  # type: ignore[call-arg]
     remind.options(priority="high")  # type: ignore[arg-type]
     remind.options(priority=1).delay()  # type: ignore[call-arg]

@@ -27,6 +27,7 @@ from ._errors import (
     WaitRefusedError,
 )
 from ._fan_out import AsyncFanOut, Child, FanOut
+from ._group import Group, GroupError, group
 from ._handler import Handler, handler
 from ._job import Job, JobState
 from ._middleware import Middleware
@@ -53,6 +54,8 @@ __all__ = [
     "ContinueRefusedError",
     "Duration",
     "FanOut",
+    "Group",
+    "GroupError",
     "Handler",
     "InvalidPayloadError",
     "Job",
@@ -90,6 +93,7 @@ __all__ = [
     "default_client",
     "discover",
     "from_json",
+    "group",
     "handler",
     "submit_in",
     "submit_in_async",

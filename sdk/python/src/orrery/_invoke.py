@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import itertools
 import sys
 import threading
 import traceback
@@ -113,16 +114,17 @@ def _without_await(manager: Any, around: Any) -> Any:
 
 def _frames_of_thread(thread: int) -> Iterator[FrameType]:
     """From the handler inwards."""
-    frames = []
-    for frame, _ in traceback.walk_stack(sys._current_frames().get(thread)):
-        if frame.f_code is _call.__code__:
-            break
-        frames.append(frame)
-    return reversed(frames)
+    frames = [frame for frame, _ in traceback.walk_stack(sys._current_frames().get(thread))]
+    inward = itertools.dropwhile(lambda frame: frame.f_code is not run_def.__code__, frames[::-1])
+    return itertools.dropwhile(_is_ours, inward)
+
+
+def _is_ours(frame: FrameType) -> bool:
+    return frame.f_globals.get("__package__") == __package__
 
 
 def _frames_of_coroutine(coroutine: Any) -> Iterator[FrameType]:
     while (frame := getattr(coroutine, "cr_frame", None)) is not None:
-        if frame.f_globals is not globals():
+        if not _is_ours(frame):
             yield frame
         coroutine = coroutine.cr_await

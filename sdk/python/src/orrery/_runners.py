@@ -96,17 +96,11 @@ class Threads:
 
     def _event_loop(self) -> asyncio.AbstractEventLoop:
         if self._loop is None:
-            started: queue.SimpleQueue[asyncio.AbstractEventLoop] = queue.SimpleQueue()
-
-            async def serve() -> None:
-                self._closed = asyncio.Event()
-                started.put(asyncio.get_running_loop())
-                await self._closed.wait()
-
+            loop, closed = asyncio.new_event_loop(), asyncio.Event()
             threading.Thread(
-                target=asyncio.run, args=[serve()], name="orrery-asyncio", daemon=True
+                target=_run_loop, args=[loop, closed], name="orrery-asyncio", daemon=True
             ).start()
-            self._loop = started.get()
+            self._loop, self._closed = loop, closed
         return self._loop
 
     def _start_tasks(self, attempts: list[Attempt]) -> None:
@@ -114,3 +108,22 @@ class Threads:
             task = contextvars.Context().run(asyncio.create_task, run_async(attempt))
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
+
+
+def _run_loop(loop: asyncio.AbstractEventLoop, closed: asyncio.Event) -> None:
+    """Like `asyncio.run`, but `sys.exit` in a task of one job doesn't end all others."""
+
+    async def serve() -> None:
+        await closed.wait()
+        for task in (left := asyncio.all_tasks() - {main}):
+            task.cancel()
+        await asyncio.gather(*left, return_exceptions=True)
+        await loop.shutdown_asyncgens()
+
+    asyncio.set_event_loop(loop)
+    main = loop.create_task(serve())
+    main.add_done_callback(lambda _: loop.stop())
+    with contextlib.closing(loop):
+        while not main.done():
+            with contextlib.suppress(SystemExit, KeyboardInterrupt):  # The task keeps its error.
+                loop.run_forever()

@@ -73,10 +73,10 @@ class Submitter(Generic[A, R]):
         payload = self._task.payload(*args, **kwargs)
         return await submit_in_async(connection, self._task, payload, **self._options)
 
-    def job(self, /, *args: A.args, **kwargs: A.kwargs) -> NewJob:
-        """Describes the job for `submit_many`, without submitting it."""
+    def s(self, /, *args: A.args, **kwargs: A.kwargs) -> NewJob:
+        """Describes the job for `group` or `submit_many`, without submitting it."""
         if "idempotency_key" in self._options:
-            raise TypeError("a job of submit_many has no idempotency_key: use id or unique")
+            raise TypeError("a job of a group has no idempotency_key: use id or unique")
         payload = self._task.payload(*args, **kwargs)
         return cast(NewJob, {**self._options, "name": self._task, "payload": payload})
 
@@ -87,11 +87,10 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
     ) -> None:
-        inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
-            raise TypeError(f"the task {inner.__name__} has a yield, so a call wouldn't run it")
+            raise TypeError(f"the task {function.__name__} has a yield, so a call wouldn't run it")
         functools.update_wrapper(self, function, updated=())
-        Handler.__init__(self, function, name or _default_name(inner), declared)
+        Handler.__init__(self, function, name or _default_name(function), declared)
         Submitter.__init__(self, self, {})
 
     def __repr__(self) -> str:

@@ -7,7 +7,7 @@ import sys
 import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import ParamSpec, TypeVar
+from typing import Any, ParamSpec, TypeVar
 
 import pytest
 from rig import HANGS_AFTER_SECONDS, failure_of, log_of, result_of, until, until_waiting
@@ -112,7 +112,7 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
 
     worker.process.terminate()
     assert worker.exit_code() == 0
-    assert worker.output.count(f"completed {order.id}") == 1
+    assert worker.output.count(f"completed {order.id}\n") == 1
 
 
 def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> None:
@@ -138,7 +138,8 @@ def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> No
     worker.prints(f"retry {crashes['exit'].id} ProcessDiedError")
     worker.prints(f"failed {crashes['exit'].id} ProcessDiedError")
     gate.touch()
-    for job in [*neighbours, *others]:
+    jobs: list[orrery.JobHandle[Any]] = [*neighbours, *others]
+    for job in jobs:
         ended = job.wait(HANGS_AFTER_SECONDS)
         assert (ended.state, ended.attempt) == ("completed", 1)
     assert len(waiting_at(gate, 2)) == 2

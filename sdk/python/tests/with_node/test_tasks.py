@@ -1,7 +1,7 @@
 """Tasks: functions with ordinary arguments."""
 
 import asyncio
-import functools
+import sys
 import uuid
 from collections.abc import Iterator
 from typing import Any
@@ -25,9 +25,16 @@ async def add(self: int, delay: int = 1) -> int:
 
 
 @orrery.task
-@functools.wraps(add.function, assigned=())
-def wrongly_wrapped(*args: Any, **kwargs: Any) -> Any:
-    return add(*args, **kwargs)
+def wrongly_wrapped() -> Any:
+    return add(1)
+
+
+@orrery.task(retry={"attempts": 1})
+async def exit_in_a_task() -> None:
+    async def leave() -> None:
+        sys.exit(2)
+
+    await asyncio.create_task(leave())
 
 
 @orrery.handler
@@ -65,14 +72,25 @@ def test_other_ways_to_submit() -> None:
 
     client = orrery.default_client()
     assert asyncio.run(from_asyncio()) == 5
-    outcomes = client.submit_many([add.job(1), add.options(priority=9).job(2)])
-    assert [result_of(client.job(str(one.id))) for one in outcomes] == [2, 3]
     assert result_of(client.submit(greet_all, ["Ada", "Bo"])) == ["Hello, Ada", "Hello, Bo"]
     assert result_of(client.submit(add.name, {"self": 1, "delay": 9})) == 10
 
 
+def test_a_group_is_submitted_whole_or_says_what_is_missing() -> None:
+    jobs = orrery.group(add.options(priority=9).s(-1), (add.s(n) for n in range(150))).delay()
+    assert [result_of(job) for job in jobs] == list(range(151))
+    with pytest.raises(orrery.GroupError, match=r"1 of 2 .* job 1 \(refused\).*priority") as raised:
+        orrery.group([add.s(1), add.options(priority=99).s(2)]).apply_async()
+    assert [one.kind for one in raised.value.outcomes] == ["accepted", "refused"]
+
+
+def test_an_exit_ends_only_its_own_job() -> None:
+    assert failure_of(exit_in_a_task.delay()) == (1, "SystemExit: 2")
+    assert result_of(add.delay(1)) == 2
+
+
 def test_a_coroutine_is_never_dropped() -> None:
-    job = orrery.default_client().submit(wrongly_wrapped, {"self": 1})
+    job = wrongly_wrapped.delay()
     assert "returned a coroutine, which nothing would await" in failure_of(job)[1]
 
 
@@ -80,7 +98,7 @@ def test_schedules_get_the_worker_s_time_zone() -> None:
     zones = {
         "cron": ({"cron": "0 2 1 1 *"}, "Asia/Tokyo"),
         "own": ({"cron": "0 2 1 1 *", "timezone": "Europe/Paris"}, "Europe/Paris"),
-        "every": ({"every": "300d"}, None),
+        "every": ({"every": "300d"}, "UTC"),
     }
     tasks = [
         orrery.task(f"zone-{id}", schedule=one)(lambda: None) for id, (one, _) in zones.items()

@@ -1,0 +1,56 @@
+"""Submits many jobs of tasks together."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ._calls import Outcome, Submitted
+from ._client import JobHandle
+from ._default_client import default_client
+from ._errors import OrreryError
+from ._handler import Handler
+from ._options import NewJob
+
+
+class GroupError(OrreryError):
+    """Not all jobs of a group were accepted. The others run; `outcomes` tells which."""
+
+    def __init__(self, message: str, outcomes: list[Outcome]) -> None:
+        super().__init__(message)
+        self.outcomes = outcomes
+
+
+class Group:
+    """Jobs that are submitted together, and run each on its own. Made by `group`."""
+
+    def __init__(self, jobs: list[NewJob]) -> None:
+        self._jobs = jobs
+
+    def delay(self) -> list[JobHandle[Any]]:
+        """Submits them with few requests. Raises `GroupError` unless all are stored."""
+        client = default_client()
+        outcomes = client.submit_many(self._jobs)
+        if missing := [at for at, one in enumerate(outcomes) if one.kind != "accepted"]:
+            first = outcomes[missing[0]]
+            reason = (first.problem or {}).get("detail", "no node has answered")
+            raise GroupError(
+                f"{len(missing)} of {len(outcomes)} jobs weren't accepted, first job {missing[0]}"
+                f" ({first.kind}): {reason}",
+                outcomes,
+            )
+        handlers = (job["name"] if isinstance(job["name"], Handler) else None for job in self._jobs)
+        return [
+            JobHandle(client, Submitted(str(outcome.id)), handler)
+            for outcome, handler in zip(outcomes, handlers, strict=True)
+        ]
+
+    apply_async = delay
+    """Its name in Celery."""
+
+
+def group(*jobs: NewJob | Iterable[NewJob]) -> Group:
+    """Takes jobs that `task.s(…)` describes, or iterables of them."""
+    flat: list[Any] = [job for one in jobs for job in ([one] if isinstance(one, Mapping) else one)]
+    for job in flat:
+        if not isinstance(job, Mapping):
+            raise TypeError(f"a group takes jobs such as task.s(…), not a {type(job).__name__}")
+    return Group(flat)
