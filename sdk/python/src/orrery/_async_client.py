@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
+from . import _stand_in
 from ._batcher import STALL_SECONDS, Batcher
 from ._calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from ._end_watcher import EndWatcher
@@ -124,7 +125,12 @@ class AsyncClient:
     async def __aexit__(self, *_: object) -> None:
         self.close()
 
+    def _or_stand_in(self) -> AsyncClient:
+        return self if (node := _stand_in.active) is None else node.async_client
+
     async def _run(self, call: Call[R]) -> R:
+        if (stand_in := self._or_stand_in()) is not self:
+            return await stand_in._run(call)
         try:
             step = next(call)
             while True:
@@ -179,7 +185,7 @@ class AsyncJobHandle(Generic[R]):
         """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
-        self._client = client
+        self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
 

@@ -9,6 +9,7 @@ from concurrent import futures
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
+from . import _stand_in
 from ._batcher import Batcher
 from ._calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from ._end_watcher import EndWatcher
@@ -126,7 +127,12 @@ class Client:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def _or_stand_in(self) -> Client:
+        return self if (node := _stand_in.active) is None else node.client
+
     def _run(self, call: Call[R]) -> R:
+        if (stand_in := self._or_stand_in()) is not self:
+            return stand_in._run(call)
         try:
             step = next(call)
             while True:
@@ -171,7 +177,7 @@ class JobHandle(Generic[R]):
         """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
-        self._client = client
+        self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
 

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence, Set
 from datetime import datetime, timedelta
 from typing import Any, Literal, Protocol, TypedDict
 
+from . import _stand_in
 from ._durations import Duration, milliseconds, with_time_zone
 from ._failure import error_name
 
@@ -129,6 +130,8 @@ def _value(name: str, value: Any, within: str) -> object:
 
 def job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:
     """The body of a submission. A handler supplies its name and its queue."""
+    if (node := _stand_in.active) is not None:
+        node._note(job)
     request = for_api({name: value for name, value in options.items() if value is not None})
     request["name"] = job if isinstance(job, str) else job.name
     if not isinstance(job, str) and job.queue is not None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 
+from . import _stand_in
 from ._handler import Handler
 from ._json import to_text
 from ._options import SubmitOptions, job_request
@@ -54,6 +55,8 @@ def submit_in(
 
     The job exists if and only if the transaction commits. `schema` is that of Orrery's store.
     """
+    if (node := _stand_in.active) is not None:
+        return node.client.submit(job, payload, idempotency_key=idempotency_key, **options).id
     with connection.cursor() as cursor:
         cursor.execute(_statement(schema), _values(job, payload, idempotency_key, options))
         return _id_in(cursor.fetchone())
@@ -89,6 +92,9 @@ async def submit_in_async(
     **options: Unpack[SubmitOptions],
 ) -> str:
     """As `submit_in`, for psycopg's `AsyncConnection`."""
+    if (node := _stand_in.active) is not None:
+        client = node.async_client
+        return (await client.submit(job, payload, idempotency_key=idempotency_key, **options)).id
     async with connection.cursor() as cursor:
         await cursor.execute(_statement(schema), _values(job, payload, idempotency_key, options))
         return _id_in(await cursor.fetchone())

@@ -1,11 +1,15 @@
-"""Runs a test's function as a job, on the node at `ORRERY_URL` and a worker with one slot."""
+"""Runs a test's function as a job: on the node at `ORRERY_URL` and a worker, or on a test node."""
 
+import threading
 import time
 import uuid
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from typing import Any
 
 import orrery
+from orrery.testing import TestNode
 
 HANGS_AFTER_SECONDS = 60
 QUICKLY: orrery.Retry = {"attempts": 3, "backoff": "fixed", "base": "1ms"}
@@ -24,6 +28,20 @@ class Effects(list[Any]):
         return effect
 
 
+class Events(orrery.Middleware):
+    def __init__(self) -> None:
+        self.by_job: dict[str, list[str]] = {}
+
+    def on_completed(self, ctx: orrery.BaseContext, result: Any) -> None:
+        self.by_job.setdefault(ctx.job_id, []).append("completed")
+
+    def on_retry(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+        self.by_job.setdefault(ctx.job_id, []).append("retry")
+
+    def on_failed(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+        self.by_job.setdefault(ctx.job_id, []).append("failed")
+
+
 class _Awaitable:
     """Lets a function that is written with `async def` use the context of a `def` handler."""
 
@@ -40,6 +58,13 @@ class _Awaitable:
         return call if name in awaited else member
 
 
+def _act(ctx: orrery.Context, what: Any) -> Any:
+    """A child that fails, waits for a signal, or returns its payload."""
+    if what == "fail":
+        raise orrery.JobError("no", name="Declined", retryable=False)
+    return ctx.wait_for("go") if what == "wait" else what
+
+
 class Rig:
     def __init__(self) -> None:
         self.client = orrery.Client()
@@ -52,14 +77,17 @@ class Rig:
             "def": self._run_as_def,
             "async": self._run_as_async,
             "echo": lambda _, payload: payload,
+            "act": _act,
             "record": lambda _, payload: self.effects.do(["recorded", payload]),
         }
-        self.worker = orrery.Worker(
-            [orrery.handler(name, grace="1m")(one) for name, one in handlers.items()], concurrency=1
-        )
+        self.handlers = [orrery.handler(name, grace="1m")(one) for name, one in handlers.items()]
+        self.events = Events()
+        self.worker = orrery.Worker(self.handlers, concurrency=1, middleware=[self.events])
 
-    def start(self, function: Function, payload: object = None) -> orrery.JobHandle[Any]:
-        return self._submit(self.kind, function, payload)
+    def start(
+        self, function: Function, payload: object = None, **options: Any
+    ) -> orrery.JobHandle[Any]:
+        return self._submit(self.kind, function, payload, **options)
 
     def start_async(self, function: Function) -> orrery.JobHandle[Any]:
         return self._submit("async", function, None)
@@ -71,10 +99,13 @@ class Rig:
         self.worker.stop()
         self.worker.start()
 
-    def _submit(self, name: str, function: Any, payload: object) -> orrery.JobHandle[Any]:
+    def _submit(
+        self, name: str, function: Any, payload: object, **options: Any
+    ) -> orrery.JobHandle[Any]:
         job_id = uuid.uuid4().hex
         self._functions[job_id] = function
-        return self.client.submit(name, payload, id=job_id, retry=QUICKLY)
+        options.setdefault("retry", QUICKLY)
+        return self.client.submit(name, payload, id=job_id, **options)
 
     async def _run_as_async(self, ctx: orrery.AsyncContext, payload: Any) -> Any:
         return await self._functions[ctx.job_id](ctx, payload)
@@ -85,6 +116,38 @@ class Rig:
         except StopIteration as end:
             return end.value
         raise AssertionError("the function needs an event loop")
+
+
+class TestNodeRig(Rig):
+    """Its jobs run in another thread, on a clock that moves steadily, as on a real node."""
+
+    __test__ = False
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._node = TestNode(
+            handlers=self.handlers, middleware=[self.events], raise_failures=False
+        )
+        self.client = self._node.client
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        stop = threading.Event()
+
+        def tick() -> None:
+            while not stop.wait(0.001):
+                self._node.advance("1ms")
+
+        with ThreadPoolExecutor() as threads:
+            ticking = threads.submit(tick)
+            try:
+                yield
+            finally:
+                stop.set()
+        ticking.result()
+
+    def restart_worker(self) -> None:
+        """Its attempts share nothing that a restart would clear."""
 
 
 def until(condition: Callable[[], object]) -> None:

@@ -14,6 +14,8 @@ from rig import Effects, Rig, failure_of, log_of, result_of, until_waiting
 
 import orrery
 
+pytestmark = pytest.mark.test_node(runs=True)
+
 
 @pytest.mark.parametrize(("count", "name"), [(6, "send"), (2, "send"), (4, "send {}")])
 def test_a_loop_with_a_checkpoint_and_a_sleep_skips_nothing(
@@ -169,6 +171,7 @@ def worker_with_hash_seed(seed: int) -> Iterator[None]:
             worker.terminate()
 
 
+@pytest.mark.test_node(runs=False)  # It needs other processes.
 def test_sets_are_replayed_in_a_process_with_other_hashes(shared_rig: Rig) -> None:
     names = [f"customer {number}" for number in range(12)]
     job = shared_rig.client.submit("pay-each", {"customers": names})

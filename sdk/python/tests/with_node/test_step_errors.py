@@ -5,9 +5,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
+import pytest
 from rig import Effects, Rig, failure_of, log_of, result_of
 
 import orrery
+
+pytestmark = pytest.mark.test_node(runs=True)
 
 
 def test_a_step_that_is_awaited_after_a_wait_is_retried(rig: Rig, effects: Effects) -> None:

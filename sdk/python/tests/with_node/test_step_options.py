@@ -6,11 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
+import pytest
 from rig import (
     HANGS_AFTER_SECONDS,
     QUICKLY,
     Effects,
     Rig,
+    TestNodeRig,
     failure_of,
     result_of,
     until,
@@ -18,6 +20,8 @@ from rig import (
 )
 
 import orrery
+
+pytestmark = pytest.mark.test_node(runs=True)
 
 
 def test_each_step_has_its_own_tries_and_except_sees_the_last(rig: Rig, effects: Effects) -> None:
@@ -109,6 +113,10 @@ def test_a_failed_job_is_undone_and_its_retry_begins_anew(rig: Rig, effects: Eff
     failure_of(job)
     until(lambda: len(effects) == 5)
     assert effects == ["hotel", "car", "pay", ["recorded", "CAR"], ["recorded", "hotel"]]
+    if isinstance(rig, TestNodeRig):
+        with pytest.raises(NotImplementedError, match="retry by hand"):
+            job.retry()
+        return
 
     def retries() -> bool:
         with suppress(orrery.RefusedError):  # The last undo may not have ended yet.

@@ -1,0 +1,153 @@
+"""Answers the clients' calls in place of the HTTP API."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from http.client import HTTPMessage
+from typing import Any, TypeVar, cast
+from urllib.parse import parse_qsl, unquote
+
+from .._async_client import AsyncClient
+from .._calls import Call, End, Request
+from .._client import Client
+from .._errors import JobNotCompletedError
+from .._http import Response
+from ._agenda import Agenda
+from ._driver import Driver, Work, drive, drive_async
+from ._jobs import Jobs
+from ._requests import Refusal, check, not_modelled, parts_of, read_body
+from ._stored_job import StoredJob
+from ._submissions import submit
+
+T = TypeVar("T")
+
+_URL = "http://test-node.invalid"
+_SIGNAL_BYTES_MAX = 65_536
+
+
+class Api:
+    def __init__(self, jobs: Jobs, driver: Driver) -> None:
+        self._jobs = jobs
+        self._driver = driver
+
+    def answer(self, call: Call[T]) -> Work[T]:
+        """Eager jobs run when the call has its answers, so that their errors aren't the node's."""
+        # New jobs go to the first of these.
+        touched = {self._driver.new_agenda(): None}
+        error = None
+        try:
+            step = next(call)
+            while True:
+                if isinstance(step, Request):
+                    step = call.send(self._respond(step, touched))
+                    continue
+                if isinstance(step, End) and (job := self._jobs.by_id.get(step.job_id)):
+                    error = yield from self._driver.until_ended(job, step.seconds)
+                step = call.send(None)
+        except JobNotCompletedError as failure:
+            raise failure from error
+        except StopIteration as end:
+            value = cast(T, end.value)
+        for agenda in touched:
+            yield from self._driver.eagerly(agenda)
+        return value
+
+    def _respond(self, request: Request, touched: dict[Agenda, None]) -> Response:
+        headers = HTTPMessage()
+        try:
+            with self._jobs.lock:
+                return Response(200, headers, self._route(request, headers, touched))
+        except Refusal as refusal:
+            return Response(refusal.status, headers, refusal.problem)
+
+    def _route(self, request: Request, headers: HTTPMessage, touched: dict[Agenda, None]) -> Any:
+        jobs = self._jobs
+        path, _, query_text = request.path.partition("?")
+        query, body = dict(parse_qsl(query_text)), (request.body or b"null").decode()
+        key = request.headers.get("idempotency-key")
+        match [request.method, *map(unquote, path.split("/")[1:])]:
+            case ["POST", "job"]:
+                job, how = self._submit(body, key, next(iter(touched)))
+                touched[job.agenda] = None
+                if how is not None:
+                    headers["deduplicated"] = how
+                return json.loads(job.text())
+            case ["POST", "jobs"]:
+                return self._submit_many(body, next(iter(touched)))
+            case ["GET", "jobs"] if query.keys() <= {"state", "name", "queue", "tag"}:
+                shown = [json.loads(job.text()) for job in jobs.by_id.values()]
+                return {"jobs": [job for job in shown if _matches(job, query)], "cursor": None}
+            case ["GET", "job", job_id]:
+                return json.loads(self._find(job_id).text())
+            case ["GET", "job", job_id, "logs"]:
+                log = self._find(job_id).log
+                lines = [{"text": text} for text in log][int(query.get("after", 0)) :]
+                return {"lines": lines, "next": len(log)}
+            case ["GET", "job", job_id, "timeline"]:
+                return {"entries": self._find(job_id).history.timeline()}
+            case ["DELETE", "job", job_id]:
+                jobs.cancel(job := self._find(job_id))
+            case ["POST", "job", job_id, "run"]:
+                jobs.run_now(job := self._find(job_id))
+            case ["POST", "job", job_id, "retry"]:
+                fields, payload = read_body(body if request.body else "{}")
+                jobs.retry(job := self._find(job_id), payload, fields.get("fromStart", False))
+            case ["POST", "job", job_id, "signal", name]:
+                if len(request.body or b"") > _SIGNAL_BYTES_MAX:
+                    raise Refusal(413, f"a signal's body can have {_SIGNAL_BYTES_MAX} bytes")
+                jobs.signal(job := self._find(job_id), name, body, key)
+            case _:
+                raise not_modelled(f"{request.method} {request.path}")
+        touched[job.agenda] = None
+        return json.loads(job.text())
+
+    def _find(self, job_id: str) -> StoredJob:
+        if (job := self._jobs.by_id.get(job_id.replace(",", "/"))) is None:
+            raise Refusal(404, f"the test node has no job {job_id}")
+        return job
+
+    def _submit(self, body: str, key: str | None, agenda: Agenda) -> tuple[StoredJob, str | None]:
+        request, payload = read_body(body)
+        check(request, payload or "null")
+        return submit(self._jobs, request, payload or "null", key, agenda)
+
+    def _submit_many(self, body: str, agenda: Agenda) -> dict[str, Any]:
+        accepted, errors = [], []
+        for index, item in enumerate(parts_of(body)):
+            try:
+                accepted.append({"index": index, "id": self._submit(item, None, agenda)[0].id})
+            except Refusal as refusal:
+                errors.append({"index": index, **refusal.problem})
+        return {"jobs": accepted, "errors": errors}
+
+
+class ApiClient(Client):
+    def __init__(self, api: Api) -> None:
+        super().__init__(_URL, "")
+        self._api = api
+
+    def _or_stand_in(self) -> Client:
+        return self
+
+    def _run(self, call: Call[T]) -> T:
+        return drive(self._api.answer(call))
+
+
+class AsyncApiClient(AsyncClient):
+    def __init__(self, api: Api) -> None:
+        super().__init__(_URL, "")
+        self._api = api
+
+    def _or_stand_in(self) -> AsyncClient:
+        return self
+
+    async def _run(self, call: Call[T]) -> T:
+        return await drive_async(self._api.answer(call))
+
+
+def _matches(job: Mapping[str, Any], query: Mapping[str, str]) -> bool:
+    return all(
+        value in job["tags"] if name == "tag" else value == job[name]
+        for name, value in query.items()
+    )

@@ -1,0 +1,156 @@
+"""What a node keeps of one run of a job: its steps, its waits and its signals."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+if TYPE_CHECKING:
+    from ._stored_job import StoredJob
+
+
+class Signal(NamedTuple):
+    name: str
+    body: str
+    at_ms: int
+
+
+@dataclass(eq=False)
+class OpenWait:
+    id: str
+    terms: Mapping[str, Any]
+    """As the attempt has reported it."""
+    round: int
+    """How many waits had begun before its report."""
+    until_ms: float
+    is_awaited: bool = True
+    children: list[StoredJob] = field(default_factory=list)
+    unfinished: int = 0
+    """How many of its children have yet to end."""
+
+
+def wait_id(terms: Mapping[str, Any]) -> str:
+    return f"{terms['kind']}:{terms['turn']}:{terms['name']}"
+
+
+class History:
+    def __init__(self, mailbox: Iterable[Signal] = ()) -> None:
+        self.mailbox = list(mailbox)
+        self.open: dict[str, OpenWait] = {}
+        self.outcomes: list[dict[str, Any]] = []
+        self.begun = 0
+        self.seen: int | None = None
+        """How many outcomes its handler had when it was last suspended."""
+        self.has_news = False
+        """An awaited wait has ended since the handler's last report."""
+        self.checkpoint: dict[str, Any] = {}
+        """The fields that attempts get."""
+        self.undos: list[Mapping[str, Any]] = []
+        self.is_plain = True
+        """It has had no undo and no failed child, which a retry by hand would have to deal with."""
+        self.items: dict[str, list[str]] = {}
+        """The payloads of each fan-out, by the id of its wait."""
+        self.fan_outs: dict[str, list[StoredJob]] = {}
+        self._lines: list[dict[str, Any]] = []
+        """Steps and outcomes in the order of their positions."""
+        self._rerun: list[tuple[str, int, int]] = []
+
+    @property
+    def awaited(self) -> list[OpenWait]:
+        return [wait for wait in self.open.values() if wait.is_awaited]
+
+    @property
+    def next_ms(self) -> float:
+        """When the first awaited wait ends by itself."""
+        return min((wait.until_ms for wait in self.awaited), default=math.inf)
+
+    @property
+    def size(self) -> int:
+        """The number of its steps and waits."""
+        return len(self._lines) - len(self.outcomes) + self.begun
+
+    def for_attempt(self) -> dict[str, Any]:
+        """The fields `checkpoint`, `steps` and `waits` of the next attempt."""
+        steps = [
+            line | {"again": (line["name"], line["turn"], line.get("try", 1)) in self._rerun}
+            for line in self._lines
+            if "id" not in line
+        ]
+        ended = [line | {"position": at} for at, line in enumerate(self._lines) if "id" in line]
+        waits: dict[str, Any] = {
+            "ended": ended,
+            "open": [{"id": one.id, "check": one.terms.get("check")} for one in self.open.values()],
+            "signals": len(self.mailbox),
+        }
+        if self.seen is not None:
+            is_ahead = self.seen < len(ended)
+            waits["resumeAt"] = ended[self.seen]["position"] if is_ahead else len(self._lines)
+        fields = self.checkpoint | ({"steps": steps} if steps else {})
+        return fields | ({"waits": waits} if self.begun or self.mailbox else {})
+
+    def timeline(self) -> list[dict[str, Any]]:
+        """The kind, name and turn of its steps and ended waits, and then of the open ones."""
+        keys = [line.get("terms", line) for line in self._lines]
+        keys += [wait.terms for wait in self.open.values()]
+        return [{key: one[key] for key in ("kind", "name", "turn")} for one in keys]
+
+    def store_step(self, report: Mapping[str, Any]) -> None:
+        restored = [call | {"restored": True} for call in report.get("submitted", ())]
+        line = {**report, "submitted": restored}
+        self._lines.insert(report.get("position", len(self._lines)), line)
+
+    def rerun(self, listed: list[Any]) -> None:
+        """Marks the tries of steps that run again, and forgets the sleeps that count as new."""
+        self._rerun = [tuple(one) for one in listed if not isinstance(one, str)]
+        for sleep in (one for one in listed if isinstance(one, str)):
+            self.open.pop(sleep, None)
+            for outcome in self.outcomes:
+                if outcome["id"] == sleep:
+                    outcome["id"] = ""
+
+    def begin(self, report: Mapping[str, Any], now_ms: int) -> list[OpenWait]:
+        """Takes a report of waits, and returns the new ones."""
+        new = []
+        for terms in report["begin"]:
+            until = now_ms + terms["delayMs"] if "delayMs" in terms else terms.get("untilMs")
+            wait = OpenWait(wait_id(terms), terms, self.begun, math.inf if until is None else until)
+            new.append(self.open.setdefault(wait.id, wait))
+        self.begun += len(new)
+        for wait in self.open.values():
+            wait.is_awaited = wait.id in report["awaited"]
+        self.has_news = False
+        return new
+
+    def end(self, wait: OpenWait, **outcome: Any) -> None:
+        del self.open[wait.id]
+        line = {"id": wait.id, "check": wait.terms.get("check"), "terms": wait.terms, **outcome}
+        self._lines.append(line)
+        self.outcomes.append(line)
+        self.has_news = self.has_news or wait.is_awaited
+
+    def settle(self, now_ms: int, takes_signals: bool) -> None:
+        """Ends the waits whose time or signal has come, in the order in which they came.
+
+        A signal goes only to a handler that has had all earlier outcomes, and still awaits it.
+        """
+        while awaited := self.awaited:
+            first = min(awaited, key=lambda wait: wait.until_ms)
+            latest_first = sorted(awaited, key=lambda wait: -wait.round)
+            matches = (
+                (signal, wait)
+                for signal in self.mailbox
+                for wait in latest_first
+                if wait.terms.get("signal") == signal.name
+            )
+            is_due = first.until_ms <= now_ms
+            if (match := next(matches, None)) and not (is_due and first.until_ms < match[0].at_ms):
+                if self.has_news or not takes_signals:
+                    return
+                self.mailbox.remove(match[0])
+                self.end(match[1], result=match[0].body)
+            elif is_due:
+                self.end(first)
+            else:
+                return

@@ -1,0 +1,262 @@
+"""The node's side of docs/worker-protocol.md, for one attempt."""
+
+from __future__ import annotations
+
+import json
+import threading
+import time
+from collections.abc import Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any
+
+from .._attempt import Attempt
+from .._checks import chars
+from .._handler import Handler
+from .._middleware import Hooks
+from .._outbox import Report, Verdict, pending_verdict
+from .._waits import PAYLOAD_CHARS_MAX, REVISION
+from ._history import wait_id
+from ._jobs import Jobs, derived_id, outcome_of
+from ._requests import Refusal, check, moment_ms, retry_policy
+from ._stored_job import StoredJob
+from ._submissions import submit
+
+_HISTORY_MAX = 1_000
+_SUBMITTED_MAX = 96
+_CHECKPOINT_CHARS_MAX = 65_536
+_OUTCOMES_PER_PAGE = 250
+_ASK_IN_MS = 20
+_TOO_MANY = (
+    f"a job can have {_HISTORY_MAX} steps and waits at most: use ctx.call_each for many children,"
+    " and let a long loop go on with ctx.continue_as_new"
+)
+
+
+class Host:
+    """Starts an attempt of the job. The caller holds the lock, and then calls the handler."""
+
+    def __init__(self, jobs: Jobs, job: StoredJob, handler: Handler[Any, Any], hooks: Hooks):
+        self.lock = jobs.lock
+        self.job = job
+        self.ended: Future[Verdict] = pending_verdict()
+        self.thread: int | None = None
+        """The one that runs a `def` handler."""
+        self._jobs = jobs
+        self._timer: threading.Timer | None = None
+        self._answers = ThreadPoolExecutor(1, "orrery-testing")
+
+        rules = job.request.get("retry") or handler.declaration.get("retry", {})
+        if job.request.get("delivery") == "at-most-once":
+            rules = {"attempts": 1}
+        self._retry = retry_policy(rules)
+        job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
+        job.fence += 1
+        data = {
+            "token": f"{job.id} {job.fence}",
+            "jobId": job.id,
+            "name": job.name,
+            "queue": job.queue,
+            "payload": job.payload,
+            "attempt": job.counted + 1,
+            "maxAttempts": job.spent_before + rules.get("attempts", 3),
+            "idempotencyKey": job.id if job.run == 1 else f"{job.id}#{job.run}",
+            "fence": job.fence,
+            "scheduledForMs": job.first_due_ms,
+            "revision": REVISION,
+            **job.history.for_attempt(),
+        }
+        if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):
+            data["timeoutMs"] = moment_ms(timeout, 0)
+        self.attempt = job.attempt = Attempt(self, handler, data, hooks)
+        job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
+        job.agenda.running.add(job)
+        if timeout:
+            self.set_deadline(self.attempt, time.monotonic() + data["timeoutMs"] / 1000)
+
+    def report(self, report: Report) -> None:
+        try:
+            verdict = {"verdict": "ok", **self._take(report.fields)}
+        except Refusal as refusal:
+            verdict = {"verdict": "refused", "message": str(refusal)}
+        if report.verdict is not None:
+            # An attempt expects no answer before it has let go of the lock.
+            self._answers.submit(self._answer, report.verdict, verdict)
+
+    def end(self, attempt: Attempt, fields: dict[str, Any]) -> None:
+        job = self.job
+        if self._timer is not None:
+            self._timer.cancel()
+        self._answers.shutdown(wait=False)
+        job.attempt = None
+        job.agenda.running.remove(job)
+        verdict: Verdict = {"verdict": "ok"}
+        try:
+            self._conclude(fields)
+        except Refusal as refusal:
+            names = {"waiting": "WaitRefusedError"}
+            name = refusal.problem.get("name") or names.get(fields["kind"], "ReportRefusedError")
+            verdict["error"] = {"name": name, "message": str(refusal)}
+            self._fail({"error": verdict["error"], "retryable": False})
+        self.ended.set_result(verdict | {"state": job.shown_state})
+
+    def set_deadline(self, attempt: Attempt, deadline: float) -> None:
+        """Time-outs and grace periods go by the real clock, because the handler's work does."""
+
+        def reach() -> None:
+            with self.lock:
+                if attempt.deadline == deadline:
+                    attempt.reach_deadline()
+
+        if self._timer is not None:
+            self._timer.cancel()
+        attempt.deadline = deadline
+        self._timer = threading.Timer(deadline - time.monotonic(), reach)
+        self._timer.daemon = True
+        self._timer.start()
+
+    def _answer(self, pending: Future[Verdict], verdict: Verdict) -> None:
+        with self.lock:
+            pending.set_result(verdict)
+
+    def _take(self, report: dict[str, Any]) -> dict[str, Any]:
+        """Applies a report that is no end, and returns the further fields of its verdict."""
+        job, history = self.job, self.job.history
+        match report["kind"]:
+            case "progress":
+                job.progress = report["percent"]
+            case "log":
+                job.log += report["lines"]
+            case "checkpoint":
+                _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
+                history.checkpoint["checkpoint"] = report["value"]
+                if report.get("final"):
+                    history.checkpoint["checkpointFinal"] = True
+            case "step":
+                _check_size(report["result"], "the result of a step", PAYLOAD_CHARS_MAX)
+                if history.size >= _HISTORY_MAX:
+                    raise Refusal(422, _TOO_MANY)
+                history.store_step(report)
+            case "undo":
+                _check_child(report)
+                history.is_plain = False
+                undo = {key: report[key] for key in ("name", "turn", "request", "payload")}
+                if undo not in history.undos:
+                    history.undos.append(undo)
+            case "submit":
+                return {"id": self._read_call(report["call"])[0]}
+            case "wait":
+                return self._report_waits(report)
+            case "items":
+                key = wait_id(report | {"kind": "each"})
+                if report["page"] == 0:
+                    history.items[key] = []
+                history.items[key] += report["payloads"]
+            case "outcomes":
+                first = report["page"] * _OUTCOMES_PER_PAGE
+                page = history.fan_outs[report["batch"]][first : first + _OUTCOMES_PER_PAGE]
+                outcomes = [outcome_of(one) | {"index": at} for at, one in enumerate(page, first)]
+                return {"outcomes": outcomes}
+        return {}
+
+    def _report_waits(self, report: dict[str, Any]) -> dict[str, Any]:
+        history = self.job.history
+        is_begun = self._begin_waits(report)
+        if self.thread not in (None, threading.get_ident()):
+            # A step in another thread can't suspend the job, so no clock would end its backoff.
+            for wait in history.awaited:
+                if wait.terms["kind"] == "sleep" and wait.id.endswith(" (retry)"):
+                    history.end(wait)
+        return {
+            "begun": is_begun,
+            "ended": history.outcomes[report["known"] :],
+            "signals": len(history.mailbox),
+            "askInMs": _ASK_IN_MS,
+        }
+
+    def _begin_waits(self, report: dict[str, Any]) -> bool:
+        if report["begin"] and self.job.history.size + len(report["begin"]) > _HISTORY_MAX:
+            raise Refusal(422, _TOO_MANY)
+        for terms in report["begin"]:
+            if "request" in terms:
+                _check_child(terms)
+        return self._jobs.begin_waits(self.job, report)
+
+    def _read_call(self, call: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
+        """The id and the request of a job that the handler submits."""
+        request = json.loads(call["request"])
+        key = request.pop("key", None)
+        check(request, call["payload"])
+        for name in {"debounce", "throttle", "onConflict"} & {*request, *request.get("unique", ())}:
+            raise Refusal(422, "is not available in ctx.submit", name)
+        place = ["key", key] if key is not None else call.get("step", call.get("number"))
+        return request.get("id") or derived_id(self.job, "", place), request
+
+    def _conclude(self, end: dict[str, Any]) -> None:
+        jobs, job = self._jobs, self.job
+        kind, now_ms = end["kind"], job.agenda.now_ms
+        if "rerun" in end:
+            job.history.rerun(end["rerun"])
+        if kind == "completed":
+            _check_size(end["result"], "a result", PAYLOAD_CHARS_MAX)
+            self._create_submitted(end.get("submitted", []))
+            job.counted, job.result, job.error = job.counted + 1, end["result"], None
+            jobs.finish(job, "completed")
+        elif job.is_cancelling:
+            job.counted += kind in ("cancelled", "failed", "timeout")
+            jobs.finish(job, "cancelled")
+        elif kind == "failed":
+            self._fail(end)
+        elif kind == "timeout":
+            self._fail(
+                {"error": {"name": "TimeoutError", "message": "the attempt timed out"}} | end
+            )
+        elif kind == "continued":
+            self._create_submitted(end.get("submitted", []))
+            jobs.continue_as_new(job, end["payload"], end.get("unread", []))
+        elif kind == "waiting":
+            job.history.has_news = not self._begin_waits(end) or job.history.has_news
+            job.history.seen, job.error, job.is_suspended = end["known"], None, True
+            jobs.wake(job)
+        elif kind == "postponed":
+            job.schedule(max(now_ms + 1_000, end.get("untilMs", now_ms + end.get("delayMs", 0))))
+        else:
+            job.schedule(now_ms)
+
+    def _fail(self, end: dict[str, Any]) -> None:
+        job = self.job
+        job.counted += 1
+        job.error = {key: value for key, value in end["error"].items() if key != "bases"}
+        delay_ms = self._retry.backoff_ms(end, job.counted - job.spent_before)
+        if delay_ms is None:
+            self._jobs.finish(job, "failed")
+        else:
+            job.schedule(job.agenda.now_ms + delay_ms, "retrying")
+
+    def _create_submitted(self, calls: list[dict[str, Any]]) -> None:
+        job = self.job
+        read = [self._read_call(call) for call in calls]
+        if len({job_id for job_id, _ in read}) < len(read):
+            raise Refusal(
+                422, "two submitted jobs have the same id or key", name="SubmissionRefused"
+            )
+        if len(read) > _SUBMITTED_MAX:
+            why = f"an attempt can submit {_SUBMITTED_MAX} jobs: for more, use ctx.call_each"
+            raise Refusal(422, why, name="SubmissionRefused")
+        for call, (job_id, request) in zip(calls, read, strict=True):
+            try:
+                submit(self._jobs, request, call["payload"], None, job, job_id)
+            except Refusal as refusal:
+                job.log.append(f"the job {job_id} was not created: {refusal}")
+        job.submitted = [job_id for job_id, _ in read]
+
+
+def _check_child(terms: Mapping[str, Any]) -> None:
+    request = json.loads(terms["request"])
+    check(request, terms["payload"])
+    for name in request.keys() & {"id", "unique", "debounce", "throttle"}:
+        raise Refusal(422, "is not available for a child job", name)
+
+
+def _check_size(text: str, what: str, most: int) -> None:
+    if (size := chars(text)) > most:
+        raise Refusal(413, f"{what} can have {most} characters, but this one has {size}")

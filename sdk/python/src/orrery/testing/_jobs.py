@@ -1,0 +1,267 @@
+"""The test node's jobs, from their creation to their end, with their children and undos."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import math
+import threading
+import time
+from collections import deque
+from collections.abc import Mapping
+from typing import Any
+
+from .._handler import Handler
+from .._job import JobState
+from ._agenda import Agenda
+from ._history import History, OpenWait, Signal
+from ._requests import Refusal, is_time, moment_ms, not_modelled
+from ._stored_job import StoredJob
+
+FINISHED_KEPT_MAX = 10_000
+
+
+class Jobs:
+    """Its lock guards all state of the test node, and is never held while a handler runs."""
+
+    def __init__(self, now_ms: int | None) -> None:
+        self.lock = threading.RLock()
+        self.agenda = Agenda(real_ms() if now_ms is None else now_ms)
+        self.handlers: dict[str, Handler[Any, Any]] = {}
+        self.by_id: dict[str, StoredJob] = {}
+        self.by_key: dict[tuple[str, str], StoredJob] = {}
+        self.unfinished: dict[StoredJob, None] = {}
+        self._finished: deque[StoredJob] = deque()
+        self._began_at_real_time = now_ms is None
+
+    def catch_up(self) -> None:
+        """Applications compute points in time from the real clock, so ours must not be behind."""
+        if self._began_at_real_time:
+            self.agenda.move_by(real_ms() - self.agenda.now_ms)
+
+    def learn(self, handler: Handler[Any, Any]) -> None:
+        is_new = handler.name not in self.handlers
+        self.handlers[handler.name] = handler
+        if is_new:
+            self.offer_again(handler.name)
+
+    def offer_again(self, name: str) -> None:
+        """Jobs without a handler leave their agenda when they are due."""
+        for job in self.unfinished:
+            if job.name == name and job.started_ms is None:
+                job.schedule(job.due_ms)
+
+    def create(
+        self, job_id: str, request: dict[str, Any], payload: str, by: StoredJob | Agenda
+    ) -> StoredJob:
+        agenda = by if isinstance(by, Agenda) else by.agenda
+        queue = "default" if isinstance(by, Agenda) else by.queue
+        job = StoredJob(job_id, request, payload, queue, agenda, agenda.now_ms)
+        job.submitted_by = None if isinstance(by, Agenda) else by.id
+        self.by_id[job_id] = job
+        self._revive(job)
+        self.specify(job, request, payload)
+        return job
+
+    def specify(self, job: StoredJob, request: dict[str, Any], payload: str) -> None:
+        """Gives a job that hasn't started its payload, options and time."""
+        if "runAt" in request or is_time(request.get("expires", "")):
+            self.catch_up()
+        handler = self.handlers.get(request["name"])
+        job.request, job.payload = request, payload
+        job.queue = request.get("queue") or (handler and handler.queue) or job.queue
+        due_ms = moment_ms(request.get("runAt") or request.get("delay", "0s"), job.agenda.now_ms)
+        job.expires_ms = moment_ms(request["expires"], due_ms) if "expires" in request else math.inf
+        job.first_due_ms = due_ms
+        job.schedule(due_ms)
+
+    def begin_waits(self, job: StoredJob, report: Mapping[str, Any]) -> bool:
+        """False if the report is outdated: its handler may go another way with the news."""
+        history = job.history
+        if report["known"] != len(history.outcomes):
+            return False
+        if any("untilMs" in terms for terms in report["begin"]):
+            self.catch_up()
+        new = history.begin(report, job.agenda.now_ms)
+        history.settle(job.agenda.now_ms, takes_signals=True)
+        for wait in new:
+            if wait.terms["kind"] in ("call", "each"):
+                self._call_children(job, wait)
+        return True
+
+    def wake(self, job: StoredJob) -> None:
+        """Makes a suspended job due if it has news."""
+        if job.is_suspended:
+            job.history.settle(job.agenda.now_ms, takes_signals=True)
+            job.is_suspended = not job.history.has_news
+            job.schedule(job.history.next_ms if job.is_suspended else job.agenda.now_ms)
+
+    def signal(self, job: StoredJob, name: str, body: str, key: str | None) -> None:
+        if key is not None and (earlier := job.signal_keys.get((name, key))) is not None:
+            if earlier != body:
+                raise Refusal(422, "the key was used for another signal")
+            return
+        if job.is_finished:
+            raise Refusal(409, f"the job is already {job.state}, so it takes no more signals")
+        if len(job.history.mailbox) >= 1_000:
+            raise Refusal(409, "the job's mailbox is full: it holds at most 1000 signals")
+        if key is not None:
+            job.signal_keys[name, key] = body
+        job.history.mailbox.append(Signal(name, body, job.agenda.now_ms))
+        self.wake(job)
+
+    def cancel(self, job: StoredJob) -> None:
+        if job.is_finished:
+            raise Refusal(409, f"the job is already {job.state}")
+        if job.attempt is None:
+            self.finish(job, "cancelled")
+        else:
+            job.is_cancelling = True
+            job.attempt.stop({"kind": "cancelled"})
+
+    def run_now(self, job: StoredJob) -> None:
+        if job.is_finished or job.attempt is not None:
+            raise Refusal(409, f"only a job that waits can be run now; this one is {job.state}")
+        if not job.is_suspended:
+            return job.schedule(min(job.due_ms, job.agenda.now_ms))
+        sleeps = [wait for wait in job.awaited if wait.terms["kind"] == "sleep"]
+        if not sleeps:
+            raise Refusal(409, "the job waits for a signal or a child job, so it can't be run now")
+        job.history.end(min(sleeps, key=lambda wait: wait.until_ms))
+        self.wake(job)
+
+    def retry(self, job: StoredJob, payload: str | None, from_start: bool) -> None:
+        if not job.is_finished or (job.state == "completed" and not from_start):
+            why = f"only a failed or cancelled job can be retried; this one is {job.state}"
+            raise Refusal(409, why)
+        is_plain = job.history.is_plain and not any(w.children for w in job.history.open.values())
+        if job.parent or job.is_undoing or not (from_start or is_plain):
+            raise not_modelled("retry by hand of children, or after undos or unsuccessful children")
+        if from_start:
+            job.run, job.history, job.result = job.run + 1, History(), "null"
+        job.payload, job.spent_before = payload or job.payload, job.counted
+        job.finished_ms = job.error = job.progress = None
+        job.is_cancelling, job.expires_ms = False, math.inf
+        self._finished.remove(job)
+        self._revive(job)
+        job.schedule(job.agenda.now_ms)
+
+    def continue_as_new(self, job: StoredJob, payload: str, unread: list[dict[str, str]]) -> None:
+        earlier = job.history
+        signals = [Signal(one["name"], one["body"], 0) for one in unread]
+        job.history = History(signals + earlier.mailbox)
+        job.run, job.payload = job.run + 1, payload
+        job.counted = job.spent_before = 0
+        job.error = job.progress = None
+        job.signal_keys = dict(list(job.signal_keys.items())[-1_000:])
+        self._cancel_children(earlier)
+        job.schedule(job.agenda.now_ms)
+
+    def finish(self, job: StoredJob, state: JobState) -> None:
+        job.state, job.finished_ms, job.is_suspended = state, job.agenda.now_ms, False
+        job.agenda.put(job, math.inf)
+        job.agenda.unfinished.remove(job)
+        del self.unfinished[job]
+        if mailbox := job.history.mailbox:
+            names = ", ".join(dict.fromkeys(f'"{signal.name}"' for signal in mailbox))
+            job.log.append(f"the job has ended with unread signals: {names}")
+        if state == "completed":
+            job.history.undos.clear()
+        if (follower := job.follower) is not None and not follower.is_finished:
+            follower.schedule(follower.agenda.now_ms)
+        self._cancel_children(job.history)
+        self._wind_up(job)
+        self._finished.append(job)
+        if len(self._finished) > FINISHED_KEPT_MAX:
+            self._forget(self._finished.popleft())
+
+    def _revive(self, job: StoredJob) -> None:
+        self.unfinished[job] = None
+        job.agenda.unfinished.add(job)
+
+    def _forget(self, job: StoredJob) -> None:
+        del self.by_id[job.id]
+        for key in job.keys:
+            if self.by_key.get(key) is job:
+                del self.by_key[key]
+
+    def _call_children(self, job: StoredJob, wait: OpenWait) -> None:
+        """Creates the children for which the wait has room, and ends it after the last one."""
+        terms, history = wait.terms, job.history
+        payloads = [terms["payload"]] if terms["kind"] == "call" else history.items.get(wait.id, [])
+        while len(wait.children) < len(payloads) and wait.unfinished < terms.get("concurrency", 1):
+            at = len(wait.children)
+            child_id = derived_id(job, "call-", wait.id, at)
+            child = self.create(child_id, json.loads(terms["request"]), payloads[at], job)
+            child.parent = job, wait
+            wait.children.append(child)
+            wait.unfinished += 1
+        if wait.unfinished:
+            return
+        history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
+        if terms["kind"] == "each":
+            history.fan_outs[wait.id] = wait.children
+            failed = sum(child.state != "completed" for child in wait.children)
+            result = {"batch": wait.id, "total": len(payloads), "failed": failed}
+            history.end(wait, result=json.dumps(result))
+        elif "error" in (outcome := outcome_of(wait.children[0])):
+            history.is_plain = False
+            details = outcome["error"].get("details", {}) | {"childId": outcome["jobId"]}
+            history.end(wait, error=outcome["error"] | {"details": details})
+        else:
+            history.end(wait, result=outcome["result"])
+
+    def _cancel_children(self, history: History) -> None:
+        for wait in list(history.open.values()):
+            for child in () if wait.terms.get("detached") else wait.children:
+                if not child.is_finished:
+                    self.cancel(child)
+
+    def _wind_up(self, job: StoredJob) -> None:
+        """After a job's children, runs its undos one by one, and then tells its parent."""
+        history = job.history
+        attached = (wait for wait in history.open.values() if not wait.terms.get("detached"))
+        if (
+            job.is_wound_up
+            or job.is_undoing
+            or (history.undos and any(w.unfinished for w in attached))
+        ):
+            return
+        if history.undos:
+            undo, job.is_undoing = history.undos.pop(), True
+            undo_id = derived_id(job, "call-", "undo", len(history.undos))
+            self.create(undo_id, json.loads(undo["request"]), undo["payload"], job).parent = (
+                job,
+                None,
+            )
+        elif job.parent is not None:
+            job.is_wound_up = True
+            parent, wait = job.parent
+            if wait is None:
+                parent.is_undoing = False
+            else:
+                wait.unfinished -= 1
+            if parent.is_finished:
+                self._wind_up(parent)
+            elif wait is not None and parent.history.open.get(wait.id) is wait:
+                self._call_children(parent, wait)
+                self.wake(parent)
+
+
+def real_ms() -> int:
+    return math.ceil(time.time() * 1000)
+
+
+def derived_id(job: StoredJob, mark: str, *parts: object) -> str:
+    """The id of a job that `job` creates. It is the same in every attempt of a run."""
+    name = hashlib.sha256(json.dumps([job.id, job.run, *parts]).encode()).hexdigest()[:26]
+    return f"{job.id.partition('/')[0]}/~{mark}{name}"
+
+
+def outcome_of(child: StoredJob) -> dict[str, Any]:
+    outcome = {"jobId": child.id, "state": child.state}
+    if child.state == "completed":
+        return outcome | {"result": child.result}
+    cancelled = {"name": "JobCancelled", "message": f"the child job {child.id} was cancelled"}
+    has_reason = child.state == "failed" or child.started_ms is None
+    return outcome | {"error": (has_reason and child.error) or cancelled}

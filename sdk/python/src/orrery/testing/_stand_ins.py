@@ -1,0 +1,27 @@
+"""A handler that calls a function of the test instead of the real one."""
+
+import inspect
+from collections.abc import Callable
+from typing import Any
+
+from .._handler import Handler
+from .._task import Task
+
+
+class StandIn(Handler[Any, Any]):
+    def __init__(
+        self, name: str, real: Handler[Any, Any] | None, function: Callable[..., Any]
+    ) -> None:
+        super().__init__(self.run, name, {})
+        self.is_async = inspect.iscoroutinefunction(function)
+        self.declaration = self.declaration if real is None else real.declaration
+        self._real = real
+        self._function = function
+
+    def read_payload(self, value: object) -> Any:
+        return value if self._real is None else self._real.read_payload(value)
+
+    def run(self, ctx: Any, payload: Any) -> Any:
+        if isinstance(self._real, Task):
+            return self._function(*payload[0], **payload[1])
+        return self._function(payload)

@@ -1,0 +1,126 @@
+"""A job as the test node keeps it, and as its API shows it."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections import deque
+from dataclasses import dataclass, field
+from datetime import datetime, timezone
+from typing import TYPE_CHECKING, Any
+
+from .._job import JobState
+from ._agenda import Agenda
+from ._history import History, OpenWait
+
+if TYPE_CHECKING:
+    from .._attempt import Attempt
+
+
+@dataclass(eq=False, repr=False)
+class StoredJob:
+    id: str
+    request: dict[str, Any]
+    """The body of `POST /job` without the payload."""
+    payload: str
+    queue: str
+    agenda: Agenda
+    created_ms: int
+    state: JobState = "scheduled"
+    due_ms: float = math.inf
+    first_due_ms: int = 0
+    ticket: int = 0
+    """Of its valid entry in the agenda."""
+    expires_ms: float = math.inf
+    started_ms: int | None = None
+    finished_ms: int | None = None
+    run: int = 1
+    fence: int = 0
+    counted: int = 0
+    """Its attempts that have ended and count."""
+    spent_before: int = 0
+    """Those before the last retry by hand."""
+    attempt: Attempt | None = None
+    """The one that is running."""
+    is_cancelling: bool = False
+    is_suspended: bool = False
+    is_undoing: bool = False
+    """A job that undoes one of its steps has yet to end."""
+    is_wound_up: bool = False
+    """Its parent was told of its end."""
+    history: History = field(default_factory=History)
+    result: str = "null"
+    error: dict[str, Any] | None = None
+    progress: float | None = None
+    log: deque[str] = field(default_factory=lambda: deque(maxlen=1_000))
+    submitted: list[str] = field(default_factory=list)
+    submitted_by: str | None = None
+    parent: tuple[StoredJob, OpenWait | None] | None = None
+    """The job that waits for it. Without a wait, it undoes a step of that job."""
+    keys: list[tuple[str, str]] = field(default_factory=list)
+    """The keys that were given with it, each after its kind."""
+    follower: StoredJob | None = None
+    """The one further job of `queue-one`."""
+    signal_keys: dict[tuple[str, str], str] = field(default_factory=dict)
+
+    @property
+    def name(self) -> str:
+        return str(self.request["name"])
+
+    @property
+    def is_finished(self) -> bool:
+        return self.finished_ms is not None
+
+    @property
+    def shown_state(self) -> JobState:
+        is_due = self.state == "scheduled" and self.due_ms <= self.agenda.now_ms
+        return "pending" if is_due else self.state
+
+    @property
+    def awaited(self) -> list[OpenWait]:
+        return [] if self.is_finished else self.history.awaited
+
+    def schedule(self, due_ms: float, state: JobState = "scheduled") -> None:
+        self.state, self.due_ms = state, due_ms
+        self.agenda.put(self, min(due_ms, self.expires_ms) if self.started_ms is None else due_ms)
+
+    def text(self) -> str:
+        """The answer to `GET /job/{id}`. Users' values keep their digits."""
+        fields = {
+            "id": self.id,
+            "name": self.name,
+            "queue": self.queue,
+            "state": self.shown_state,
+            "priority": self.request.get("priority", 0),
+            "tags": self.request.get("tags", []),
+            "error": self.error,
+            "progress": self.progress,
+            "attempt": self.counted + (self.state == "running"),
+            "run": self.run,
+            "createdAt": _iso(self.created_ms),
+            "runAt": _iso(self.due_ms) or _iso(self.started_ms or self.created_ms),
+            "startedAt": _iso(self.started_ms),
+            "finishedAt": _iso(self.finished_ms),
+            "submitted": self.submitted,
+            "submittedBy": self.submitted_by,
+            "waitingFor": [_wait_view(wait) for wait in self.awaited],
+        }
+        checkpoint = self.history.checkpoint.get("checkpoint", "null")
+        values = f'"payload":{self.payload},"result":{self.result},"checkpoint":{checkpoint}'
+        return f"{{{values},{json.dumps(fields)[1:]}"
+
+
+def time_of(ms: float) -> datetime:
+    return datetime.fromtimestamp(ms / 1000, timezone.utc)
+
+
+def _iso(ms: float | None) -> str | None:
+    if ms is None or ms == math.inf:
+        return None
+    return time_of(ms).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def _wait_view(wait: OpenWait) -> dict[str, Any]:
+    view = {key: wait.terms.get(key) for key in ("kind", "name", "turn", "signal")}
+    child_id = wait.children[0].id if view["kind"] == "call" else None
+    return view | {"until": _iso(wait.until_ms), "childId": child_id}

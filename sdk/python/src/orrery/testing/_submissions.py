@@ -1,0 +1,91 @@
+"""Accepts a submission, unless its id, its idempotency key or a shared key has a job already."""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+from .._calls import _new_id
+from ._agenda import Agenda
+from ._jobs import Jobs
+from ._requests import SHARED_KEYS, Refusal, moment_ms
+from ._stored_job import StoredJob
+
+
+def submit(
+    jobs: Jobs,
+    request: dict[str, Any],
+    payload: str,
+    key: str | None,
+    by: StoredJob | Agenda,
+    new_id: str | None = None,
+) -> tuple[StoredJob, str | None]:
+    """Returns the job, and how the submission was deduplicated. The request has been checked."""
+    kind = next((kind for kind in SHARED_KEYS if kind in request), None)
+    if kind is not None and key is not None:
+        raise Refusal(400, "can't be combined with an idempotency key", kind)
+    job_key = None if key is None else ("idempotency", key)
+    if kind is not None:
+        job_key = kind, request[kind].get("key")
+        if not isinstance(job_key[1], str) or not job_key[1]:
+            raise Refusal(400, "must be text of 1 to 255 characters", f"{kind}.key")
+    earlier = None if job_key is None else jobs.by_key.get(job_key)
+
+    if earlier is not None and kind is None:
+        if (earlier.request, earlier.payload) != (request, payload):
+            raise Refusal(422, "the idempotency key was used for another request")
+        return earlier, None
+    if earlier is not None and (how := _deduplicate(jobs, earlier, request, payload)):
+        return earlier, how
+    if request.get("id") in jobs.by_id:
+        raise Refusal(409, f"a job with the id {request['id']} exists", "id", id=request["id"])
+
+    follows = earlier is not None and kind == "unique" and _has_key(earlier)
+    job_id = request.get("id") or new_id or _new_id()
+    job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
+    if job_key is not None:
+        jobs.by_key[job_key] = job
+        job.keys.append(job_key)
+    if earlier is not None and follows:
+        earlier.follower = job
+        job.schedule(math.inf)
+    elif kind == "debounce":
+        _debounce(job)
+    elif kind == "throttle" and earlier is not None and earlier.started_ms is not None:
+        job.schedule(max(job.due_ms, moment_ms(request[kind]["every"], earlier.started_ms)))
+    return job, None
+
+
+def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: str) -> str | None:
+    is_untouched = job.started_ms is None and not job.is_finished
+    due_ms = job.due_ms
+    if "unique" in request:
+        rule = request["unique"].get("onConflict", "reject")
+        if not _has_key(job) or (rule == "queue-one" and not is_untouched):
+            return None
+        if rule == "keep":
+            return "kept"
+        if rule == "reject" or not is_untouched:
+            raise Refusal(409, f"the job {job.id} has this key", "unique.key", id=job.id)
+    elif not is_untouched:
+        return None
+    jobs.specify(job, request, payload)
+    if "debounce" in request:
+        _debounce(job)
+        return "debounced"
+    if "throttle" in request or due_ms == math.inf:
+        job.schedule(max(due_ms, job.due_ms))
+    return "throttled" if "throttle" in request else "replaced"
+
+
+def _has_key(job: StoredJob) -> bool:
+    window = job.request["unique"].get("window")
+    if window is None or job.state in ("failed", "cancelled"):
+        return not job.is_finished
+    return job.agenda.now_ms < moment_ms(window, job.created_ms)
+
+
+def _debounce(job: StoredJob) -> None:
+    rule = job.request["debounce"]
+    latest_ms = moment_ms(rule["maxWait"], job.created_ms) if "maxWait" in rule else math.inf
+    job.schedule(min(moment_ms(rule["wait"], job.agenda.now_ms), latest_ms))

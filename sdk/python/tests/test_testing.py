@@ -1,0 +1,324 @@
+"""`orrery.testing` as a test uses it. with_node/ shows that its rules are those of a real node."""
+
+import asyncio
+import os
+import re
+import subprocess
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from datetime import date, datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any
+from unittest.mock import ANY, Mock
+
+import pytest
+
+import orrery
+from orrery.testing import TestNode, _driver, _jobs
+
+ROOT = Path(__file__).parents[1]
+EARLY_CLIENT = orrery.Client()
+EARLY_ASYNC_CLIENT = orrery.AsyncClient()
+
+
+@dataclass
+class Order:
+    number: int
+    day: date
+
+
+@orrery.task("send", queue="mail")
+def send(user_id: int, *, force: bool = False) -> str:
+    return f"sent to {user_id}"
+
+
+@orrery.handler
+def ship(ctx: orrery.Context, order: Order) -> Order:
+    return order
+
+
+@orrery.task("explode", retry={"attempts": 4, "base": "1h"})
+def explode() -> None:
+    raise KeyError("boom")
+
+
+@orrery.task
+def where() -> int:
+    asyncio.run(asyncio.sleep(0))
+    return threading.get_ident()
+
+
+@orrery.task
+async def where_async() -> list[int]:
+    return [threading.get_ident(), id(asyncio.get_running_loop())]
+
+
+@orrery.handler
+def approve(ctx: orrery.Context, _: None) -> Any:
+    ctx.sleep("1d")
+    try:
+        answer = ctx.wait_for("approval", timeout="7d")
+    except orrery.SignalTimeoutError:
+        return "expired"
+    ctx.sleep("14d")
+    return answer
+
+
+@pytest.fixture
+def node() -> Iterator[TestNode]:
+    with TestNode() as node:
+        yield node
+
+
+@pytest.fixture
+def eager() -> Iterator[TestNode]:
+    with TestNode(eager=True) as node:
+        yield node
+
+
+def test_every_way_to_submit_is_recorded_and_nothing_runs(node: TestNode) -> None:
+    async def submit() -> None:
+        await send.delay_async(4)
+        await EARLY_ASYNC_CLIENT.submit(send, send.payload(5))
+        await send.delay_in_async(None, 6)
+
+    send.delay(1)
+    EARLY_CLIENT.submit_many([{"name": send, "payload": send.payload(2)}])
+    send.delay_in(None, 3)
+    asyncio.run(submit())
+    with ThreadPoolExecutor() as threads:
+        threads.submit(send.delay, 7).result()
+    assert [job.payload["user_id"] for job in node.submitted(send)] == [1, 2, 3, 4, 5, 6, 7]
+    assert {job.state for job in node.submitted()} == {"pending"}
+    node.run()
+    assert {job.state for job in node.submitted()} == {"completed"}
+
+
+def test_assertions_compare_typed_values_and_say_what_was_submitted(node: TestNode) -> None:
+    order = Order(7, date(2030, 1, 2))
+    node.assert_not_submitted()
+    send.options(delay="5m", retry={"base": "1s"}).delay(7)
+    EARLY_CLIENT.submit(ship, order, priority=9, id="order-7")
+
+    job = node.assert_submitted(send.options(delay=timedelta(minutes=5)), user_id=7, force=False)
+    assert job.options["retry"] == {"base": timedelta(seconds=1)}
+    assert node.assert_submitted(send, ANY).id == job.id
+    assert node.assert_submitted(ship, order, priority=9, id="order-7").payload == order
+    node.assert_submitted("ship", {"number": 7, "day": "2030-01-02"})
+    node.assert_not_submitted(explode)
+    with pytest.raises(AssertionError) as failure:
+        node.assert_submitted(send, 8)
+    assert str(failure.value).startswith(
+        "expected one job send(user_id=8, force=False), but found 0. Submitted:\n"
+        "  <scheduled job send(user_id=7, force=False) with delay=0:05:00, retry="
+    )
+    with pytest.raises(AssertionError, match="found 0"):
+        node.assert_submitted(send.options(delay="6m"), 7)
+    send.delay(7)
+    with pytest.raises(AssertionError, match="found 2"):
+        node.assert_submitted(send, 7)
+    with pytest.raises(AssertionError, match="expected no job ship, but found 1"):
+        node.assert_not_submitted(ship)
+
+
+def test_the_clock_moves_only_when_the_test_says_so() -> None:
+    start = datetime(2030, 1, 1, tzinfo=timezone.utc)
+    with TestNode(now=start) as node:
+        EARLY_CLIENT.submit(approve, None)
+        (job,) = node.submitted()
+        node.advance("23h")
+        assert job.waiting_for == [("sleep", "sleep", start + timedelta(days=1))]
+        node.advance(start + timedelta(days=7))
+        assert job.waiting_for == [("signal", "approval", start + timedelta(days=8))]
+        job.signal("approval", "yes")
+        assert (job.result(), node.now) == ("yes", start + timedelta(days=21))
+        with pytest.raises(ValueError, match="can't go back"):
+            node.advance(start)
+
+
+def test_a_time_from_the_real_clock_is_reached(node: TestNode) -> None:
+    threading.Event().wait(0.005)
+    job = send.options(run_at=datetime.now(timezone.utc) + timedelta(hours=1)).delay(1)
+    node.advance("59m")
+    assert job.get().state == "scheduled"
+    node.advance("1m")
+    assert job.get().state == "completed"
+
+
+def test_due_jobs_run_by_priority_and_a_stand_in_gets_the_arguments(node: TestNode) -> None:
+    node.stand_in("send", sent := Mock(return_value="mocked"))
+    jobs = [send.options(priority=priority).delay(priority) for priority in (0, 9, 5)]
+    assert jobs[0].result() == "mocked"
+    assert [call.args for call in sent.call_args_list] == [(9,), (5,), (0,)]
+
+
+def test_a_job_that_would_never_end_says_why(node: TestNode) -> None:
+    @orrery.handler
+    def parent(ctx: orrery.Context, _: None) -> Any:
+        return ctx.call("pack", 1), ctx.wait_for("go")
+
+    job = EARLY_CLIENT.submit(parent, None)
+    with pytest.raises(TimeoutError, match=r'waits for the job .*has no handler "pack"'):
+        job.result()
+    node.stand_in("pack", lambda item: item + 1)
+    with pytest.raises(TimeoutError, match='it waits for the signal "go"'):
+        job.result()
+    job.signal("go")
+    assert job.result() == [2, None]
+
+
+def test_an_eager_job_runs_at_the_call_in_its_thread(eager: TestNode) -> None:
+    here = threading.get_ident()
+
+    async def in_loop() -> None:
+        assert where.delay().result() == here
+        assert await (await where.delay_async()).result() == here
+        assert where_async.delay().result()[0] == here
+        loop = id(asyncio.get_running_loop())
+        assert await (await where_async.delay_async()).result() == [here, loop]
+
+    job = where.options(delay="1h").delay()
+    assert job.get().state == "completed"
+    assert job.result() == where_async.delay().result()[0] == here
+    asyncio.run(in_loop())
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_final_failure_is_raised_after_the_retries_and_events(is_async: bool) -> None:
+    seen: list[object] = []
+
+    class Note(orrery.Middleware):
+        @contextmanager
+        def around(self, ctx: orrery.BaseContext) -> Iterator[None]:
+            seen.append(ctx.attempt)
+            yield
+
+        def on_retry(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+            seen.append("retry")
+
+        async def on_failed(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+            seen.append(repr(error))
+
+    async def explode_async() -> None:
+        explode()
+
+    with TestNode(eager=True, middleware=[Note()]) as node:
+        if is_async:
+            node.stand_in(explode, explode_async)
+        with pytest.raises(KeyError, match="boom"):
+            explode.delay()
+    assert seen == [1, "retry", 2, "retry", 3, "retry", 4, "KeyError('boom')"]
+
+
+def test_other_ways_in_which_a_failure_shows(node: TestNode) -> None:
+    with pytest.raises(orrery.JobNotCompletedError) as failure:
+        explode.delay().result()
+    assert isinstance(failure.value.__cause__, KeyError)
+    explode.delay()
+    node.advance("2h59m")
+    with pytest.raises(KeyError):
+        node.advance("1m")
+    with TestNode(eager=True, raise_failures=False):
+        job = explode.delay()
+    assert job.get().state == "failed"
+    with TestNode(eager=True), pytest.raises(LookupError, match='no handler "unknown"'):
+        EARLY_CLIENT.submit("unknown")
+    assert send.delay(1).id == node.submitted()[-1].id
+
+
+def test_ctrl_c_is_not_retried(eager: TestNode) -> None:
+    eager.stand_in(explode, interrupt := Mock(side_effect=KeyboardInterrupt))
+    with pytest.raises(KeyboardInterrupt):
+        explode.delay()
+    assert interrupt.call_count == 1
+
+
+def test_tasks_that_submit_tasks(eager: TestNode) -> None:
+    @orrery.task
+    def count(left: int) -> None:
+        if left:
+            count.delay(left - 1)
+
+    @orrery.task
+    def outer() -> str:
+        explode.delay()
+        return send.delay(1).result()
+
+    count.delay(300)
+    assert [job.state for job in eager.submitted(count)] == ["completed"] * 301
+    with pytest.raises(KeyError):
+        outer.delay()
+    assert eager.assert_submitted(outer).result() == "sent to 1"
+
+
+def test_eager_workflows_stop_at_signals_and_time_no_other_out(eager: TestNode) -> None:
+    first, second, third = (EARLY_CLIENT.submit(approve, None) for _ in range(3))
+    first.signal("approval", 1)
+    second.signal("approval", 2)
+    assert [job.get().result for job in (first, second, third)] == [1, 2, None]
+    eager.advance("7d")
+    assert third.get().result == "expired"
+
+
+def test_an_endless_eager_loop_is_reported(
+    eager: TestNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_driver, "_EAGER_JUMPS_MAX", 10)
+
+    @orrery.handler
+    def poll(ctx: orrery.Context, _: None) -> None:
+        ctx.postpone("1m")
+
+    with pytest.raises(AssertionError, match="the jobs of poll still go on"):
+        EARLY_CLIENT.submit(poll, None)
+
+
+def test_threads_run_their_own_jobs_and_old_ones_are_forgotten(
+    eager: TestNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_jobs, "FINISHED_KEPT_MAX", 20)
+    together = threading.Barrier(4)
+
+    @orrery.task
+    def meet() -> int:
+        together.wait(60)
+        return threading.get_ident()
+
+    def serve(number: int) -> bool:
+        return meet.options(unique={"key": str(number)}).delay().result() == threading.get_ident()
+
+    with ThreadPoolExecutor(4) as threads:
+        assert all(threads.map(serve, range(40)))
+    assert len(eager.submitted()) == len(eager._jobs.by_key) == 20
+
+
+def test_what_it_lacks_is_refused(node: TestNode) -> None:
+    calls: list[Callable[[], object]] = [
+        lambda: EARLY_CLIENT.submit_flow({"jobs": {}}),
+        lambda: EARLY_CLIENT.request("PUT", "/queue/mail", {"concurrency": 1}),
+        lambda: EARLY_CLIENT.request("POST", "/job", {"name": "a", "schedule": {"every": "1m"}}),
+        lambda: send.delay(1).update(priority=1),
+    ]
+    for call in calls:
+        with pytest.raises(NotImplementedError, match="against a real node"):
+            call()
+
+
+def test_the_examples_of_the_manual_pass_with_the_plugin(tmp_path: Path) -> None:
+    page = (ROOT / "../../docs/python-testing.md").read_text()
+    examples = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    (tmp_path / "test_examples.py").write_text("\n\n".join(examples))
+    plugin = re.search(r'pytest11\]\norrery = "(.*)"', (ROOT / "pyproject.toml").read_text())
+    assert plugin is not None
+    ran = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", "-W", "error", "-p", plugin[1]],
+        cwd=tmp_path,
+        env=os.environ | {"PYTHONPATH": str(ROOT / "src"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
+        capture_output=True,
+        text=True,
+    )
+    assert f"\n{page.count('def test_')} passed" in ran.stdout, ran.stdout + ran.stderr
