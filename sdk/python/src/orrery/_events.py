@@ -35,7 +35,7 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
     ctx = attempt.ctx or BaseContext(attempt)
     kind, hooks = attempt.end_report["kind"], attempt.hooks
     state = verdict.get("state")
-    job = {"job_id": ctx.job_id, "job_name": ctx.name}
+    job = {"orrery_job_id": ctx.job_id, "orrery_job_name": ctx.name}
     value: object
     if kind == "stale":
         message = "Job %s (%s) was stopped, because this worker no longer holds it"

@@ -1,7 +1,4 @@
-"""Gives each attempt its own scope in Sentry, if the application uses it.
-
-Failures reach Sentry through the log, so nothing else is needed.
-"""
+"""If the application uses Sentry: gives each attempt its own scope, and reports final failures."""
 
 import contextlib
 import sys
@@ -14,10 +11,11 @@ from ._middleware import Middleware
 
 def sentry_middleware() -> list[Middleware]:
     sentry = sys.modules.get("sentry_sdk")
-    return [_Scopes(sentry)] if sentry is not None and hasattr(sentry, "isolation_scope") else []
+    # Version 1 has no such scopes, and makes its events of the log.
+    return [_Sentry(sentry)] if sentry is not None and hasattr(sentry, "isolation_scope") else []
 
 
-class _Scopes(Middleware):
+class _Sentry(Middleware):
     def __init__(self, sentry: Any) -> None:
         self._sentry = sentry
         self._base = sentry.Scope.get_isolation_scope()
@@ -30,6 +28,10 @@ class _Scopes(Middleware):
             scope.set_transaction_name(ctx.name, source="task")
             scope.set_tag("job_id", ctx.job_id)
             yield
+
+    def on_failed(self, ctx: BaseContext, error: BaseException) -> None:
+        # If Sentry has made an event of the log's line, it drops this one as a repetition.
+        self._sentry.capture_exception(error, tags={"job_id": ctx.job_id})
 
     def on_process_stop(self) -> None:
         self._sentry.flush()

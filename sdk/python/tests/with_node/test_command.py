@@ -1,11 +1,15 @@
 """`orrery-worker` as its own process, with threads and with `--processes`."""
 
+import gzip
+import json
 import os
 import signal
 import subprocess
 import sys
+import threading
 import uuid
 from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar
 
@@ -89,7 +93,12 @@ def waiting_at(gate: Path, count: int) -> list[int]:
     return [int(path.suffix[1:]) for path in gate.parent.glob(f"{gate.name}.*")]
 
 
-@pytest.mark.parametrize("mode", [(), ("--processes", "1")], ids=["threads", "processes"])
+both_modes = pytest.mark.parametrize(
+    "mode", [(), ("--processes", "1")], ids=["threads", "processes"]
+)
+
+
+@both_modes
 def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> None:
     worker = start("shop", *JOURNAL, *mode)
     declined = worker.of(tasks.decline).delay("visa")
@@ -113,6 +122,42 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
     worker.process.terminate()
     assert worker.exit_code() == 0
     assert worker.output.count(f"completed {order.id}\n") == 1
+
+
+@both_modes
+@pytest.mark.parametrize("logs", ["", "yes"])
+def test_sentry_gets_each_final_failure(start: Start, mode: tuple[str, ...], logs: str) -> None:
+    events: list[Any] = []
+
+    class Sentry(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            envelope = gzip.decompress(self.rfile.read(int(self.headers["content-length"])))
+            events.extend(one for one in map(json.loads, envelope.splitlines()) if "tags" in one)
+            self.send_response(200)
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", 0), Sentry) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        dsn = f"http://a@127.0.0.1:{server.server_port}/1"
+        worker = start("with_sentry", *mode, SENTRY_DSN=dsn, LOGS_TO_SENTRY=logs)
+        names = {"visa": "charge", "amex": "charge", "jcb": "charge_async", "cb": "charge_async"}
+        jobs = {
+            card: orrery.default_client().submit(f"with_sentry.{name}", {"card": card})
+            for card, name in names.items()
+        }
+        for job in jobs.values():
+            failure_of(job)
+        worker.process.terminate()
+        assert worker.exit_code() == 0
+        server.shutdown()
+    assert len(events) == len(jobs)
+    for card, job in jobs.items():
+        (event,) = (one for one in events if one["tags"]["job_id"] == job.id)
+        assert event["tags"] == {"shop": "north", "job_id": job.id, card: "yes"}
+        assert event["transaction"] == f"with_sentry.{names[card]}"
+        (error,) = event["exception"]["values"]
+        assert error["value"] == f"{card} was declined"
+        assert error["stacktrace"]["frames"][-1]["function"] == "_decline"
 
 
 def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> None:
