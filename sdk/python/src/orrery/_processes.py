@@ -244,13 +244,14 @@ class Processes:
     def _announce(self, process: _Process, attempt: Attempt, verdict: Verdict) -> bool:
         """False if the process has ended over it."""
         process.send("announce", attempt.end_report, verdict)
+        deadline = time.monotonic() + _LISTENER_SECONDS_MAX
         if process.receive(_LISTENER_SECONDS_MAX) is not None:
             return True
-        logger.error(
-            "A child process didn't finish the events of job %s (%s) within %d s, and %s",
-            *(attempt.data["jobId"], attempt.handler.name, _LISTENER_SECONDS_MAX),
-            _how_it_ended(process.end()),
-        )
+        how = _how_it_ended(process.end())
+        if time.monotonic() >= deadline:
+            how = f"was killed after {_LISTENER_SECONDS_MAX} s"
+        job = (attempt.data["jobId"], attempt.handler.name, attempt.end_report["kind"])
+        logger.error("A child process %s, during the events of job %s (%s, %s)", how, *job)
         return False
 
     def _bury(self, process: _Process, attempt: Attempt, is_received: bool) -> None:
