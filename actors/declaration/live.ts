@@ -8,7 +8,10 @@ import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declarat
 
 const VERSION_CHARS = 12;
 
-export type DeclaringHandler = Pick<WorkerHandler, "name" | "queue" | "schedule" | "retry">;
+export type DeclaringHandler = Pick<
+  WorkerHandler,
+  "name" | "queue" | "schedule" | "schedulePayload" | "retry"
+>;
 
 /** A node or a worker. */
 export interface Declarer {
@@ -63,12 +66,13 @@ const versions = new WeakMap<DeclaringHandler, string>();
 
 /** The limits of a key count, because a schedule's jobs carry them. */
 function versionOf(handler: DeclaringHandler, key: WorkerKey | undefined): string {
-  const { queue, schedule } = handler;
+  const { queue, schedule, schedulePayload } = handler;
   if (queue === undefined && schedule === undefined) return NOTHING_DECLARED;
   let version = versions.get(handler);
   if (version === undefined) {
     const limits = schedule === undefined ? [] : [key?.handlers, key?.queue, key?.waitingMax];
-    version = fingerprint(JSON.stringify([queue, schedule, limits])).slice(0, VERSION_CHARS);
+    version = fingerprint(JSON.stringify([queue, schedule, limits]) + (schedulePayload ?? ""))
+      .slice(0, VERSION_CHARS);
     versions.set(handler, version);
   }
   return version;

@@ -21,6 +21,8 @@ export interface WorkerHandler {
   readonly graceMs?: number;
   /** The schedule that it declares, as it was sent. */
   readonly schedule?: unknown;
+  /** That schedule's payload as JSON text; absent: parsing it has changed nothing. */
+  readonly schedulePayload?: string;
 }
 
 /** The key that a worker uses. */

@@ -154,10 +154,10 @@ export function decodeUtf8(bytes: Uint8Array): string | Problem {
   }
 }
 
-/** Parses text with numbers that `JSON.parse` would change; throws as that does. */
+/** Parses text with numbers that `JSON.parse` would change, or keys that it would sort; throws as that does. */
 export type ReadNumbers = (text: string) => unknown;
 
-/** `text` as JSON, or why it is none. Payloads keep their numbers as they were written. */
+/** `text` as JSON, or why it is none. Payloads keep their numbers and the order of their keys. */
 export function parseJson(
   text: string,
   depthMax: number,
@@ -185,11 +185,11 @@ export function valuesProblem({ values }: JsonScan, valuesMax: number): Problem 
 /** As {@link parseJson}, for text whose depth and size were checked. */
 export function parseScanned(
   text: string,
-  { hasPlainNumbers }: JsonScan,
+  { hasPlainNumbers, mayLoseOrder }: JsonScan,
   readNumbers: ReadNumbers = (text) => parseWithParts(text, "payload"),
 ): { readonly value: unknown } | Problem {
   try {
-    return { value: hasPlainNumbers ? JSON.parse(text) : readNumbers(text) };
+    return { value: hasPlainNumbers && !mayLoseOrder ? JSON.parse(text) : readNumbers(text) };
   } catch (error) {
     return syntaxProblem(error);
   }

@@ -57,7 +57,9 @@ function signalRoute(bodies: BodyReader): Route {
         readNumbers: (text) => (JSON.parse(text), new JsonPart(text)),
       });
       if (read instanceof Problem) return read;
-      const body = JSON.stringify(read.value ?? null);
+      const body = read.value instanceof JsonPart
+        ? read.value.text
+        : JSON.stringify(read.value ?? null);
       const outcome = await jobs.signal(id, { name, body, key: headers["Idempotency-Key"] });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") return new Reply(202, receipt);

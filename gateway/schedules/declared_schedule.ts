@@ -10,6 +10,7 @@ import { InvalidRuleError } from "../../actors/schedule/recurrence/occurrence.ts
 import { recurrenceOf } from "../../actors/schedule/recurrence/recurrence.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { z } from "../../deps.ts";
+import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import { jobShape } from "../jobs/job_request.ts";
@@ -41,8 +42,11 @@ export function readDeclaredSchedule(
 ): Checked<{ readonly id: string; readonly spec: ScheduleSpec; readonly paused: boolean }> {
   const checked = check(handlerSchema, handler);
   if (!checked.ok) return checked;
-  const { name, queue, schedule: { id = name, payload, paused = false, ...timing } } =
+  const { name, queue, schedule: { id = name, payload: parsed, paused = false, ...timing } } =
     checked.value;
+  const payload = handler.schedulePayload === undefined
+    ? parsed
+    : new JsonPart(handler.schedulePayload);
   // Its jobs have no retry rules of their own, so they follow the handler's.
   const defaults = { retention, retryOf: () => undefined };
   const made = scheduleSpec({ timing, job: { name, queue, payload } }, defaults);

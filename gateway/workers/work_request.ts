@@ -52,6 +52,7 @@ import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
 import { check, given } from "../schemas/validate.ts";
+import { scheduleFields } from "./declared_payloads.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
 
 /** Bytes of a request: with its envelope it fits into a message between nodes. */
@@ -335,7 +336,8 @@ function workerOf(declared: z.output<typeof workerSchema>, principal: Principal)
   const { namespaces, limits } = principal;
   const handlers = declared.handlers.map(({ name, queue, retry, timeout, grace, schedule }) => ({
     name,
-    ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace, schedule }),
+    ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
+    ...scheduleFields(schedule),
   } satisfies WorkerHandler));
   return {
     id: declared.id,

@@ -16,6 +16,7 @@ import {
   WORK_BYTES_MAX,
   workSchema,
 } from "./work_request.ts";
+import { parseWork } from "./declared_payloads.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
 
 export interface WorkerRouteParts {
@@ -60,7 +61,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       schema: workSchema,
       shown: shownWorkSchema,
       bytesMax: WORK_BYTES_MAX,
-      readNumbers: JSON.parse,
+      readNumbers: parseWork,
     },
     responses: {
       200: { description: "Attempts, verdicts and stop orders", schema: workAnswerSchema },

@@ -141,6 +141,7 @@ export function workerListView({ workers, unserved, unreachable }: WorkerList) {
   return {
     workers: workers.map(({ worker, state, connectedAtMs, lastSeenAtMs, running, jobs }) => ({
       ...worker,
+      handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => handler),
       key: worker.key.name,
       state: state === "working" ? state : "stopping" as const,
       connectedAt: iso(connectedAtMs),

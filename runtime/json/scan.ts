@@ -17,11 +17,15 @@ export interface JsonScan {
   readonly hasPlainNumbers: boolean;
   /** Some number may change its value in JavaScript, not only its form. */
   readonly mayLoseDigits: boolean;
+  /** Some key begins with a digit: JavaScript sorts those that are whole numbers. */
+  readonly mayLoseOrder: boolean;
 }
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const COMMA = 0x2c;
+const COLON = 0x3a;
+const SPACE = 0x20;
 const MINUS = 0x2d;
 const PLUS = 0x2b;
 const POINT = 0x2e;
@@ -39,10 +43,13 @@ export function scanJson(text: string): JsonScan {
   let outerCommas = 0;
   let hasPlainNumbers = true;
   let mayLoseDigits = false;
+  let mayLoseOrder = false;
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at);
     if (unit === QUOTE) {
+      const isNumeric = isDigit(text.charCodeAt(at + 1));
       at = stringEnd(text, at);
+      if (isNumeric) mayLoseOrder ||= isColonNext(text, at + 1);
     } else if (unit === 0x7b || unit === 0x5b) {
       values++;
       if (++depth > deepest) deepest = depth;
@@ -62,7 +69,7 @@ export function scanJson(text: string): JsonScan {
       at = end - 1;
     }
   }
-  return { depth: deepest, values, outerCommas, hasPlainNumbers, mayLoseDigits };
+  return { depth: deepest, values, outerCommas, hasPlainNumbers, mayLoseDigits, mayLoseOrder };
 }
 
 /** The index of the quote that ends the string beginning at `start`; the text's end if there is none. */
@@ -75,6 +82,12 @@ export function stringEnd(text: string, start: number): number {
     at = text.indexOf('"', at + 1);
   }
   return text.length;
+}
+
+function isColonNext(text: string, start: number): boolean {
+  let at = start;
+  while (text.charCodeAt(at) <= SPACE) at++;
+  return text.charCodeAt(at) === COLON;
 }
 
 function isDigit(unit: number): boolean {

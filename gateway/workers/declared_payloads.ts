@@ -1,0 +1,40 @@
+/**
+ * DeclaredPayloads: keeps the payloads of a worker's schedules as they were written. They are the only values of users
+ * that `POST /work` doesn't carry in a string.
+ * @module
+ */
+import type { WorkerHandler } from "../../actors/worker/protocol.ts";
+import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
+
+interface Schedule {
+  readonly payload?: unknown;
+}
+
+/** A request that is not validated yet. */
+interface Work {
+  worker?: { readonly handlers?: unknown } | null;
+}
+
+/** Parses a request as `JSON.parse` does, except that these payloads become {@link JsonPart}s. */
+export function parseWork(text: string): unknown {
+  const work: Work | null = JSON.parse(text);
+  const handlers = work?.worker?.handlers;
+  if (!Array.isArray(handlers) || handlers.every((one) => one?.schedule?.payload === undefined)) {
+    return work;
+  }
+  return { ...work, worker: (parseWithParts(text, "payload") as Work).worker };
+}
+
+/** The fields for a valid schedule from such a request, in a form that can be sent to other nodes. */
+export function scheduleFields(
+  schedule: unknown,
+): Pick<WorkerHandler, "schedule" | "schedulePayload"> {
+  if (schedule === undefined) return {};
+  const written = (schedule as Schedule).payload;
+  if (!(written instanceof JsonPart)) return { schedule };
+  const payload: unknown = JSON.parse(written.text);
+  return {
+    schedule: { ...schedule, payload },
+    ...(JSON.stringify(payload) !== written.text && { schedulePayload: written.text }),
+  };
+}

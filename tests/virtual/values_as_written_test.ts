@@ -1,0 +1,80 @@
+/** A user's value reaches a worker as it was written, with its digits and the order of its keys, on every route. */
+import assert from "node:assert/strict";
+import { only, protocolNode } from "../support/protocol_node.ts";
+
+const VALUES = {
+  digits:
+    '{"a":1.123456789012345678,"b":12345678901234567890123,"c":1.10,"d":1e400,"e":-0.0,"f":"\\u0000"}',
+  "the order of keys": '{"b":1,"2024":{"9":1,"3":2},"2023":2}',
+};
+
+for (const [what, value] of Object.entries(VALUES)) {
+  Deno.test(`a node keeps ${what} in payloads, results, steps, signals and children`, async () => {
+    const { world, until, workerOf, pass } = await protocolNode();
+    const worker = workerOf("one", { leaseMs: 3_600_000 });
+    const send = async (line: string, body?: string) => {
+      const [method = "", path] = line.split(" ");
+      const sent = body === undefined
+        ? {}
+        : { body, headers: { "content-type": "application/json" } };
+      const request = new Request(`http://localhost${path}`, { method, ...sent });
+      const response = await until(Promise.resolve(world.gateway.fetch(request)));
+      const text = await until(response.text());
+      assert.ok(response.ok, `${line}: ${text}`);
+      return text;
+    };
+    const take = async () => only(await worker.poll(1, 20_000));
+    const complete = async (route: string) => {
+      const attempt = await take();
+      assert.equal(attempt.payload, value, route);
+      await worker.report(attempt, { kind: "completed", result: value });
+      return attempt;
+    };
+
+    const job = `{"name":"greet","payload":${value}}`;
+    const once = '"every":"5s","count":1';
+    const declaring = `{"name":"greet","schedule":{${once},"payload":${value}}}`;
+    await send("POST /job", '{"name":"greet","id":"late","delay":"1h"}');
+    for (
+      const [line, body] of [
+        ["POST /job", job],
+        ["POST /jobs", `[${job}]`],
+        ["POST /jobs/batch", `{"submissions":[{"job":${job}}]}`],
+        ["PATCH /job/late", `{"payload":${value},"delay":0}`],
+        ["PUT /schedule/a", `{${once},"job":${job}}`],
+        ["PUT /schedule/b", `{${once},"flow":{"jobs":[{"job":${job}}]}}`],
+        ["POST /work", `{"worker":{"id":"two","leaseMs":3600000,"handlers":[${declaring}]}}`],
+        ["POST /flow", `{"jobs":[{"job":${job}},{"key":"b","dependsOn":["greet"],"job":${job}}]}`],
+      ] as const
+    ) {
+      await send(line, body);
+      await complete(line);
+    }
+    assert.ok((await complete("the flow's second job")).parents?.includes(value));
+    assert.ok((await send("GET /job/late")).includes(`"result":${value}`));
+    assert.doesNotMatch(await send("GET /workers"), /schedulePayload/);
+
+    await send("POST /job", '{"name":"greet","id":"main"}');
+    const child = { request: '{"name":"greet"}', payload: value };
+    const begin = [
+      { kind: "call", name: "child", turn: 1, ...child },
+      { kind: "signal", name: "go", turn: 1, signal: "go" },
+    ];
+    const first = await take();
+    await worker.report(
+      first,
+      { kind: "step", name: "step", turn: 1, result: value },
+      { kind: "checkpoint", value },
+    );
+    await worker.report(first, { kind: "waiting", known: 0, begin, awaited: ["signal:1:go"] });
+    await complete("a child");
+    await pass(500);
+    await send("POST /job/main/signal/go", value);
+    const { steps = [], waits, checkpoint, ...second } = await take();
+    const results = [...steps, ...waits?.ended ?? []].map(({ result }) => result);
+    assert.deepEqual([...results, checkpoint], Array(4).fill(value));
+    const submitted = [{ ...child, number: 1 }];
+    await worker.report(second, { kind: "continued", payload: value, submitted });
+    for (const _job of ["continued", "submitted"]) await complete("an end");
+  });
+}
