@@ -1,4 +1,7 @@
-"""Client and worker for the Orrery job scheduler."""
+"""Client and worker for the Orrery job scheduler.
+
+PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this was imported first.
+"""
 
 from ._async_client import AsyncClient, AsyncJobHandle
 from ._async_context import AsyncContext

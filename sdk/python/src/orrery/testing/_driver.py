@@ -60,7 +60,10 @@ def _outer() -> tuple[_Call | None, tuple[StoredJob, ...]]:
 def drive(work: Work[T]) -> T:
     try:
         while True:
-            run(host) if (host := next(work)) else time.sleep(_PAUSE_SECONDS)
+            if host := next(work):
+                run(host)
+            else:
+                time.sleep(_PAUSE_SECONDS)
     except StopIteration as end:
         return cast(T, end.value)
     finally:

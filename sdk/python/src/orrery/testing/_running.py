@@ -26,11 +26,13 @@ def run(host: Host) -> None:
 
 async def run_in_loop(host: Host) -> None:
     """As `run`. An `async def` handler shares the caller's loop."""
-    attempt = host.attempt
+    attempt, asgiref = host.attempt, _asgiref()
     if not attempt.handler.is_async:
-        if asgiref := _asgiref():
-            return await asgiref.sync_to_async(_run_def)(host)  # type: ignore[no-any-return]
-        return run(host)
+        if asgiref:
+            await asgiref.sync_to_async(_run_def)(host)
+        else:
+            run(host)
+        return
     task = _variables().run(asyncio.create_task, run_async(attempt))
     try:
         await asyncio.wait([task])
@@ -38,21 +40,26 @@ async def run_in_loop(host: Host) -> None:
         attempt.stop({"kind": "interrupted"})
         raise
     verdict = await asyncio.wrap_future(host.ended)
-    # Listeners that are written with `def` may block, so they don't belong in a loop.
-    loop = asyncio.get_running_loop()
+    if not has_news(attempt, verdict):
+        return
+    if asgiref:
+        await asgiref.sync_to_async(_announce)(host)
+    else:
+        loop = asyncio.get_running_loop()
 
-    def wait_for(listener: Awaitable[object]) -> None:
-        asyncio.run_coroutine_threadsafe(_awaited(listener), loop).result()
+        def wait_for(listener: Awaitable[object]) -> None:
+            asyncio.run_coroutine_threadsafe(_awaited(listener), loop).result()
 
-    if has_news(attempt, verdict):
-        asgiref = _asgiref()
-        in_thread = asgiref.sync_to_async(_call) if asgiref else asyncio.to_thread
-        await in_thread(announce, attempt, verdict, wait_for)
+        await asyncio.to_thread(announce, attempt, verdict, wait_for)
 
 
 def _run_def(host: Host) -> None:
     host.thread = threading.get_ident()
     _variables().run(run_def, host.attempt)
+    _announce(host)
+
+
+def _announce(host: Host) -> None:
     announce(host.attempt, host.ended.result(), lambda listener: _in_new_loop(_awaited, listener))
 
 
@@ -67,10 +74,6 @@ def _variables() -> contextvars.Context:
 def _asgiref() -> Any:
     """Django's way between `def` and `async def` leads to the thread that has its transaction."""
     return importlib.import_module("asgiref.sync") if "django.db" in sys.modules else None
-
-
-def _call(function: Callable[..., None], *args: object) -> None:
-    function(*args)
 
 
 async def _awaited(awaitable: Awaitable[object]) -> None:
