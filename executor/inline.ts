@@ -14,7 +14,7 @@ import type { Clock, Timer } from "../runtime/clock.ts";
 import { JsonPart } from "../runtime/json/part.ts";
 import { courseOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
-import { encodeJson } from "./attempt/json.ts";
+import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import type { ReportsWithSubmit } from "./continuation/submissions.ts";
@@ -25,7 +25,6 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   idempotencyKeyOf,
-  RESULT_CHARS_MAX,
 } from "../actors/executor/port.ts";
 
 /** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
@@ -143,8 +142,7 @@ export class InlineRunner {
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
       const value = await run(ctx, payload, text, job);
-      const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
-      const encode = () => value instanceof JsonPart ? value.text : encodeJson(value, options);
+      const encode = () => value instanceof JsonPart ? value.text : encodeResult(value);
       const ending = courseOf(ctx).returned(value, encode);
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {

@@ -141,7 +141,6 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         charsMax: CHECKPOINT_CHARS_MAX,
         what: "the checkpoint",
         digits: bigint === true,
-        lost: log,
       });
       await course.checkpoints.write(text, course);
     },

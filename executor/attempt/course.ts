@@ -154,7 +154,7 @@ export class Course implements StepHost {
       if (this.steps.current !== undefined) throw new Error("a step can't call it");
       if (this.#next !== undefined) throw new Error(`it was called twice: ${RETURN_IT}`);
       const bounds = { charsMax: PAYLOAD_BYTES_MAX, what: "the payload", digits: true };
-      this.#next = encodeJson(payload, { ...bounds, lost: this.log });
+      this.#next = encodeJson(payload, bounds);
       return CONTINUES;
     } catch (cause) {
       throw this.#refuseToContinue(reportOf(cause).message);

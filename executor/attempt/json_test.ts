@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { encodeJson, fitJson, UnserializableError } from "./json.ts";
+import { runInNewContext } from "node:vm";
+import { encodeJson, encodeResult, fitJson, UnserializableError } from "./json.ts";
 
 const encode = (value: unknown, charsMax = 100) =>
   encodeJson(value, { charsMax, what: "the result" });
@@ -9,8 +10,7 @@ Deno.test("encodeJson() writes JSON values as JSON.stringify does, and nothing a
     assert.equal(encode(value), JSON.stringify(value));
   }
   assert.equal(encode(undefined), "null");
-  assert.equal(encode(NaN), "null");
-  assert.equal(encode({ a: undefined, f: () => 1 }), "{}");
+  assert.equal(encode({ a: undefined, b: [undefined, -0] }), '{"b":[null,-0]}');
   assert.equal(encode({ toJSON: () => undefined }), "null");
 });
 
@@ -87,35 +87,53 @@ Deno.test("encodeJson() writes maps, sets and errors with their contents, at any
   assert.throws(() => encode(new Set(Array(1_000).keys())), /longer than 100 characters/);
 });
 
-Deno.test("encodeJson() reports once what JSON does not keep", () => {
+Deno.test("encodeJson() says what it refuses and where, and only reports it for a value that is shown", () => {
   class Money {
     #cents = 5;
-    get cents() {
+    currency = "EUR";
+    cents() {
       return this.#cents;
     }
   }
-  const cases: [unknown, string, RegExp][] = [
-    [NaN, "null", /^the result is NaN, which JSON writes as null$/],
+  const cases: [unknown, string, string][] = [
+    [NaN, "null", "the result is NaN"],
+    [{ a: [1 / 0] }, '{"a":[null]}', "the result contains Infinity at `a[0]`"],
+    [{ total: Promise.resolve(1) }, '{"total":null}', "the result contains a promise at `total`"],
     [
-      { a: [1 / 0, NaN] },
-      '{"a":[null,null]}',
-      /^the result contains Infinity at `0`, which JSON writes as null$/,
-    ],
-    [{ total: Promise.resolve(1) }, '{"total":{}}', /contains a promise at `total`.*await it$/],
-    [
-      { price: new Money() },
-      '{"price":{}}',
-      /contains a Money at `price`, which JSON writes as \{\}$/,
+      new (class Euro extends Money {})(),
+      "null",
+      "the result is an instance of Euro with private fields",
     ],
   ];
   for (const [value, text, line] of cases) {
     const lines: string[] = [];
     const lost = (line: string) => void lines.push(line);
     assert.equal(encodeJson(value, { charsMax: 100, what: "the result", lost }), text);
-    assert.equal(lines.length, 1);
-    assert.match(lines[0] ?? "", line);
-    assert.equal(encode(value), text);
+    assert.deepEqual(lines, [line]);
+    assert.throws(
+      () => encode(value),
+      ({ message }: Error) => message.startsWith(`${line}, which`),
+    );
   }
+});
+
+Deno.test("encodeJson() keeps what libraries return: objects with functions, and a response's status", () => {
+  class Result {
+    rows = [{ id: 1 }];
+    parsers = [Number];
+    types = { parse: Number };
+  }
+  assert.equal(encode(new Result()), '{"rows":[{"id":1}],"parsers":[null],"types":{}}');
+  assert.equal(encode(new (class Empty {})()), "{}");
+  const response = new Response(null, { status: 204 });
+  assert.equal(encodeResult([response]), '[{"ok":true,"status":204,"statusText":""}]');
+  assert.throws(() => encode(response), /is an instance of Response/);
+});
+
+Deno.test("encodeJson() knows the values of another realm, as under Jest", () => {
+  const value = runInNewContext('[{}, new Map([["a", new Set([1])]]), new RangeError("far")]');
+  assert.equal(encode(value), '[{},{"a":[1]},{"name":"RangeError","message":"far"}]');
+  assert.throws(() => encode(runInNewContext("({ f() {} })")), /a function at `f`/);
 });
 
 Deno.test("encodeJson() leaves out the request in an HTTP client's error", () => {
@@ -124,6 +142,8 @@ Deno.test("encodeJson() leaves out the request in an HTTP client's error", () =>
     toJSON: () => ({ message: "m", stack: "s", config: { headers }, status: 401 }),
   });
   assert.equal(encode({ error }), '{"error":{"message":"m","stack":"s","status":401}}');
+  const deployment = { config: { size: 1 }, stack: "production" };
+  assert.equal(encode(deployment), JSON.stringify(deployment));
 });
 
 Deno.test("encodeJson() writes a BigInt as its digits on request", () => {

@@ -109,7 +109,7 @@ function shown(part: unknown): string {
   try {
     if (part instanceof Error) return stackText(part);
     let note = "";
-    const lost = (line: string) => void (note = ` (${line})`);
+    const lost = (line: string) => void (note ||= ` (${line})`);
     return encodeJson(part, { charsMax: LOG_LINE_CHARS_MAX, what: "it", digits: true, lost }) +
       note;
   } catch {

@@ -1,42 +1,130 @@
 /**
- * PlainValue: replacements for values that JSON would silently write as `{}`.
+ * PlainValue: what JSON gets of an object that is not a plain one: its contents, or the reason why it can't be written.
  *
  * Maps of texts or numbers become objects, other maps lists of pairs, sets lists, errors their name, message and fields.
+ * Kinds are told by their tags, because `instanceof` fails between realms, such as Jest's and Node's.
  * @module
  */
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import { PLUMBING, reportOf } from "./error_report.ts";
+import { Object } from "./primordials.ts";
 
-/** Tells whether JSON writes an object completely by itself. */
+/** A value that JSON does not keep: "`thing`, which JSON cannot represent: `advice`". */
+export class Unfit {
+  constructor(readonly thing: string, readonly advice?: string) {}
+}
+
+const { toString } = globalThis.Object.prototype;
+const { toString: sourceOf } = Function.prototype;
+/** A private field in the source of a class: as it is written, or as TypeScript, esbuild, Babel and SWC compile it. */
+const PRIVATE_FIELD =
+  /[{;}\n]\s*#[\w$]+\s*[=;}\n]|\b_[\w$]+\.set\(this,|(__privateAdd|PrivateFieldInitSpec|_private_field_init)\(this,/;
+const FRAME = /\n\s+at /;
+const ADD_TO_JSON = "give its class a toJSON method, or pass its data";
+const BINARY = new Unfit("binary data", "encode it as text, such as base64");
+/** By prototype. */
+const traitsOfClasses = new WeakMap<object, Traits>();
+
+interface Traits {
+  readonly hasPrivateFields: boolean;
+  /** It is built in, or has getters: an instance without fields is more than an empty object. */
+  readonly mayHideState: boolean;
+}
+
+/** Tells whether `value` is an array or an object of no class. */
 export function isOrdinary(value: object): boolean {
   const prototype = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === Array.prototype || prototype === null;
+  return prototype === globalThis.Object.prototype || prototype === null || Array.isArray(value) ||
+    Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "hasOwnProperty");
+}
+
+/** "Map", "Error", "Response" and so on. */
+export function tagOf(value: object): string {
+  return toString.call(value).slice(8, -1);
 }
 
 /** How many entries the plain form of `value` has, before anything is copied. */
 export function entryCount(value: object): number {
-  return value instanceof Map || value instanceof Set ? value.size : 0;
+  const tag = tagOf(value);
+  return tag === "Map" || tag === "Set" ? (value as Set<unknown>).size : 0;
 }
 
-/** The replacement of `value`; the value itself where none is needed. */
-export function plainValue(value: object): object {
-  if (value instanceof Map || value instanceof Headers || value instanceof URLSearchParams) {
-    return entriesOf([...value]);
+/** The replacement of an object that is not ordinary; the object itself if its fields are all of it. */
+export function plainValue(value: object): unknown {
+  if (isError(value)) return errorValue(value);
+  const tag = tagOf(value);
+  switch (tag) {
+    case "Map":
+    case "Headers":
+    case "URLSearchParams":
+      return entriesOf([...value as Map<unknown, unknown>]);
+    case "Set":
+      return [...value as Set<unknown>];
+    case "Number":
+    case "String":
+    case "Boolean":
+    case "BigInt":
+    case "Symbol":
+      return value.valueOf();
+    case "RegExp":
+      return new Unfit("a RegExp", "pass its source and flags");
+    case "ArrayBuffer":
+    case "SharedArrayBuffer":
+    case "Blob":
+    case "File":
+      return BINARY;
   }
-  if (value instanceof Set) return [...value];
-  return value instanceof Error ? errorValue(value) : value;
+  if (ArrayBuffer.isView(value)) return BINARY;
+  if (typeof (value as PromiseLike<unknown>).then === "function") {
+    return new Unfit("a promise", "await it");
+  }
+  const { hasPrivateFields, mayHideState } = traitsOf(Object.getPrototypeOf(value));
+  const name = value.constructor?.name || tag;
+  if (hasPrivateFields) return new Unfit(`an instance of ${name} with private fields`, ADD_TO_JSON);
+  const isOpaque = Object.keys(value).length === 0 &&
+    (mayHideState || tag !== "Object" || Reflect.ownKeys(value).length > 0);
+  return isOpaque ? new Unfit(`an instance of ${name} without public fields`, ADD_TO_JSON) : value;
 }
 
-/** Tells whether JSON keeps nothing of `value`, although it is more than an empty object. */
-export function isLost(value: object): boolean {
-  return !isOrdinary(value) && !Array.isArray(value) && Object.keys(value).length === 0 &&
-    typeof value.valueOf() === "object";
+/** What the `toJSON` of `value` gives. That of a date is null if the date is invalid, also in libraries. */
+export function ownJson(value: { toJSON(key: string): unknown }, key: string): unknown {
+  const json = value.toJSON(key);
+  if (json === null && Number.isNaN(value.valueOf?.())) return new Unfit("an invalid date");
+  return typeof json === "object" && json !== null && isError(value) ? withoutRequest(json) : json;
 }
 
-/** Without the request, which an HTTP client's error includes with its keys. */
+/** Tells whether a plain object is the copy of an HTTP client's error, which includes the request with its keys. */
+export function isErrorWithRequest(value: { config?: unknown; stack?: unknown }): boolean {
+  return Object.hasOwn(value, "config") && typeof value.stack === "string" &&
+    FRAME.test(value.stack);
+}
+
 export function withoutRequest(value: object): object {
-  if (!Object.hasOwn(value, "config") || !Object.hasOwn(value, "stack")) return value;
+  if (!Object.hasOwn(value, "config")) return value;
   return Object.fromEntries(Object.entries(value).filter(([name]) => !PLUMBING.has(name)));
+}
+
+function isError(value: object): value is Error {
+  return value instanceof Error || ["Error", "DOMException"].includes(tagOf(value));
+}
+
+function traitsOf(prototype: object | null): Traits {
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) {
+    return { hasPrivateFields: false, mayHideState: false };
+  }
+  let traits = traitsOfClasses.get(prototype);
+  if (traits !== undefined) return traits;
+  const base = traitsOf(Object.getPrototypeOf(prototype));
+  const members = Object.getOwnPropertyDescriptors(prototype) as PropertyDescriptorMap;
+  const constructor = Object.hasOwn(members, "constructor") && prototype.constructor;
+  const source = typeof constructor === "function" ? sourceOf.call(constructor) : "";
+  traits = {
+    hasPrivateFields: base.hasPrivateFields || PRIVATE_FIELD.test(source),
+    mayHideState: base.mayHideState || source.includes("[native code]") ||
+      Object.values(members).some(({ get }) => get !== undefined),
+  };
+  traitsOfClasses.set(prototype, traits);
+  return traits;
 }
 
 /** An object if all keys are different texts, else the pairs. */
@@ -49,11 +137,15 @@ function entriesOf(entries: readonly (readonly [unknown, unknown])[]): object {
 }
 
 function errorValue(error: Error): object {
-  const own = Object.entries(error).filter(([name]) => !PLUMBING.has(name) && name !== "stack");
+  const own = Object.entries(error).filter(([name, value]) =>
+    !PLUMBING.has(name) && name !== "stack" && typeof value !== "function"
+  );
   return { ...Object.fromEntries(own), ...withoutStack(reportOf(error)) };
 }
 
-function withoutStack({ stack: _, details, cause, errors, ...rest }: ErrorReport): object {
+function withoutStack(
+  { stack: _, bases: _bases, details, cause, errors, ...rest }: ErrorReport,
+): object {
   return {
     ...details,
     ...rest,

@@ -16,30 +16,20 @@ import type { Course } from "../attempt/course.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
 
-/**
- * `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. The job's log gets a line about values
- * that JSON does not keep.
- */
+/** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  course: Pick<Course, "log" | "warnOfUnit">,
+  course: Pick<Course, "warnOfUnit">,
 ): HandlerContext["submit"] {
   return (name, payload, options) => {
     course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
-    const submitted = submit(callOf({ name, payload, options, log: course.log }));
+    const submitted = submit(callOf(name, payload, options));
     submitted.catch(() => {}); // (executor.SU1)
     return submitted;
   };
 }
 
-function callOf(
-  { name, payload, options, log }: {
-    readonly name: string;
-    readonly payload: unknown;
-    readonly options: unknown;
-    readonly log: (line: string) => void;
-  },
-): SubmitCall {
+function callOf(name: string, payload: unknown, options: unknown): SubmitCall {
   try {
     return {
       kind: "submit",
@@ -47,7 +37,6 @@ function callOf(
         charsMax: PAYLOAD_BYTES_MAX,
         what: "the payload",
         digits: true,
-        lost: log,
       }),
       request: encodeJson({ ...options as object, name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,

@@ -402,7 +402,7 @@ export class Steps {
 
   /** Calls the step's function, and stores what undoes it (executor.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { log: lost, bigint } = this.#parts;
+    const { bigint } = this.#parts;
     const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
     scope.open = false;
     const what = `the result of step ${JSON.stringify(scope.name)}`;
@@ -412,7 +412,7 @@ export class Steps {
         charsMax: RESULT_CHARS_MAX,
         what,
         digits: bigint === true,
-        lost,
+        isReturned: true,
       });
     } finally {
       // A step whose result can't be stored has had its effect all the same.
@@ -426,11 +426,11 @@ export class Steps {
     { request, payloadOf }: NonNullable<StepRules["undo"]>,
     { result, given }: { readonly result: string | undefined; readonly given: () => unknown },
   ): Promise<void> {
-    const { log: lost, host } = this.#parts;
+    const { host } = this.#parts;
     try {
       const payload = payloadOf === undefined && result !== undefined ? result : encodeJson(
         payloadOf === undefined ? given() : await payloadOf(given() as never),
-        { charsMax: PAYLOAD_BYTES_MAX, what: "its payload", digits: true, lost },
+        { charsMax: PAYLOAD_BYTES_MAX, what: "its payload", digits: true },
       );
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload });
     } catch (error) {

@@ -176,8 +176,7 @@ export class WaitFunctions {
   }
 
   #encode(value: unknown, what: string): string {
-    const { log: lost } = this.#parts;
-    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true, lost });
+    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true });
   }
 }
 

@@ -9,7 +9,7 @@
  * @module
  */
 import { reportOf } from "../attempt/error_report.ts";
-import { encodeJson } from "../attempt/json.ts";
+import { encodeJson, scheduleAsJson } from "../attempt/json.ts";
 import { isSchema, SCHEMA_MARK } from "../attempt/payload_schema.ts";
 import type { RawDescription } from "../catalog/description.ts";
 import { fileExports } from "../catalog/file_exports.ts";
@@ -94,6 +94,7 @@ function rawDescription(definition: unknown): RawDescription {
   const fields: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(definition)) {
     if (field === "schema" && isSchema(value)) fields[field] = SCHEMA_MARK;
+    else if (field === "schedule" && value !== undefined) fields[field] = scheduleAsJson(value);
     else if (field !== "run" && value !== undefined) fields[field] = plain(value);
   }
   return {
@@ -106,7 +107,10 @@ function rawDescription(definition: unknown): RawDescription {
 /** `value` as JSON sees it; `[function]` and similar texts for values that JSON cannot hold. */
 function plain(value: unknown): unknown {
   try {
-    return JSON.parse(encodeJson(value, { charsMax: FIELD_CHARS_MAX, what: "a field" }));
+    const options = { charsMax: FIELD_CHARS_MAX, what: "a field", lost() {} };
+    return typeof value === "function" || typeof value === "symbol"
+      ? `[${typeof value}]`
+      : JSON.parse(encodeJson(value, options));
   } catch {
     return `[${typeof value}]`;
   }

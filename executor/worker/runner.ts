@@ -15,7 +15,7 @@ import { AsyncStorage } from "../attempt/async_storage.ts";
 import { type AttemptFacts, courseOf, createContext } from "../attempt/context.ts";
 import { cut } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
-import { encodeJson } from "../attempt/json.ts";
+import { encodeResult } from "../attempt/json.ts";
 import { PrintedLines } from "../attempt/log.ts";
 import { AbortController, Error, List, Map, Promise } from "../attempt/primordials.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
@@ -24,7 +24,7 @@ import { decodedUrl } from "../attempt/stack_url.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
 import type { AttemptReport, StopReason, WireOrder, WorkerCommand } from "../pool/protocol.ts";
-import { type AttemptOutcome, RESULT_CHARS_MAX } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/executor/port.ts";
 import type { ReportBuffer } from "./report_buffer.ts";
 
 /** A handler's code, or the reason why there is none. */
@@ -194,8 +194,7 @@ export class Runner {
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await handler.run(ctx, payload);
-      const options = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, lost: log };
-      const ending = courseOf(ctx).returned(value, () => encodeJson(value, options));
+      const ending = courseOf(ctx).returned(value, () => encodeResult(value));
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       const { ctx } = attempt;

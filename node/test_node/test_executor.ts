@@ -5,6 +5,7 @@
  * @module
  */
 import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
+import { scheduleAsJson } from "../../executor/attempt/json.ts";
 import { checkedRun } from "../../executor/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../executor/catalog/description.ts";
@@ -145,8 +146,8 @@ export class TestExecutor implements Executor {
     if (described.kind === "problems") {
       throw new TypeError(`${definition.name}: ${described.problems.join("; ")}`);
     }
-    // As from a sandbox: a Date in its schedule has become text.
-    const description: Description = JSON.parse(JSON.stringify(described.description));
+    const { schedule, ...rest } = described.description;
+    const description = { ...rest, ...(schedule && { schedule: scheduleAsJson(schedule) }) };
     const { name } = description;
     const problems = declaredScheduleProblems(description);
     if (problems.length > 0) throw new TypeError(`${name}: ${problems.join("; ")}`);

@@ -83,7 +83,7 @@ export const LAYERS: readonly Layer[] = [
       "version.ts",
     ],
   },
-  { name: "client", files: ["sdk/**"], mayImport: ["sdk/**"] },
+  { name: "client", files: ["sdk/**"], mayImport: ["sdk/**", "executor/attempt/json_writer.ts"] },
   {
     name: "imported files",
     files: ["services/import/**"],

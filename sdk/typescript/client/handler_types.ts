@@ -42,19 +42,48 @@ export type ResultOf<Source> = Definition<Source> extends
 
 /**
  * What arrives when `Value` was sent, or returned: a Date comes as text, a Set as list, a Map as object, and nothing as
- * `null`. A BigInt is a number there unless BigInts are asked for.
+ * `null`. A BigInt is a number there unless BigInts are asked for. What is refused, such as a promise, is `never`.
  */
 export type AsJson<Value> = unknown extends Value ? unknown
   : Value extends { toJSON(): infer Json } ? AsJson<Json>
   : Value extends string | number | boolean | null ? Value
   : Value extends undefined | void ? null
   : Value extends bigint ? number | bigint
-  : Value extends (...args: never) => unknown ? never
+  : Value extends Refused ? never
+  : Value extends FetchResponse ? { ok: boolean; status: number; statusText: string }
+  : Value extends TextPairs ? Record<string, string> | [string, string][]
   : Value extends ReadonlySet<infer Item> ? AsJson<Item>[]
   : Value extends ReadonlyMap<infer Key, infer Item>
     ? Key extends string | number ? Record<string, AsJson<Item>> : [AsJson<Key>, AsJson<Item>][]
   : Value extends readonly unknown[] ? { [Index in keyof Value]: AsJson<Value[Index]> }
-  : { [Key in keyof Value]: MemberAsJson<Value[Key]> };
+  : { [Key in keyof Value as KeptKey<Value, Key>]: MemberAsJson<Value[Key]> };
+
+type Refused =
+  | symbol
+  | ((...args: never) => unknown)
+  | PromiseLike<unknown>
+  | RegExp
+  | ArrayBufferLike
+  | ArrayBufferView;
+
+/** `Response`, and `Headers` or `URLSearchParams`, in programs that have no types of the DOM. */
+interface FetchResponse {
+  readonly statusText: string;
+  readonly bodyUsed: boolean;
+  arrayBuffer(): unknown;
+}
+interface TextPairs {
+  append(name: string, value: string): void;
+  has(name: string): boolean;
+}
+
+/** Methods, members under symbols and the stack of an error don't arrive. */
+type KeptKey<Value, Key extends keyof Value> = Key extends symbol ? never
+  : unknown extends Value[Key] ? Key
+  : [Value[Key]] extends [never] ? Key
+  : [Value[Key]] extends [(...args: never) => unknown] ? never
+  : [Key, Value] extends ["stack", Error] ? (undefined extends Value[Key] ? never : Key)
+  : Key;
 
 /** A member that may be undefined may be missing. */
 type MemberAsJson<Value> = unknown extends Value ? unknown

@@ -7,12 +7,14 @@ import { writeJson } from "./json_text.ts";
 import type { SubmitOptions } from "./shapes.ts";
 
 /**
- * Where the statement runs: a client of `pg`, or a function for tagged templates. For Drizzle, pass
- * `(...query) => tx.execute(sql(...query))`.
+ * Where the statement runs: anything with the `query` of `pg`, or a function for tagged templates. docs/sql.md has
+ * adapters for Prisma, Drizzle, Knex, Kysely and Sequelize.
  */
 export type SqlTransaction =
   | { query(text: string, values: (string | null)[]): PromiseLike<unknown> }
   | ((strings: TemplateStringsArray, ...values: (string | null)[]) => PromiseLike<unknown>);
+
+const SEQUELIZE = "{ query: (text, bind) => sequelize.query(text, { bind, transaction }) }";
 
 /** The options of a job that is submitted in a transaction. */
 export interface TransactionOptions
@@ -21,7 +23,15 @@ export interface TransactionOptions
   readonly schema?: string;
 }
 
-type Rows = readonly { readonly id: string }[];
+/** Objects that are easily passed by mistake: a method that tells them, and what to pass instead. */
+const ADAPTERS: readonly (readonly [method: string, library: string, adapter: string])[] = [
+  ["$queryRaw", "Prisma", "(...query) => tx.$queryRaw(...query)"],
+  ["selectDistinctOn", "Drizzle", "(...query) => tx.execute(sql(...query))"],
+  ["queryBuilder", "Knex", '(parts, ...values) => trx.raw(parts.join("?"), values)'],
+  ["selectFrom", "Kysely", "(...query) => sql(...query).execute(trx)"],
+  ["afterCommit", "Sequelize", SEQUELIZE],
+  ["getQueryInterface", "Sequelize", SEQUELIZE],
+];
 
 /** Returns the job's id. Rejects with the driver's error if the database refuses the job. */
 export async function submitInTransaction(
@@ -29,6 +39,7 @@ export async function submitInTransaction(
   { name, payload }: { readonly name: string; readonly payload: unknown },
   { schema = "orrery", idempotencyKey, ...options }: TransactionOptions,
 ): Promise<string> {
+  checkTransaction(transaction);
   if (!/^[\w-]+$/.test(schema)) {
     throw new UnsendableError("schema must consist of letters, digits, _ and -");
   }
@@ -49,6 +60,31 @@ export async function submitInTransaction(
   const result = typeof transaction === "function"
     ? await transaction(Object.assign(parts, { raw: [...parts] }), ...values)
     : await transaction.query(parts.reduce((text, part, at) => `${text}$${at}${part}`), values);
-  const rows = Array.isArray(result) ? result as Rows : (result as { rows: Rows }).rows;
-  return rows[0]!.id;
+  const id = idIn(result);
+  if (id !== undefined) return id;
+  throw new TypeError(
+    "submitIn: the transaction's query did not resolve with its rows, so the job's id is unknown: " +
+      "roll the transaction back, and let your adapter return what the driver returns",
+  );
+}
+
+function checkTransaction(transaction: unknown): void {
+  const has = (method: string) => typeof Object(transaction)[method] === "function";
+  const [, library, adapter] = ADAPTERS.find(([method]) => has(method)) ?? [];
+  if (library !== undefined) {
+    throw new UnsendableError(`submitIn needs an adapter for ${library}: pass ${adapter}`);
+  }
+  if (typeof transaction === "function" || has("query")) return;
+  throw new UnsendableError(
+    "submitIn needs a connection with a method `query(text, values)`, or a function for tagged templates",
+  );
+}
+
+/** Drivers resolve with the rows, `{ rows }`, `[rows, metadata]` or the one row, which may be a list of values. */
+function idIn(result: unknown): string | undefined {
+  if (typeof result === "string") return result;
+  if (typeof result !== "object" || result === null) return undefined;
+  if (Array.isArray(result)) return idIn(result[0]);
+  const { rows, id } = result as { rows?: unknown; id?: unknown };
+  return rows !== undefined ? idIn(rows) : typeof id === "string" ? id : undefined;
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import type { HandlerContext, JobDefinition } from "../../../actors/executor/define.ts";
+import { scheduleAsJson } from "../../../executor/attempt/json.ts";
 import { checkedRun } from "../../../executor/attempt/payload_schema.ts";
 import { describe, type Description } from "../../../executor/catalog/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
@@ -93,7 +94,7 @@ export function declarationOf({ definition, description }: Handler): DeclaredHan
   return {
     name,
     queue: definition.queue,
-    schedule: definition.schedule,
+    schedule: definition.schedule && scheduleAsJson(definition.schedule),
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,
     grace: graceMs ?? undefined,

@@ -45,6 +45,10 @@ holds(
   true satisfies Same<AsJson<Map<string, Set<Date>>>, Record<string, string[]>>,
   true satisfies Same<AsJson<Map<Date, 1>>, [string, 1][]>,
   true satisfies Same<AsJson<unknown>, unknown>,
+  true satisfies Same<AsJson<Promise<1> | RegExp | Uint8Array | ArrayBuffer>, never>,
+  true satisfies Same<AsJson<Error>, { name: string; message: string; cause?: unknown }>,
+  true satisfies Same<AsJson<{ cents: number; format(): string }>, { cents: number }>,
+  true satisfies Same<AsJson<Response>, { ok: boolean; status: number; statusText: string }>,
 );
 
 // AsJson says what arrives.

@@ -1,0 +1,177 @@
+/**
+ * JsonWriter: the one set of rules by which the client and handlers write their users' values.
+ *
+ * Intuition: `JSON.stringify` turns much into `{}` or `null` without a word. Here a value is written with its contents
+ * (plain_value.ts), or its caller learns what and where it is. Only `undefined` and the methods of objects of a class
+ * are left out. A value may be a gigabyte, or have getters that never end, so its size is counted while it is written.
+ *
+ * Invariant: executor.J1. The memory spent on a value beyond its bound is a small multiple of the bound.
+ * Not here: the errors, which differ between handlers (json.ts) and the client (sdk/typescript/client/json_text.ts).
+ * @module
+ */
+import {
+  entryCount,
+  isErrorWithRequest,
+  isOrdinary,
+  ownJson,
+  plainValue,
+  tagOf,
+  Unfit,
+  withoutRequest,
+} from "./plain_value.ts";
+import { JSON, List, Object } from "./primordials.ts";
+
+export const CIRCULAR = new Unfit("a circular reference");
+const NOT_FINITE = "use null or text";
+
+/** Node.js 20 lacks it. */
+const { isRawJSON } = JSON as { isRawJSON?(value: unknown): value is { rawJSON: string } };
+
+export interface WriterRules {
+  /** `exceeded` throws. Absent: the text may have any length. */
+  readonly bound?: { readonly charsMax: number; exceeded(): never };
+  /** A `Response` of `fetch` is written as its status: `() => fetch(…)` returns one that nobody meant to keep. */
+  readonly isReturned?: boolean | undefined;
+  /** Called at each BigInt, which is written as its digits unless this throws. */
+  bigint(keys: readonly string[]): void;
+  /** Called with what JSON does not keep, and the keys that lead to it. It is written as `null` unless this throws. */
+  unfit(unfit: Unfit, keys: readonly string[]): void;
+}
+
+/** `value` as JSON text; undefined becomes `null`. */
+export function writeValue(value: unknown, rules: WriterRules): string {
+  return new Writer(rules).write(value, "", false) ?? "null";
+}
+
+/** `name` followed by `keys`, as in `payload.items[2]["a b"]`. */
+export function pathOf(name: string, keys: readonly string[]): string {
+  return keys.reduce((path, whole) => {
+    const key = whole.slice(0, 100);
+    if (/^\d+$/.test(key)) return `${path}[${key}]`;
+    if (!/^[\w$]+$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
+    return path === "" ? key : `${path}.${key}`;
+  }, name);
+}
+
+/** The end of a sentence that has named the thing. */
+export function whyUnfit({ advice }: Unfit): string {
+  return `which JSON cannot represent${advice === undefined ? "" : `: ${advice}`}`;
+}
+
+class Writer {
+  readonly #rules: WriterRules;
+  #budget: number;
+  /** The objects that are being written, and the keys from the outermost to the present part. */
+  readonly #open = new List<object>();
+  readonly #keys = new List<string | number>();
+
+  constructor(rules: WriterRules) {
+    this.#rules = rules;
+    this.#budget = rules.bound?.charsMax ?? Infinity;
+  }
+
+  /** Undefined: `value` is left out. `inInstance`: it lies within an object of a class, whose functions are no data. */
+  write(value: unknown, key: string | number, inInstance: boolean): string | undefined {
+    if (typeof value !== "object" || value === null) return this.#plain(value, inInstance);
+    if (this.#open.includes(value)) return this.#unfit(CIRCULAR);
+    this.#open.push(value);
+    const own = "toJSON" in value && typeof value.toJSON === "function"
+      ? ownJson(value as { toJSON(): unknown }, `${key}`)
+      : value;
+    const text = typeof own !== "object" || own === null || isOrdinary(own)
+      ? this.#plain(own, inInstance || own !== value)
+      : this.#instance(own, inInstance);
+    this.#open.pop();
+    return text;
+  }
+
+  #instance(value: object, inInstance: boolean): string | undefined {
+    if (value instanceof Unfit) return this.#unfit(value);
+    if (this.#rules.isReturned && tagOf(value) === "Response") {
+      const { ok, status, statusText } = value as Response;
+      return this.#object({ ok, status, statusText }, false);
+    }
+    if (entryCount(value) > this.#budget) this.#rules.bound?.exceeded();
+    const plain = plainValue(value);
+    if (plain instanceof Unfit) return this.#unfit(plain);
+    return this.#plain(plain, inInstance || plain === value);
+  }
+
+  #plain(value: unknown, inInstance: boolean): string | undefined {
+    switch (typeof value) {
+      case "string":
+        return this.#text(value);
+      case "number":
+        if (value - value !== 0) return this.#unfit(new Unfit(`${value}`, NOT_FINITE));
+        return this.#spend(Object.is(value, -0) ? "-0" : `${value}`);
+      case "boolean":
+        return this.#spend(`${value}`);
+      case "bigint":
+        this.#rules.bigint(this.#place());
+        return this.#spend(`${value}`);
+      case "undefined":
+        return undefined;
+      case "function":
+        return inInstance ? undefined : this.#unfit(new Unfit("a function"));
+      case "symbol":
+        return this.#unfit(new Unfit("a symbol"));
+    }
+    if (value === null) return this.#spend("null");
+    if (Array.isArray(value)) return this.#array(value, inInstance);
+    if (isRawJSON?.(value)) return this.#spend(value.rawJSON);
+    const object = value as object;
+    return this.#object(isErrorWithRequest(object) ? withoutRequest(object) : object, inInstance);
+  }
+
+  #array(items: readonly unknown[], inInstance: boolean): string {
+    const { length } = items;
+    this.#take(length === 0 ? 2 : length + 1);
+    let text = "";
+    for (let at = 0; at < length; at++) {
+      this.#keys.push(at);
+      const item = this.write(items[at], at, inInstance) ?? this.#spend("null");
+      text += at === 0 ? item : `,${item}`;
+      this.#keys.pop();
+    }
+    return `[${text}]`;
+  }
+
+  #object(object: object, inInstance: boolean): string {
+    const keys = Object.keys(object);
+    this.#take(2);
+    let text = "";
+    for (let at = 0; at < keys.length; at++) {
+      const key = keys[at]!;
+      this.#keys.push(key);
+      const member = this.write((object as Record<string, unknown>)[key], key, inInstance);
+      this.#keys.pop();
+      if (member === undefined) continue;
+      this.#take(text === "" ? 1 : 2);
+      text += `${text === "" ? "" : ","}${this.#text(key)}:${member}`;
+    }
+    return `{${text}}`;
+  }
+
+  #text(text: string): string {
+    if (text.length > this.#budget) this.#rules.bound?.exceeded();
+    return this.#spend(JSON.stringify(text));
+  }
+
+  #unfit(unfit: Unfit): string {
+    this.#rules.unfit(unfit, this.#place());
+    return this.#spend("null");
+  }
+
+  #place(): string[] {
+    return Array.from(this.#keys, String);
+  }
+
+  #spend(text: string): string {
+    this.#take(text.length);
+    return text;
+  }
+
+  #take(chars: number): void {
+    if ((this.#budget -= chars) < 0) this.#rules.bound?.exceeded(); // (executor.J1)
+  }
+}
