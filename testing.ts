@@ -10,6 +10,8 @@
  * @module
  */
 import type { JobDefinition } from "./actors/executor/define.ts";
+import type { Middleware } from "./actors/executor/middleware.ts";
+import { checkedMiddleware } from "./executor/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
@@ -23,6 +25,8 @@ export interface TestNodeOptions {
   /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
   readonly handlers?:
     readonly (JobDefinition<never> | readonly JobDefinition<never>[] | HandlerFile)[];
+  /** Runs around each attempt of the handlers, as in a worker. */
+  readonly middleware?: readonly Middleware[];
   /** The time at which the test begins. Default: 2030-01-01T00:00:00Z. */
   readonly now?: Date | string;
   /** As in `cluster.json`: `{ queues: { mail: { concurrency: 1 } } }`. */
@@ -68,7 +72,8 @@ export function createTestNode<
   const { handlers = [], config = {}, now = START, patienceMs = PATIENCE_MS } = options;
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
-  const world = makeWorld({ handlers: files.definitions, config, startMs });
+  const middleware = checkedMiddleware(options.middleware, "createTestNode");
+  const world = makeWorld({ handlers: files.definitions, middleware, config, startMs });
   const time = new TimeKeeper(world, { patienceMs });
   return {
     client: createClient<Handlers>({

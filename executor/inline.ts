@@ -5,10 +5,11 @@
  * abandoned after its grace period: its attempt ends, and further reports are ignored.
  *
  * Invariants: as in port.ts, executor.E1: an attempt ends once, when its code settles or at the end of its grace
- * period.
+ * period. executor.I1. Each attempt has an async context of its own, which begins as the runner's.
  * Not here: untrusted code (pool/).
  * @module
  */
+import { AsyncResource } from "node:async_hooks";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
 import { JsonPart } from "../runtime/json/part.ts";
@@ -50,6 +51,16 @@ export interface InlineCode {
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
+  /** Calls `begin` at once, with more in the attempt's async context. */
+  readonly around?: ((begin: () => void) => void) | undefined;
+  /** Called just before the attempt's end is reported. */
+  readonly ended?: ((outcome: AttemptOutcome, ending: Ending) => void) | undefined;
+}
+
+/** What the code returned or threw, if it did before its attempt's end. */
+export interface Ending {
+  result?: unknown;
+  thrown?: unknown;
 }
 
 /** An attempt under way. */
@@ -57,6 +68,9 @@ interface InlineAttempt {
   readonly order: AttemptOrder;
   readonly timeoutMs: number | null;
   readonly graceMs: number;
+  readonly ended: InlineCode["ended"];
+  readonly ending: Ending;
+  readonly context: AsyncResource;
   /** Created when the handler reads its signal, or is to stop. */
   controller: AbortController | null;
   reason: StopReason | null;
@@ -73,6 +87,8 @@ export class InlineRunner {
   readonly #clock: Clock;
   readonly #spans: CodeSpans | undefined;
   readonly #attempts = new ChurnMap<string, InlineAttempt>();
+  /** The async context in which the runner was made. A caller's may be that of another job. */
+  readonly #root = new AsyncResource("OrreryRunner");
 
   constructor(
     { reports, clock, spans }: {
@@ -94,11 +110,14 @@ export class InlineRunner {
 
   /** Calls `run` now. */
   start(order: AttemptOrder, code: InlineCode): void {
-    const { timeoutMs, graceMs = GRACE_MS } = code;
+    const { timeoutMs, graceMs = GRACE_MS, ended, around = callNow } = code;
     const attempt: InlineAttempt = {
       order,
       timeoutMs,
       graceMs,
+      ended,
+      ending: {},
+      context: this.#root.runInAsyncScope(newContext), // (executor.I1)
       controller: null,
       reason: null,
       timer: null,
@@ -109,10 +128,10 @@ export class InlineRunner {
     if (timeoutMs !== null) {
       attempt.timer = this.#clock.after(timeoutMs, () => this.#stop(attempt, "timeout"));
     }
-    const call = () => void this.#call(attempt, code);
-    if (this.#spans === undefined) call();
-    // Also for one that is not traced, because the present turn of the event loop may belong to another trace.
-    else this.#spans.within(order.trace?.parent, call);
+    const call = () => around(() => void this.#call(attempt, code));
+    const spans = this.#spans;
+    // Also for one that is not traced, because the runner may have been made within another trace.
+    attempt.context.runInAsyncScope(spans ? () => spans.within(order.trace?.parent, call) : call);
   }
 
   /** Tells whether the token was an inline attempt's; if so, asks it to stop. */
@@ -141,11 +160,12 @@ export class InlineRunner {
       const { log } = ctx;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
-      const value = await run(ctx, payload, text, job);
+      const value = attempt.ending.result = await run(ctx, payload, text, job);
       const encode = () => value instanceof JsonPart ? value.text : encodeResult(value);
       const ending = courseOf(ctx).returned(value, encode);
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
+      attempt.ending.thrown = error;
       const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs() });
       outcome = ctx === undefined ? failure : await courseOf(ctx).threw(error, failure);
     }
@@ -216,7 +236,9 @@ export class InlineRunner {
       () => this.#end(attempt, stopped(reason, attempt.timeoutMs)),
     );
     attempt.controller ??= new AbortController();
-    attempt.controller.abort(new DOMException(`the attempt was aborted: ${reason}`, "AbortError"));
+    const { controller, context } = attempt;
+    const error = new DOMException(`the attempt was aborted: ${reason}`, "AbortError");
+    context.runInAsyncScope(() => controller.abort(error));
   }
 
   /** Reports the one outcome (executor.E1). */
@@ -226,6 +248,15 @@ export class InlineRunner {
     this.#attempts.delete(key.token);
     attempt.timer?.cancel();
     this.#reportLines(attempt);
+    attempt.ended?.(outcome, attempt.ending);
     this.#reports.ended(key, outcome);
   }
+}
+
+function newContext(): AsyncResource {
+  return new AsyncResource("OrreryAttempt");
+}
+
+function callNow(begin: () => void): void {
+  begin();
 }

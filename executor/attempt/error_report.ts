@@ -83,8 +83,13 @@ export function read(thrown: unknown, property: string | symbol): unknown {
   }
 }
 
+/** An error for a failure that no code has thrown, such as a time-out. */
+export function errorOf({ name, message, stack }: ErrorReport): Error {
+  return Object.assign(new Error(message), { name, stack: stack ?? `${name}: ${message}` });
+}
+
 /** An error's stack with those of its causes, for logs. */
-export function stackText(error: Error): string {
+export function stackText(error: unknown): string {
   const texts: string[] = [];
   let report: ErrorReport | undefined = reportOf(error);
   for (; report !== undefined; report = report.cause) {

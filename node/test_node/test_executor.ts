@@ -6,10 +6,12 @@
  */
 import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
 import { scheduleAsJson } from "../../executor/attempt/json.ts";
+import { MiddlewareChain } from "../../executor/attempt/middleware_chain.ts";
 import { checkedRun } from "../../executor/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../executor/catalog/description.ts";
 import type { HandlerRetry, JobDefinition } from "../../actors/executor/define.ts";
+import type { Middleware } from "../../actors/executor/middleware.ts";
 import { stoppedBefore } from "../../executor/host/attempt_outcomes.ts";
 import { type InlineRun, InlineRunner } from "../../executor/inline.ts";
 import type {
@@ -29,6 +31,8 @@ import type { Clock, Timer } from "../../runtime/clock.ts";
 interface TestHandler
   extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "schedule"> {
   readonly run: InlineRun;
+  /** Absent for built-in handlers, which no worker runs. */
+  readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
 }
 
@@ -38,6 +42,7 @@ const BUILT_IN: Readonly<Record<string, InlineRun>> = { noop, echo, fail };
 export interface TestExecutorOptions {
   readonly clock: Clock;
   readonly handlers: readonly JobDefinition<never>[];
+  readonly middleware: readonly Middleware[];
   /** The program's own handlers, which are in no list. */
   readonly own: ReadonlyMap<string, InlineRun>;
   readonly readSubmission: ReadSubmission;
@@ -60,14 +65,14 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, own, readSubmission, began }: TestExecutorOptions,
+    { clock, handlers, middleware, own, readSubmission, began }: TestExecutorOptions,
     reports: AttemptReports,
   ) {
     this.#began = began;
     this.#clock = clock;
     this.#own = own;
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
-    for (const definition of handlers) this.#add(definition);
+    for (const definition of handlers) this.#add(definition, middleware);
     this.#submissions = new Submissions(readSubmission);
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, outcome) => {
       this.#endless.delete(key.token);
@@ -136,7 +141,7 @@ export class TestExecutor implements Executor {
     return Promise.resolve();
   }
 
-  #add(definition: JobDefinition<never>): void {
+  #add(definition: JobDefinition<never>, middleware: readonly Middleware[]): void {
     const { run, bigint, ...fields } = definition;
     const described = describe({
       exportType: typeof definition,
@@ -156,20 +161,28 @@ export class TestExecutor implements Executor {
       ...description,
       bigint,
       run: checkedRun(definition),
+      ...(middleware.length > 0 && { middleware }),
     });
   }
 
   #begin(order: AttemptOrder): void {
     const own = this.#own.get(order.name);
-    const handler = own ? { run: own, ...PLAIN, bigint: false } : this.#handlers.get(order.name);
+    const handler: TestHandler | undefined = own
+      ? { run: own, ...PLAIN, bigint: false }
+      : this.#handlers.get(order.name);
     if (handler === undefined) return this.#reports.ended(order.key, { kind: "unknown-handler" });
     this.#submissions.begin(order, null);
     this.#began(order);
     if (handler.retry !== null) this.#retries.set(order.key, handler.retry);
     const timeoutMs = order.timeoutMs ?? handler.timeoutMs;
     if (timeoutMs === null) this.#endless.add(order.key.token);
+    const { run, middleware } = handler;
+    const chain = middleware &&
+      new MiddlewareChain(middleware, (ctx, payload) => run(ctx, payload, order.payload));
     this.#inline.start(order, {
-      run: handler.run,
+      run: chain === undefined ? run : (ctx, payload) => chain.run(ctx, payload),
+      // An error of middleware after the attempt's end is an unhandled rejection, which fails the test.
+      ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
       timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),

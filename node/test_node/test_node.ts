@@ -8,6 +8,7 @@
  */
 import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { JobDefinition } from "../../actors/executor/define.ts";
+import type { Middleware } from "../../actors/executor/middleware.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
@@ -37,6 +38,7 @@ import { TestExecutor } from "./test_executor.ts";
 /** Options besides the handlers. */
 export interface TestParts {
   readonly handlers: readonly JobDefinition<never>[];
+  readonly middleware?: readonly Middleware[];
   /** Fields of `cluster.json`. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly startMs: number;
@@ -135,6 +137,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const executor = new TestExecutor({
     clock,
     handlers,
+    middleware: parts.middleware ?? [],
     readSubmission: submissions.read,
     began: submissions.began,
     own: new Map([...told.watch.handlers, ...submissions.handlers]),

@@ -8,22 +8,39 @@
  * Handlers and their `ctx` are those of the handlers folder: both use the code in executor/attempt/.
  * @module
  */
+import { Events } from "./worker/events.ts";
 import type { Worker, WorkerOptions } from "./worker/options.ts";
 import { Session } from "./worker/session.ts";
 import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
 
 export * from "../../mod.ts";
-export type { StopOptions, Worker, WorkerOptions } from "./worker/options.ts";
+export type { Middleware } from "../../actors/executor/middleware.ts";
+export type {
+  StopOptions,
+  Worker,
+  WorkerEvents,
+  WorkerLogger,
+  WorkerOptions,
+} from "./worker/options.ts";
 
 /** Creates a worker; it opens no connection before `start()`. Throws a `TypeError` if an option or a handler is invalid. */
 export function createWorker(options: WorkerOptions): Worker {
   const settings = settingsOf(options);
+  const events = new Events(settings);
   let current: { readonly session: Session; readonly started: Promise<void> } | undefined;
   let stopped: Promise<unknown> = Promise.resolve();
-  return {
+  const worker: Worker = {
+    on(event, listener) {
+      events.on(event, listener);
+      return worker;
+    },
+    off(event, listener) {
+      events.off(event, listener);
+      return worker;
+    },
     start() {
       if (current !== undefined) return current.started;
-      const session = new Session(settings);
+      const session = new Session(settings, events);
       const started = stopped.then(() => session.start());
       current = { session, started };
       started.catch(() => current?.session === session && (current = undefined));
@@ -40,4 +57,5 @@ export function createWorker(options: WorkerOptions): Worker {
       await stopped;
     },
   };
+  return worker;
 }

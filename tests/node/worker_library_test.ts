@@ -196,6 +196,8 @@ Deno.test("createWorker says what is wrong with its options", () => {
     [{ concurrency: 0 }, /`concurrency`/],
     [{ lease: 15 }, /`lease`/],
     [{ queue: "mail" }, /unknown option `queue`/],
+    [{ middleware: () => {} }, /`middleware` must be a list/],
+    [{ logger: () => {} }, /`logger` must have/],
     [{ handlers: [] }, /at least one handler/],
     [{ handlers: [undefined] }, /handlers\[0\] must be a handler/],
     [{ handlers: [handler, handler] }, /two handlers have the name "a"/],

@@ -20,13 +20,17 @@ import type {
   KeptStep,
 } from "../../../actors/executor/port.ts";
 import { failureOf } from "../../../executor/attempt/failure.ts";
-import { type InlineRun, InlineRunner } from "../../../executor/inline.ts";
+import { InlineRunner } from "../../../executor/inline.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { CLOCK } from "./clock.ts";
+import type { Events } from "./events.ts";
+import { HandlerCall } from "./handler_call.ts";
 import type { Outbox, Sender } from "./outbox.ts";
 import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
+import { inSentryScope } from "./sentry.ts";
 import type { Settings } from "./settings.ts";
-import { APPLICATION_SPANS, inJobSpan } from "./spans.ts";
+import { APPLICATION_SPANS } from "./spans.ts";
+import { owningRejections } from "./stray_rejections.ts";
 
 /** Lines in one report: even the longest fit into a batch. */
 const LOG_LINES_MAX = 30;
@@ -34,6 +38,7 @@ const OVER = "the attempt is over";
 
 interface HeldAttempt extends Sender {
   readonly jobId: string;
+  readonly call: HandlerCall;
   /** All nodes know the protocol's present revision. */
   readonly hasRevision: boolean;
   forgotten: boolean;
@@ -43,8 +48,6 @@ interface HeldAttempt extends Sender {
   percent: number | undefined;
   /** Created with its first call of `ctx.submit`. */
   submissions: Submissions | undefined;
-  /** Set if the application traces its handler. */
-  endSpan?: () => void;
 }
 
 interface Submissions {
@@ -58,6 +61,7 @@ interface Submissions {
 export interface AttemptsParts {
   readonly settings: Settings;
   readonly outbox: Outbox;
+  readonly events: Events;
   /** A handler has ended. */
   readonly onEnded: () => void;
   readonly onForgotten: (token: string) => void;
@@ -102,24 +106,28 @@ export class Attempts {
   /** Calls the attempt's handler now. */
   start(attempt: Attempt): void {
     const { token, jobId, name, timeoutMs = null } = attempt;
+    const { settings, events } = this.#parts;
+    const call = new HandlerCall(attempt, settings);
     this.#held.set(token, {
       token,
       jobId,
+      call,
       hasRevision: attempt.revision !== undefined,
       forgotten: false,
       ended: false,
       percent: undefined,
       submissions: undefined,
     });
-    const handler = this.#parts.settings.handlers.get(name);
-    const run: InlineRun = (ctx, payload) => {
-      if (handler === undefined) throw new Error(`this worker has no handler "${name}"`);
-      return inJobSpan(attempt, () => handler.run(ctx, payload), (end) => {
-        this.#held.get(token)!.endSpan = end;
-      });
-    };
+    const handler = settings.handlers.get(name);
+    const onStray = (reason: unknown) =>
+      events.problem("it left a rejected promise unhandled", reason, attempt);
     this.#runner.start(orderOf(attempt), {
-      run,
+      run: (ctx, payload) => call.run(ctx, payload),
+      around: (begin) => inSentryScope(attempt, () => owningRejections(onStray, begin)),
+      ended(outcome, ending) {
+        const finishing = call.end(outcome, ending);
+        if (finishing !== undefined) events.follow(finishing, "its middleware", attempt);
+      },
       timeoutMs,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
@@ -211,7 +219,7 @@ export class Attempts {
     if (attempt === undefined) return;
     attempt.ended = true;
     const isWaiting = outcome.kind === "interrupted" && outcome.waits !== undefined;
-    if (isWaiting) attempt.endSpan?.();
+    if (isWaiting) attempt.call.endSpan?.();
     const { submissions } = attempt;
     if (submissions === undefined) return this.#sendEnd(attempt, endOf(outcome));
     void Promise.allSettled(submissions.verdicts).then(() => {
@@ -227,11 +235,14 @@ export class Attempts {
     if (end.kind === "failed" && !attempt.hasRevision) {
       end = { ...end, error: withoutBases(end.error) };
     }
-    this.#parts.outbox.add(attempt, end, ({ verdict, message = "" }) => {
-      if (verdict !== "refused") return this.#forget(attempt);
-      if (isReplacement) {
-        this.#parts.settings.warn(`the end of job ${attempt.jobId} was refused: ${message}`);
-        return this.#forget(attempt);
+    this.#parts.outbox.add(attempt, end, (answer) => {
+      const { verdict, message = "" } = answer;
+      if (verdict !== "refused" || isReplacement) {
+        if (verdict === "refused") {
+          this.#parts.settings.warn(`the end of job ${attempt.jobId} was refused: ${message}`);
+        }
+        this.#forget(attempt);
+        return this.#parts.events.ended(attempt.call, end, answer);
       }
       const error = { name: "ReportRefused", message: `the job's end was refused: ${message}` };
       this.#sendEnd(attempt, { kind: "failed", error, retryable: false }, true);

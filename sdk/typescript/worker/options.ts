@@ -2,7 +2,12 @@
  * The types that users of the worker see.
  * @module
  */
-import type { DurationLike, JobDefinition } from "../../../actors/executor/define.ts";
+import type {
+  DurationLike,
+  HandlerContext,
+  JobDefinition,
+} from "../../../actors/executor/define.ts";
+import type { Middleware } from "../../../actors/executor/middleware.ts";
 
 export interface WorkerOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, the next is used when one fails. */
@@ -19,8 +24,40 @@ export interface WorkerOptions {
   readonly lease?: DurationLike | undefined;
   /** The application's name in the dashboard. */
   readonly name?: string | undefined;
-  /** Gets the worker's own warnings, such as that no node answers. Default: `console.warn`. */
+  /** Runs around each attempt; the first is the outermost. */
+  readonly middleware?: readonly Middleware[] | undefined;
+  /** Gets the failures of jobs with their stacks, and the worker's own warnings. Default: `console`. */
+  readonly logger?: WorkerLogger | undefined;
+  /** Gets the worker's own warnings, such as that no node answers, in place of `logger`. */
   readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+/** `console`, pino, winston and the logger of NestJS all fit. */
+export interface WorkerLogger {
+  warn(message: string): unknown;
+  error(message: string): unknown;
+}
+
+interface AttemptEvent {
+  /** The attempt is over: its facts can be read, but its functions have no effect or are refused. */
+  readonly ctx: HandlerContext;
+  /** As it arrived, before the handler's `schema`. */
+  readonly payload: unknown;
+}
+
+interface FailureEvent extends AttemptEvent {
+  /** The object that was thrown; for a time-out, an error named `TimeoutError`. */
+  readonly error: Error;
+}
+
+/** What listeners get, by the event's name. */
+export interface WorkerEvents {
+  /** The job has completed, with what its handler returned. */
+  readonly completed: AttemptEvent & { readonly result: unknown };
+  /** An attempt has failed, and another will follow. */
+  readonly retry: FailureEvent;
+  /** The job has failed for good. */
+  readonly failed: FailureEvent;
 }
 
 export interface StopOptions {
@@ -29,6 +66,16 @@ export interface StopOptions {
 }
 
 export interface Worker {
+  /** Calls `listener` when the node has stored the end of an attempt, in its async context. Its errors are logged. */
+  on<Name extends keyof WorkerEvents>(
+    event: Name,
+    listener: (event: WorkerEvents[Name]) => unknown,
+  ): Worker;
+  /** Removes a listener. */
+  off<Name extends keyof WorkerEvents>(
+    event: Name,
+    listener: (event: WorkerEvents[Name]) => unknown,
+  ): Worker;
   /**
    * Begins to take jobs. Rejects with a `RefusedError` if the key or the declaration is refused. If no node answers,
    * it warns, resolves and keeps trying.

@@ -112,6 +112,10 @@ export interface Verdict extends Omit<WaitAnswer, "refusal"> {
   /** The id of a submitted job. */
   readonly id?: string;
   readonly retryable?: boolean;
+  /** What an end has made of its job; absent from nodes of 0.3.0. */
+  readonly state?: "completed" | "retrying" | "failed" | "cancelled" | "scheduled" | "pending";
+  /** A failure that the node has recorded in place of the reported end. */
+  readonly error?: ErrorReport;
 }
 
 export interface StopOrder {

@@ -8,6 +8,7 @@
  * Invariant: worker.S1. A poll asks only for slots that are free, and that no other poll has asked for.
  * @module
  */
+import { AsyncResource } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import process from "node:process";
@@ -18,11 +19,13 @@ import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { CLOCK } from "./clock.ts";
 import { Connection, type Exchange } from "./connection.ts";
+import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { type Batch, Outbox } from "./outbox.ts";
 import { type Answer, HELD_MAX, POLL_ATTEMPTS_MAX } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { untraced } from "./spans.ts";
+import { watchRejections } from "./stray_rejections.ts";
 
 /** Less than the 15 s after which some proxies give up. */
 const POLL_WAIT_MS = 10_000;
@@ -37,6 +40,8 @@ const BACKOFF_MS = { first: 100, max: 1_000 };
 const RETRY_MS = 250;
 /** How long `stop()` tries to deliver reports after the last handler has ended and its time is up. */
 const LAST_REPORTS_MS = 4_000;
+/** How long it then waits for listeners, the middleware of ended attempts, and Sentry. */
+const LISTENERS_MS = 2_000;
 /** A problem that lasts is repeated so often. */
 const WARN_AGAIN_MS = 60_000;
 
@@ -46,6 +51,10 @@ export class Session {
   readonly #heartbeats: Heartbeats;
   readonly #outbox = new Outbox(() => this.#schedule());
   readonly #attempts: Attempts;
+  readonly #events: Events;
+  /** The async context of the worker's own work, which mostly begins in that of a job. */
+  readonly #context = new AsyncResource("OrreryWorker");
+  #unwatchRejections: (() => void) | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
   #isScheduled = false;
   /** Slots that the polls under way have asked for. */
@@ -63,13 +72,15 @@ export class Session {
   /** Called after each change; `stop()` waits with it. */
   #onChange: (() => void) | undefined;
 
-  constructor(settings: Settings) {
+  constructor(settings: Settings, events: Events) {
     const { urls, key, leaseMs } = settings;
     const endpoint = { urls, key, worker: JSON.stringify(introductionOf(settings)) };
     this.#settings = settings;
+    this.#events = events;
     this.#connection = new Connection(endpoint);
     this.#attempts = new Attempts({
       settings,
+      events,
       outbox: this.#outbox,
       onEnded: () => this.#schedule(),
       onForgotten: (token) => {
@@ -96,6 +107,7 @@ export class Session {
       this.#connection.close();
       throw error;
     }
+    this.#unwatchRejections = watchRejections();
     this.#schedule();
   }
 
@@ -127,6 +139,8 @@ export class Session {
     attempts.forgetAll();
     this.#outbox.clear();
     this.#connection.close();
+    await this.#events.finish(LISTENERS_MS);
+    this.#unwatchRejections?.();
   }
 
   /** Checks the key and the declaration. */
@@ -145,11 +159,13 @@ export class Session {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
-      this.#isScheduled = false;
-      if (this.#state !== "stopped") this.#sendWhatIsDue();
-      this.#onChange?.();
-    });
+    this.#context.runInAsyncScope(() =>
+      setImmediate(() => {
+        this.#isScheduled = false;
+        if (this.#state !== "stopped") this.#sendWhatIsDue();
+        this.#onChange?.();
+      })
+    );
   }
 
   #sendWhatIsDue(): void {

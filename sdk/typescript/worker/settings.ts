@@ -3,7 +3,9 @@
  * @module
  */
 import type { HandlerContext, JobDefinition } from "../../../actors/executor/define.ts";
+import type { Middleware } from "../../../actors/executor/middleware.ts";
 import { scheduleAsJson } from "../../../executor/attempt/json.ts";
+import { checkedMiddleware } from "../../../executor/attempt/middleware_chain.ts";
 import { checkedRun } from "../../../executor/attempt/payload_schema.ts";
 import { describe, type Description } from "../../../executor/catalog/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
@@ -22,6 +24,8 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "queues",
   "lease",
   "name",
+  "middleware",
+  "logger",
   "onWarning",
 ];
 
@@ -42,7 +46,9 @@ export interface Settings {
   readonly queues: readonly string[] | undefined;
   readonly leaseMs: number;
   readonly name: string | undefined;
-  /** Never throws. */
+  readonly middleware: readonly Middleware[];
+  /** Neither throws. `warn` is for the worker's own problems. */
+  readonly log: (level: "warn" | "error", message: string) => void;
   readonly warn: (message: string) => void;
 }
 
@@ -69,16 +75,40 @@ export function settingsOf(options: WorkerOptions): Settings {
     leaseMs >= LEASE_MS.min && leaseMs <= LEASE_MS.max,
     '`lease` must be a duration from "1s" to "1h"',
   );
+  const { logger = console } = options;
+  check(
+    typeof logger?.warn === "function" && typeof logger.error === "function",
+    "`logger` must have the methods `warn` and `error`",
+  );
+  const log: Settings["log"] = (level, message) => {
+    try {
+      logger[level](`orrery worker: ${message}`);
+    } catch (error) {
+      console[level]("orrery worker: %s\n(and the logger threw)", message, error);
+    }
+  };
   const warn = (message: string) => {
     try {
-      if (options.onWarning === undefined) console.warn(`orrery worker: ${message}`);
+      if (options.onWarning === undefined) log("warn", message);
       else options.onWarning(message);
     } catch (error) {
       console.warn(`orrery worker: ${message} (and onWarning threw)`, error);
     }
   };
+  const middleware = checkedMiddleware(options.middleware, "createWorker");
   const handlers = handlersOf(options.handlers, warn);
-  return { urls, key: key || undefined, handlers, concurrency, queues, leaseMs, name, warn };
+  return {
+    urls,
+    key: key || undefined,
+    handlers,
+    concurrency,
+    queues,
+    leaseMs,
+    name,
+    middleware,
+    log,
+    warn,
+  };
 }
 
 /** The `timeout` of `stop()`, ms. */

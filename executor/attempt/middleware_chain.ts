@@ -1,0 +1,111 @@
+/**
+ * MiddlewareChain: calls the middleware of one attempt, the first outermost, and its handler within.
+ *
+ * Intuition: middleware opens something, awaits `next()`, and closes it. But a handler that is suspended, or ignores its
+ * signal, never returns. So when the attempt ends first, the innermost `next()` is settled in the handler's place.
+ *
+ * Invariant: executor.MW1. Every `next()` settles, and resolves only if the attempt has not failed or been stopped.
+ * @module
+ */
+import { isPostponed, POSTPONED_NAME } from "../../actors/continuation/postponement.ts";
+import type { HandlerContext } from "../../actors/executor/define.ts";
+import type { Middleware } from "../../actors/executor/middleware.ts";
+import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import { errorOf, read } from "./error_report.ts";
+
+type Run = (ctx: HandlerContext, payload: unknown) => unknown;
+
+const CANCELLED = { name: "AbortError", message: "the attempt was aborted: cancelled" };
+
+/** A call of `next()` that has not settled. */
+interface Open {
+  resolve(result: unknown): void;
+  reject(error: unknown): void;
+}
+
+/** The option `middleware` of `owner`; throws a `TypeError` if it is no list of functions. */
+export function checkedMiddleware(given: unknown, owner: string): readonly Middleware[] {
+  if (given === undefined) return [];
+  if (Array.isArray(given) && given.every((one) => typeof one === "function")) return [...given];
+  throw new TypeError(`${owner}: \`middleware\` must be a list of functions \`(ctx, next) => …\``);
+}
+
+export class MiddlewareChain {
+  readonly #middleware: readonly Middleware[];
+  readonly #handler: Run;
+  readonly #open = new Set<Open>();
+  /** What `ctx.postpone` threw: middleware doesn't see it, and the runner does. */
+  #postponement: unknown;
+  #whole: Promise<unknown> | undefined;
+  #isOver = false;
+
+  constructor(middleware: readonly Middleware[], handler: Run) {
+    this.#middleware = middleware;
+    this.#handler = handler;
+  }
+
+  /** Settles as a handler does, and like a suspended one never after the attempt's end. */
+  run(ctx: HandlerContext, payload: unknown): Promise<unknown> {
+    const whole = this.#whole = this.#enter(0, ctx, payload);
+    return new Promise((resolve, reject) => {
+      whole.then((result) => {
+        if (this.#isOver) return;
+        if (this.#postponement === undefined) resolve(result);
+        else reject(this.#postponement);
+      }, (error) => this.#isOver || reject(error));
+    });
+  }
+
+  /**
+   * The attempt has ended. If middleware still waits for `next()`, that settles now (executor.MW1), and the promise tells
+   * when the middleware has finished; it rejects with a new error of the middleware.
+   */
+  end(outcome: AttemptOutcome): Promise<unknown> | undefined {
+    this.#isOver = true;
+    const innermost = [...this.#open].at(-1);
+    if (innermost === undefined) return undefined;
+    if (isPostponed(outcome)) {
+      innermost.resolve(undefined);
+      return this.#whole;
+    }
+    const error = errorOf("error" in outcome ? outcome.error : CANCELLED);
+    innermost.reject(error);
+    return this.#whole?.catch((thrown) => thrown === error || Promise.reject(thrown));
+  }
+
+  async #enter(at: number, ctx: HandlerContext, payload: unknown): Promise<unknown> {
+    const middleware = this.#middleware[at];
+    if (middleware === undefined) return await this.#handler(ctx, payload);
+    let inner: Promise<unknown> | undefined;
+    let settled: { readonly result: unknown } | undefined;
+    const own = await middleware(ctx, () => {
+      if (inner !== undefined) throw new Error("middleware must call next() only once");
+      inner = this.#next(at + 1, ctx, payload);
+      inner.then((result) => settled = { result }, () => settled = { result: undefined });
+      return inner;
+    }, payload);
+    // Middleware that doesn't await `next()` must not end the attempt early, or hide its failure.
+    const result = settled === undefined ? await inner : settled.result;
+    return own === undefined ? result : own;
+  }
+
+  #next(at: number, ctx: HandlerContext, payload: unknown): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      ctx.signal.throwIfAborted();
+      if (this.#isOver) throw new Error("the attempt is over");
+      const open: Open = {
+        resolve: (result) => this.#open.delete(open) && resolve(result),
+        reject: (error) => this.#open.delete(open) && reject(error),
+      };
+      this.#open.add(open);
+      this.#enter(at, ctx, payload).then(
+        (result) => ctx.signal.aborted ? open.reject(ctx.signal.reason) : open.resolve(result),
+        (error) => {
+          if (read(error, "name") !== POSTPONED_NAME) return open.reject(error);
+          this.#postponement = error;
+          open.resolve(undefined);
+        },
+      );
+    });
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Events: tells the application how its attempts have ended: in its log, through its listeners, and in its Sentry.
+ *
+ * Intuition: only the node knows whether a failure is retried, so this happens when an end has its verdict.
+ *
+ * Invariant: worker.EV1. Every failure is logged, whatever the verdict. No listener's error reaches the worker.
+ * @module
+ */
+import type { ErrorReport } from "../../../actors/executor/port.ts";
+import { errorOf, read, reportOf, stackText } from "../../../executor/attempt/error_report.ts";
+import { CLOCK } from "./clock.ts";
+import type { HandlerCall } from "./handler_call.ts";
+import type { WorkerEvents } from "./options.ts";
+import type { Attempt, End, Verdict } from "./protocol.ts";
+import { captureFailure, flushSentry } from "./sentry.ts";
+import type { Settings } from "./settings.ts";
+
+type Name = keyof WorkerEvents;
+type Listener = (event: never) => unknown;
+
+export class Events {
+  readonly #settings: Settings;
+  readonly #listeners: Record<Name, readonly Listener[]> = { completed: [], retry: [], failed: [] };
+  /** Listeners, and the middleware of ended attempts, that have not finished. */
+  readonly #running = new Set<Promise<unknown>>();
+  #hasFailures = false;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+  }
+
+  on(name: Name, listener: Listener): void {
+    if (typeof listener !== "function") {
+      throw new TypeError("worker.on: the listener must be a function");
+    }
+    this.#listeners[name] = [...this.#of(name), listener];
+  }
+
+  off(name: Name, listener: Listener): void {
+    this.#listeners[name] = this.#of(name).filter((other) => other !== listener);
+  }
+
+  /** `end` is what was reported of the call. */
+  ended(call: HandlerCall, end: End, verdict: Verdict): void {
+    const { attempt, begun, ending } = call;
+    const report = verdict.error ?? failureIn(end, attempt);
+    if (begun === undefined) return;
+    const { ctx, payload, context } = begun;
+    if (report === undefined) {
+      const isCompleted = end.kind === "completed" && verdict.verdict === "ok" &&
+        (verdict.state ?? "completed") === "completed";
+      if (!isCompleted || this.#listeners.completed.length === 0) return;
+      const event = { ctx, payload, result: ending?.result };
+      return context.runInAsyncScope(() => this.#emit("completed", event, attempt));
+    }
+    const isThrown = end.kind === "failed" && verdict.error === undefined && ending !== undefined &&
+      "thrown" in ending && reportOf(ending.thrown).name === report.name;
+    const error = isThrown ? asError(ending.thrown, report) : errorOf(report);
+    const state = verdict.state ?? (mayRetry(end, attempt) ? "retrying" : "failed");
+    context.runInAsyncScope(() => this.#failed(attempt, state, { ctx, payload, error }));
+  }
+
+  /** Logs the error of `work`, which is called `what`; `finish` waits for it. */
+  follow(work: Promise<unknown>, what: string, attempt: Attempt): void {
+    const running: Promise<unknown> = work.catch((error) =>
+      this.problem(`${what} threw`, error, attempt)
+    )
+      .then(() => this.#running.delete(running));
+    this.#running.add(running);
+  }
+
+  /** Logs an error that doesn't change how the attempt ends. */
+  problem(what: string, error: unknown, attempt: Attempt): void {
+    this.#settings.log("error", `${jobOf(attempt)}: ${what}\n${stackText(error)}`);
+  }
+
+  /** Resolves when listeners and middleware have finished and Sentry has sent its events, or after `timeoutMs`. */
+  finish(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = CLOCK.after(timeoutMs, resolve);
+      void Promise.all(this.#running)
+        .then(() => this.#hasFailures ? flushSentry(timeoutMs) : undefined)
+        .catch(() => {})
+        .then(() => (timer.cancel(), resolve()));
+    });
+  }
+
+  #failed(attempt: Attempt, state: string, event: WorkerEvents["failed"]): void {
+    const { maxAttempts } = attempt;
+    const which = `attempt ${attempt.attempt}${
+      maxAttempts === undefined ? "" : ` of ${maxAttempts}`
+    }`;
+    const log = (level: "warn" | "error", fate: string) =>
+      this.#settings.log(
+        level,
+        `${jobOf(attempt)} failed in ${which}, and ${fate}\n${stackText(event.error)}`,
+      );
+    if (state === "cancelled") return log("warn", "was cancelled");
+    if (state !== "failed") {
+      log("warn", "will be retried");
+      return this.#emit("retry", event, attempt);
+    }
+    log("error", "won't be retried");
+    this.#emit("failed", event, attempt);
+    this.#hasFailures = true;
+    try {
+      captureFailure(event.error);
+    } catch (error) {
+      this.problem("Sentry did not take its error", error, attempt);
+    }
+  }
+
+  #emit<One extends Name>(name: One, event: WorkerEvents[One], attempt: Attempt): void {
+    for (const listener of this.#listeners[name]) {
+      const running = new Promise((resolve) => resolve(listener(event as never)));
+      this.follow(running, `a listener of "${name}"`, attempt); // (worker.EV1)
+    }
+  }
+
+  #of(name: Name): readonly Listener[] {
+    if (Object.hasOwn(this.#listeners, name)) return this.#listeners[name];
+    const names = Object.keys(this.#listeners).join(", ");
+    throw new TypeError(`a worker has no event "${name}"; there are ${names}`);
+  }
+}
+
+function jobOf({ jobId, name }: Attempt): string {
+  return `job ${jobId} (${name})`;
+}
+
+function failureIn(end: End, { timeoutMs }: Attempt): ErrorReport | undefined {
+  if (end.kind === "failed") return end.error;
+  if (end.kind !== "timeout") return undefined;
+  return { name: "TimeoutError", message: `the attempt exceeded its timeout of ${timeoutMs} ms` };
+}
+
+/** For a verdict that doesn't tell. */
+function mayRetry(end: End, { attempt, maxAttempts = attempt }: Attempt): boolean {
+  return attempt < maxAttempts && (end.kind !== "failed" || end.retryable);
+}
+
+/** Listeners can rely on a `message`: anything else that was thrown becomes a `cause`. */
+function asError(thrown: unknown, report: ErrorReport): Error {
+  if (typeof read(thrown, "message") === "string") return thrown as Error;
+  return Object.assign(errorOf(report), { cause: thrown });
+}

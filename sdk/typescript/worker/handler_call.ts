@@ -1,0 +1,51 @@
+/**
+ * HandlerCall: the call of an attempt's middleware and handler, and what listeners are to learn of it.
+ * @module
+ */
+import { AsyncResource } from "node:async_hooks";
+import type { HandlerContext } from "../../../actors/executor/define.ts";
+import type { AttemptOutcome } from "../../../actors/executor/port.ts";
+import { MiddlewareChain } from "../../../executor/attempt/middleware_chain.ts";
+import type { Ending } from "../../../executor/inline.ts";
+import type { Attempt } from "./protocol.ts";
+import type { Settings } from "./settings.ts";
+import { inJobSpan } from "./spans.ts";
+
+export class HandlerCall {
+  readonly attempt: Attempt;
+  /** Set when it begins. The async context is the handler's, with what middleware has put into it. */
+  begun:
+    | { readonly ctx: HandlerContext; readonly payload: unknown; context: AsyncResource }
+    | undefined;
+  ending: Ending | undefined;
+  /** Set if the application traces its handler. */
+  endSpan: (() => void) | undefined;
+  readonly #settings: Settings;
+  #chain: MiddlewareChain | undefined;
+
+  constructor(attempt: Attempt, settings: Settings) {
+    this.attempt = attempt;
+    this.#settings = settings;
+  }
+
+  run(ctx: HandlerContext, payload: unknown): unknown {
+    const { handlers, middleware } = this.#settings;
+    const begun = this.begun = { ctx, payload, context: new AsyncResource("OrreryCall") };
+    const callHandler = () => {
+      const { name } = this.attempt;
+      const handler = handlers.get(name);
+      if (handler === undefined) throw new Error(`this worker has no handler "${name}"`);
+      if (middleware.length > 0) begun.context = new AsyncResource("OrreryCall");
+      return handler.run(ctx, payload);
+    };
+    if (middleware.length > 0) this.#chain = new MiddlewareChain(middleware, callHandler);
+    const run = () => this.#chain === undefined ? callHandler() : this.#chain.run(ctx, payload);
+    return inJobSpan(this.attempt, run, (end) => this.endSpan = end);
+  }
+
+  /** The attempt has ended. Returns a promise while its middleware has yet to finish. */
+  end(outcome: AttemptOutcome, ending: Ending): Promise<unknown> | undefined {
+    this.ending = ending;
+    return this.#chain?.end(outcome);
+  }
+}
