@@ -6,7 +6,8 @@
  *     assert.deepEqual(await job.result(), { paid: 4200 });
  *     await node.pass("1d");
  *
- * It runs in Node, Deno and Vitest, needs no permissions and leaves no files behind.
+ * `orrery-sdk/testing` is the same. It runs in Node and Deno, under any test runner,
+ * needs no permissions and leaves no files behind.
  * @module
  */
 import type { JobDefinition } from "./actors/executor/define.ts";

@@ -5,10 +5,15 @@
  * that is due is skipped. node.TK3. A wait that can never end is an error, not a hang.
  * @module
  */
+import { performance } from "node:perf_hooks";
+import { setTimeout as nodeSetTimeout } from "node:timers";
 import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
 import type { TestWorld } from "./test_node.ts";
+
+/** Tests may replace the timers later. */
+const setTimeout = nodeSetTimeout;
 
 /** How often an idle node is checked before time is skipped: promises may need several turns. */
 const QUIET_LOOKS = 3;

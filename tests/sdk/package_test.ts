@@ -23,10 +23,29 @@ await pass("2m");
 const { cursor } = await client.jobs({ limit: 2 });
 const { jobs } = await client.jobs({ limit: 2, cursor });
 console.log(jobs.length, (await client.history()).total.completed);`;
-/** As Jest loads it. */
+/** A workflow that fails once, with all that a test may ask of it. */
+const WORKFLOW_TEST = `import { createTestNode } from "orrery-sdk/testing";
+let [runs, charges] = [0, 0];
+async function order(ctx) {
+  await ctx.step("charge", () => ++charges);
+  if (ctx.attempt === 1) throw new Error("once");
+  await ctx.sleep("30d");
+  ctx.log("approved by", await ctx.waitFor("approval"));
+  await ctx.progress(50);
+  await ctx.submit("mail", { to: "ann" });
+  return await ctx.call("echo", "shipped");
+}
+const middleware = [(ctx, next) => (runs++, next())];
+const { client } = createTestNode({ handlers: [{ name: "order", run: order }], middleware });
+const job = await client.submit("order");
+await job.signal("approval", "bob");
+console.log(await job.result(), charges, runs > 2, (await job.logs()).lines[0].text.slice(-15));
+console.log((await client.jobs({ name: "mail" })).jobs[0].payload.to);`;
+/** As Jest loads it, and with its fake timers. */
 const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
 const { createTestNode } = require("orrery/testing");
 const { defineJob } = require("orrery/worker");
+globalThis.queueMicrotask = () => {};
 const handlers = [defineJob({ name: "no", run: () => Promise.reject(new Error("no")) })];
 createTestNode({ handlers }).client.submit("no").then((job) => job.result())
   .catch((error) => console.log(error instanceof JobNotCompletedError));`;
@@ -204,7 +223,7 @@ Deno.test({
       await test.step("client and worker compile and run under each module setting", async () => {
         await checkModuleKinds(library(dir, "orrery"));
       });
-      await test.step("orrery-sdk has them without the server, also for bundles", async () => {
+      await test.step("orrery-sdk has them and the test node without the server", async () => {
         const app = `${dir}/application`;
         await Deno.mkdir(app);
         await Deno.writeTextFile(`${app}/package.json`, "{}");
@@ -213,6 +232,16 @@ Deno.test({
         assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
         await checkModuleKinds(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
+        await Deno.writeTextFile(`${app}/workflow.mjs`, WORKFLOW_TEST);
+        assert.equal(
+          await run(app, "node", "workflow.mjs"),
+          "shipped 1 true approved by bob\nann\n",
+        );
+        await Deno.writeTextFile(
+          `${app}/common.cjs`,
+          COMMON_JS_TEST.replaceAll("orrery/", "orrery-sdk/"),
+        );
+        assert.equal(await run(app, "node", "common.cjs"), "true\n");
       });
       assert.equal(await stampsOf(machine, `${dir}/node_modules/orrery`), installed);
     } finally {

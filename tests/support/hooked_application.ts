@@ -11,19 +11,35 @@ import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 
 const url = process.argv[2]!;
 
-/** The parts of Sentry's global that the worker uses. Like Sentry, it takes each error object once. */
+type SentryEvent = { fingerprint?: string[] };
+
 const sentry: unknown[] = [];
 const tags = new AsyncLocalStorage<Record<string, string>>();
 const taken = new Set<Error>();
-const scope = {
-  setTags: (more: object) => Object.assign(tags.getStore()!, more),
-  getClient: () => ({ flush: () => Promise.resolve(sentry.push("flushed")) }),
-  captureException(error: Error) {
-    const { "orrery.job.id": id, "orrery.job.name": name } = tags.getStore() ?? {};
-    if (!taken.has(error)) sentry.push([id, name, error.message]);
+let previous = "";
+
+/** The parts of Sentry that the worker uses. Like Sentry, it drops an error that it has seen, and a repeated event. */
+class Scope {
+  #fingerprint: string[] = [];
+  #change = (event: SentryEvent) => event;
+  clone = () => new Scope();
+  setTags = (more: object) => Object.assign(tags.getStore()!, more);
+  getClient = () => ({ flush: () => Promise.resolve(sentry.push("flushed")) });
+  getScopeData = () => ({ fingerprint: this.#fingerprint });
+  setFingerprint = (parts: string[]) => this.#fingerprint = parts;
+  addEventProcessor = (change: (event: SentryEvent) => SentryEvent) => this.#change = change;
+
+  captureException(error: Error): void {
+    const look = `${error.message} ${this.#fingerprint}`;
+    if (taken.has(error) || look === previous) return;
     taken.add(error);
-  },
-};
+    previous = look;
+    const { "orrery.job.id": id, "orrery.job.name": name } = tags.getStore() ?? {};
+    const { fingerprint = [] } = this.#change({ fingerprint: this.#fingerprint });
+    sentry.push([id, name, error.message, ...fingerprint]);
+  }
+}
+const scope = new Scope();
 const acs = {
   withIsolationScope: (run: (given: object) => void) => tags.run({}, run, scope),
   getCurrentScope: () => scope,

@@ -14,7 +14,8 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const application = (name: string) =>
   `import { defineJob } from "${name}";
 import { createClient } from "${name}/client";
-import { createWorker } from "${name}/worker";
+import type { TestNodeOptions } from "${name}/testing";
+import { createWorker, type Middleware } from "${name}/worker";
 declare const process: { argv: string[] };
 const [url, blockMs] = process.argv.slice(2);
 
@@ -31,6 +32,10 @@ const client = createClient<{ next: typeof next }>({ url });
 export const wrong = () => createWorker({ url, handlers: [client] });
 // @ts-expect-error: likewise.
 export const misspelt = () => client.submit("next", { di: 1n });
+const timed: Middleware = (ctx, next) => next().finally(() => ctx.log(ctx.name));
+export const options: TestNodeOptions = { handlers: [next], middleware: [timed] };
+// @ts-expect-error: only a failure has an error.
+export const listening = () => createWorker({ url, handlers: [next] }).on("completed", ({ error }) => error);
 
 async function main() {
   const worker = createWorker({ url, handlers: [next], lease: "4s" });

@@ -5,8 +5,9 @@
  * that need a newer Node.js, although they only run on Deno.
  * @module
  */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { esbuild } from "./deps.ts";
+import { licensesOf } from "./licenses.ts";
 
 const ADAPTERS = ["kafka", "amqp", "sqs"] as const;
 /** For packages in CommonJS. */
@@ -46,14 +47,4 @@ export async function bundleBrokerClients(folder: string): Promise<void> {
   } finally {
     await esbuild.stop();
   }
-}
-
-function licensesOf(files: readonly string[]): string {
-  const roots = files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
-  return [...new Set(roots)].sort().map((root) => {
-    const { name, version, license } = JSON.parse(readFileSync(`${root}/package.json`, "utf8"));
-    const texts = readdirSync(root).filter((file) => /^(licen[cs]e|notice)/i.test(file))
-      .map((file) => readFileSync(`${root}/${file}`, "utf8"));
-    return [`${name} ${version} (${license})`, ...texts].join("\n\n");
-  }).join(`\n${"-".repeat(80)}\n`);
 }

@@ -30,16 +30,16 @@ const HEARTBEAT_THREAD: esbuild.Plugin = {
 };
 
 /** Builds with `options`, which name the entry points and the output. */
-export async function bundle(options: esbuild.BuildOptions): Promise<void> {
+export async function bundle(options: esbuild.BuildOptions): Promise<esbuild.BuildResult> {
   try {
     const plugins = [HEARTBEAT_THREAD, ...options.plugins ?? []];
-    await esbuild.build({ ...FOR_NODE, ...options, plugins });
+    return await esbuild.build({ ...FOR_NODE, ...options, plugins });
   } finally {
     await esbuild.stop();
   }
 }
 
 /** Writes the program `entry` as one ES module. */
-export function bundleForNode(entry: string, outfile: string): Promise<void> {
-  return bundle({ entryPoints: [entry], outfile, format: "esm" });
+export async function bundleForNode(entry: string, outfile: string): Promise<void> {
+  await bundle({ entryPoints: [entry], outfile, format: "esm" });
 }

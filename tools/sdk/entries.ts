@@ -40,12 +40,18 @@ const OPTIONS: ts.CompilerOptions = {
   allowImportingTsExtensions: true,
 };
 
-/** The test node in CommonJS, for Jest. It uses the package's client, so that `instanceof` works for its errors. */
-const TESTING: esbuild.BuildOptions = {
+/** The test node in CommonJS has no `import.meta`, and must go on when Jest's fake timers replace `queueMicrotask`. */
+export const NODE_IN_COMMON_JS: esbuild.BuildOptions = {
   banner: {
-    js: '"use strict"; const moduleUrl = require("node:url").pathToFileURL(__filename).href;',
+    js: '"use strict"; const moduleUrl = require("node:url").pathToFileURL(__filename).href;' +
+      " const queueMicrotask = (run) => void Promise.resolve().then(run);",
   },
   define: { "import.meta.url": "moduleUrl", "import.meta.resolve": "undefined" },
+};
+
+/** `orrery/testing` uses the package's client, so that `instanceof` works for its errors. */
+const TESTING: esbuild.BuildOptions = {
+  ...NODE_IN_COMMON_JS,
   plugins: [{
     name: "shared client",
     setup: (build) =>
@@ -61,10 +67,14 @@ export function withJsNames(text: string): string {
   return text.replace(MODULE_NAME, "$1$2.js$1");
 }
 
-/** Writes bundles of the entries to `folder`, and the types of `commonJs` for both kinds. Run it in the root. */
+/** Writes bundles of the entries to `folder`, and the types of `commonJs` and `typed` for both kinds. Run it in the root. */
 export async function writeEntries(
   folder: string,
-  { esm, commonJs }: { readonly esm: readonly string[]; readonly commonJs: readonly string[] },
+  { esm, commonJs, typed = [] }: {
+    readonly esm: readonly string[];
+    readonly commonJs: readonly string[];
+    readonly typed?: readonly string[];
+  },
 ): Promise<void> {
   const common = { outbase: ".", packages: "external" } as const;
   await bundle({ ...common, entryPoints: [...esm], outdir: folder, format: "esm" });
@@ -79,7 +89,7 @@ export async function writeEntries(
     });
   }
   write(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n');
-  for (const [path, text] of declarationsOf(commonJs)) {
+  for (const [path, text] of declarationsOf([...commonJs, ...typed])) {
     write(`${folder}/${path}`, withJsNames(text));
     write(`${folder}/cjs/${path}`, withJsNames(text));
   }

@@ -104,7 +104,7 @@ export class Events {
     this.#emit("failed", event, attempt);
     this.#hasFailures = true;
     try {
-      captureFailure(event.error);
+      captureFailure(event.error, attempt);
     } catch (error) {
       this.problem("Sentry did not take its error", error, attempt);
     }

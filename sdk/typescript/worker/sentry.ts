@@ -7,6 +7,10 @@ import type { Attempt } from "./protocol.ts";
 
 interface Scope {
   setTags(tags: Readonly<Record<string, string | number>>): void;
+  clone(): Scope;
+  getScopeData(): { readonly fingerprint: readonly string[] };
+  setFingerprint(parts: readonly string[]): void;
+  addEventProcessor(change: (event: { fingerprint?: string[] | undefined }) => object): void;
   captureException(error: unknown, hint: object): void;
   getClient(): { flush(timeoutMs: number): PromiseLike<unknown> } | undefined;
 }
@@ -43,9 +47,16 @@ export function inSentryScope(attempt: Attempt, run: () => void): void {
 }
 
 /** Sends an event, unless the application has already sent one for this error. Call it in the job's scope. */
-export function captureFailure(error: Error): void {
-  const scope = strategy()?.getCurrentScope();
+export function captureFailure(error: Error, { jobId, fence }: Attempt): void {
+  const scope = strategy()?.getCurrentScope().clone();
   if (scope === undefined) return;
+  // Sentry 11 drops an event that looks like the one before it. The mark is gone before events are grouped.
+  const mark = `orrery ${jobId} ${fence}`;
+  scope.setFingerprint([...scope.getScopeData().fingerprint, mark]);
+  scope.addEventProcessor((event) => {
+    const parts = event.fingerprint?.filter((part) => part !== mark) ?? [];
+    return { ...event, fingerprint: parts.length > 0 ? parts : undefined };
+  });
   const { name, message, stack } = error;
   const fresh = captured.has(error) ? Object.assign(new Error(message), { name, stack }) : error;
   captured.add(error);
