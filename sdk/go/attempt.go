@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,8 +49,9 @@ type attempt struct {
 	// on which result came first. Take it before mu.
 	order      sync.RWMutex
 	haltOnce   sync.Once
-	delivered  atomic.Int64               // one more than the highest position whose result the handler has got
-	suspension atomic.Pointer[reportBody] // the end for which the handler is being unwound
+	delivered  atomic.Int64                    // one more than the highest position whose result the handler has got
+	suspension atomic.Pointer[reportBody]      // the end for which the handler is being unwound
+	handlerCtx atomic.Pointer[context.Context] // as the middleware has passed it on
 }
 
 // run calls the handler and reports how it ended. If the handler ignores its context, the attempt
@@ -81,7 +81,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	err := errors.New("the handler called runtime.Goexit")
 	defer func() {
 		if value := recover(); value != nil {
-			err = panicError(value, debug.Stack())
+			err = panicError(value)
 		}
 		a.settle()
 		end := a.end(ctx, result, err)
@@ -90,6 +90,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		a.worker.queueEnd(a, end)
 	}()
 	err = a.worker.middleware(context.WithValue(ctx, attemptKey{}, a), func(ctx context.Context) (err error) {
+		a.handlerCtx.Store(&ctx)
 		result, err = a.callHandler(ctx, handler)
 		return err
 	})
@@ -123,7 +124,7 @@ func (a *attempt) settle() {
 func (a *attempt) end(ctx context.Context, result string, err error) (end reportBody) {
 	defer func() {
 		if value := recover(); value != nil { // from a method of err
-			end = endOf(panicError(fmt.Sprint(value), debug.Stack()))
+			end = endOf(panicError(fmt.Sprint(value)))
 		}
 	}()
 	if cause := context.Cause(ctx); cause != nil {
@@ -154,7 +155,7 @@ func (a *attempt) stoppedEnd(cause error) reportBody {
 	case ErrCancelled:
 		return reportBody{Kind: "cancelled"}
 	case ErrTimeout:
-		return reportBody{Kind: "timeout"}
+		return reportBody{Kind: "timeout", failure: ErrTimeout}
 	default:
 		return reportBody{Kind: "interrupted"}
 	}

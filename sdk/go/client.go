@@ -105,7 +105,7 @@ func (c *Client) Do(ctx context.Context, method, path string, body, out any) err
 	req.repeatable = method == http.MethodGet || method == http.MethodPut || method == http.MethodDelete
 	if body != nil {
 		var err error
-		if req.body, err = encode(body); err != nil {
+		if req.body, err = encodeValue(body); err != nil {
 			return fmt.Errorf("orrery: the body of %s %s can't be sent as JSON: %w", method, path, err)
 		}
 	}

@@ -14,6 +14,8 @@ type Attempt struct {
 	Name           string
 	Queue          string
 	Number         int       // 1 for the first attempt
+	MaxAttempts    int       // the number of the last attempt that the retry rules allow; Number with nodes of 0.3.0
+	IsLastAttempt  bool      // no retry follows if it fails; an error that isn't retried fails the job earlier
 	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
 	ScheduledFor   time.Time // when the job was due
@@ -40,6 +42,8 @@ func AttemptOf(ctx context.Context) Attempt {
 		Name:           a.Name,
 		Queue:          a.Queue,
 		Number:         a.Attempt,
+		MaxAttempts:    max(a.MaxAttempts, a.Attempt),
+		IsLastAttempt:  a.Attempt >= a.MaxAttempts,
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
 		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"go/token"
 	"reflect"
+	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 )
@@ -27,15 +30,20 @@ type ErrorReport struct {
 	Details map[string]any `json:"details,omitempty"`
 	Cause   *ErrorReport   `json:"cause,omitempty"`
 	Errors  []*ErrorReport `json:"errors,omitempty"`
+	Bases   []string       `json:"bases,omitempty"` // further names that retry rules match; a job doesn't keep them
+}
+
+func (r *ErrorReport) matches(name string) bool {
+	return r.Name == name || slices.Contains(r.Bases, name)
 }
 
 // markedError adds one instruction for Orrery to an error, without changing its text.
 type markedError struct {
 	error
 	name       string
+	bases      []string // with name, of a stored error
 	permanent  bool
 	retryAfter *time.Duration
-	stack      string
 }
 
 func (e *markedError) Unwrap() error { return e.error }
@@ -59,8 +67,9 @@ func RetryAfter(err error, d time.Duration) error {
 }
 
 // Named gives an error the name that [Retry].On and NotOn match. Without it, the name is that of the
-// first exported error type in the chain, such as "PathError", or else "Error". It returns nil for
-// nil.
+// first exported error type in the chain, such as "PathError", or else "Error", and these rules also
+// match the types of all errors that it wraps or joins, as "PathError" or "fs.PathError". It returns
+// nil for nil.
 func Named(name string, err error) error {
 	return mark(markedError{error: err, name: name})
 }
@@ -82,12 +91,35 @@ func PostponeUntil(t time.Time) error {
 	return &postponement{untilMs: pointer(max(0, t.Add(time.Millisecond-1).UnixMilli()))}
 }
 
-func panicError(value any, stack []byte) error {
+// panicked is a panic that was recovered.
+type panicked struct {
+	error
+	stack   string
+	callers []uintptr
+}
+
+func (p *panicked) Unwrap() error { return errors.Unwrap(p.error) }
+
+// StackTrace is the method in which error trackers such as Sentry look for a stack.
+func (p *panicked) StackTrace() []uintptr { return p.callers }
+
+// panicError must be called by the deferred function that has recovered value.
+func panicError(value any) error {
 	err, ok := value.(error)
 	if !ok {
 		err = fmt.Errorf("%v", value)
 	}
-	return &markedError{error: fmt.Errorf("panic: %w", err), name: "Panic", stack: string(stack)}
+	callers := make([]uintptr, 100)
+	callers = callers[:runtime.Callers(3, callers)]
+	return Named("Panic", &panicked{fmt.Errorf("panic: %w", err), string(debug.Stack()), callers})
+}
+
+// stackOf returns the stack of the panic in err, if there is one.
+func stackOf(err error) string {
+	if p := asError[*panicked](err); p != nil {
+		return p.stack
+	}
+	return ""
 }
 
 // Limits that keep the report of any error small. The node cuts it further.
@@ -95,6 +127,7 @@ const (
 	errorTextMax    = 16 << 10
 	errorReportsMax = 16
 	errorChainMax   = 100
+	errorBasesMax   = 32
 )
 
 // asError returns the first E in err's tree, or its zero value.
@@ -108,7 +141,8 @@ func endOf(err error) reportBody {
 	if postponed := asError[*postponement](err); postponed != nil {
 		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs}
 	}
-	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax))}
+	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax)), failure: err}
+	end.Error.addBases(err, pointer(errorChainMax))
 	var marked *markedError
 	for rest := err; errors.As(rest, &marked); rest = marked.error {
 		if marked.permanent {
@@ -126,8 +160,10 @@ func reportOf(err error, budget *int) *ErrorReport {
 	// fmt recovers if the method Error panics, as it does on a nil pointer.
 	report := &ErrorReport{Name: nameOf(err), Message: cut(fmt.Sprint(err), errorTextMax)}
 	for marked, ok := err.(*markedError); ok; marked, ok = err.(*markedError) {
-		report.Stack += cut(marked.stack, errorTextMax)
 		err = marked.error
+	}
+	if p, ok := err.(*panicked); ok {
+		report.Stack = cut(p.stack, errorTextMax)
 	}
 	if child := (*ChildError)(nil); errors.As(err, &child) && child != nil {
 		report.Code, report.Details = child.Code, child.details()
@@ -158,16 +194,49 @@ func nameOf(err error) string {
 		if err == nil {
 			break
 		}
-		kind := reflect.TypeOf(err)
-		if kind.Kind() == reflect.Pointer {
-			kind = kind.Elem()
-		}
-		if token.IsExported(kind.Name()) {
+		if kind := typeOf(err); token.IsExported(kind.Name()) {
 			return kind.Name()
 		}
 		err = errors.Unwrap(err)
 	}
 	return "Error"
+}
+
+// addBases adds the names in err's tree, except those below a [Named], which replaces them.
+func (r *ErrorReport) addBases(err error, budget *int) {
+	if *budget--; err == nil || *budget < 0 {
+		return
+	}
+	add := func(names ...string) {
+		for _, name := range names {
+			// "Error" stands for errors without a name, not for a type such as url.Error.
+			if name != "Error" && !r.matches(name) && len(r.Bases) < errorBasesMax {
+				r.Bases = append(r.Bases, name)
+			}
+		}
+	}
+	if marked, ok := err.(*markedError); ok && marked.name != "" {
+		add(marked.name)
+		add(marked.bases...)
+		return
+	}
+	if kind := typeOf(err); token.IsExported(kind.Name()) {
+		add(kind.Name(), kind.String())
+	}
+	r.addBases(errors.Unwrap(err), budget)
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, part := range joined.Unwrap() {
+			r.addBases(part, budget)
+		}
+	}
+}
+
+func typeOf(err error) reflect.Type {
+	kind := reflect.TypeOf(err)
+	if kind.Kind() == reflect.Pointer {
+		return kind.Elem()
+	}
+	return kind
 }
 
 func cut(text string, bytesMax int) string {

@@ -81,7 +81,7 @@ func readPayload[P any](text string) (P, error) {
 
 // storable returns a handler's value as JSON text. Another attempt wouldn't mend an error.
 func storable(what string, value any) (string, error) {
-	text, err := encode(value)
+	text, err := encodeValue(value)
 	if err != nil {
 		return "", Permanent(fmt.Errorf("%s can't be stored as JSON: %w", what, err))
 	}

@@ -42,8 +42,8 @@ type Retry struct {
 	Factor   float64       // by which each wait grows
 	Max      time.Duration // the longest wait
 	Jitter   *float64      // the random share of a wait, from 0 to 1
-	On       []string      // retries only errors of these names
-	NotOn    []string      // never retries errors of these names
+	On       []string      // retries only errors of these names, or that wrap such errors; see Named
+	NotOn    []string      // never retries errors of these names, or that wrap such errors
 }
 
 // Unique allows one job per key at a time.
@@ -75,6 +75,7 @@ type Schedule struct {
 	Timezone string         // default: UTC
 	Overlap  string         // "skip" (default), "queue-one", "queue-all", "allow" or "cancel-previous"
 	Payload  any            // the payload of its jobs
+	Paused   bool           // switches the schedule of a JobType off, until it is declared without this again
 	Extra    map[string]any // further fields of a schedule, such as "misfire" and "exclude"
 }
 
@@ -156,6 +157,7 @@ func (s *Schedule) fields() object {
 	set(fields, "rrule", s.RRule)
 	set(fields, "timezone", s.Timezone)
 	set(fields, "overlap", s.Overlap)
+	set(fields, "paused", s.Paused)
 	if s.Payload != nil {
 		fields["payload"] = s.Payload
 	}

@@ -43,6 +43,7 @@ type assignment struct {
 	Queue           string       `json:"queue"`
 	Payload         string       `json:"payload"`
 	Attempt         int          `json:"attempt"`
+	MaxAttempts     int          `json:"maxAttempts"` // 0 from nodes of 0.3.0
 	IdempotencyKey  string       `json:"idempotencyKey"`
 	Fence           int64        `json:"fence"`
 	ScheduledForMs  int64        `json:"scheduledForMs"`
@@ -198,6 +199,8 @@ type reportBody struct {
 	Final        bool          `json:"final,omitempty"`
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`
+
+	failure error // of an end that fails the attempt
 }
 
 // allowsRetry tells whether this is a failed end after which the job may run again.
@@ -210,6 +213,9 @@ type verdict struct {
 	Message   string `json:"message"`
 	ID        string `json:"id"`
 	Retryable bool   `json:"retryable"`
+
+	State State        `json:"state"` // of the job after an end
+	Error *ErrorReport `json:"error"` // a failure that the node has recorded instead of that end
 
 	Begun    bool           `json:"begun"`
 	Ended    []*waitOutcome `json:"ended"`

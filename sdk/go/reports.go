@@ -37,6 +37,7 @@ type report struct {
 // outbox is the state of an attempt's reports.
 type outbox struct {
 	ended        bool      // its end is queued, and nothing may follow
+	endReport    *report   // the last one that was queued
 	endReplaced  bool      // its own end was refused
 	sending      bool      // a request has some of its reports, and later ones must not overtake them
 	retryAt      time.Time // its reports wait until then
@@ -52,6 +53,10 @@ func (w *Worker) queue(a *attempt, body reportBody) *report {
 		return nil
 	}
 	body.Token = a.Token
+	if body.Error != nil && !a.isRevised() {
+		body.Error = pointer(*body.Error)
+		body.Error.Bases = nil
+	}
 	r := &report{attempt: a, body: body}
 	w.reports = append(w.reports, r)
 	w.reportsQueued.notify()
@@ -81,8 +86,9 @@ func (w *Worker) queueEnd(a *attempt, body reportBody) {
 	}
 	w.noteDroppedLines(a)
 	if r := w.queue(a, body); r != nil {
-		r.isEnd = true
+		r.isEnd, a.endReport = true, r
 	} else {
+		w.tellEnd(a, pointer(body), verdict{})
 		w.releaseSlot(a)
 		w.slotsFreed.notify()
 	}
@@ -290,15 +296,15 @@ func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
 func (w *Worker) decide(r *report, v verdict) {
 	a := r.attempt
 	a.logBytes -= r.logBytes
+	r.verdict = v
 	if r.decided != nil {
-		r.verdict = v
 		close(r.decided)
 	}
 	switch {
 	case v.Verdict == verdictRefused && r.isEnd && !a.endReplaced:
 		a.endReplaced, a.ended = true, false
 		if failed := w.queue(a, endOf(Permanent(errors.New(v.Message)))); failed != nil {
-			failed.isEnd = true
+			failed.isEnd, a.endReport = true, failed
 		}
 		a.ended = true
 	case v.Verdict == verdictRefused && r.decided == nil:

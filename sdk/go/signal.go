@@ -30,7 +30,7 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 	if options != nil && options.IdempotencyKey != "" {
 		req.idempotencyKey = options.IdempotencyKey
 	}
-	if req.body, err = encode(body); err != nil {
+	if req.body, err = encodeValue(body); err != nil {
 		return fmt.Errorf("orrery: the body of the signal %q can't be sent as JSON: %w", name, err)
 	}
 	_, err = h.client.send(ctx, req, nil)

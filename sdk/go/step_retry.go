@@ -118,7 +118,7 @@ func (r *Retry) check() error {
 // 1, determines the jitter.
 func (r *Retry) delayAfter(failure reportBody, failures int, chance float64) (delayMs int64, follows bool) {
 	if !failure.allowsRetry() || failures >= cmp.Or(r.Attempts, retryAttempts) ||
-		slices.Contains(r.NotOn, failure.Error.Name) || len(r.On) > 0 && !slices.Contains(r.On, failure.Error.Name) {
+		slices.ContainsFunc(r.NotOn, failure.Error.matches) || len(r.On) > 0 && !slices.ContainsFunc(r.On, failure.Error.matches) {
 		return 0, false
 	}
 	if failure.RetryAfterMs != nil {

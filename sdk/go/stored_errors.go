@@ -39,7 +39,7 @@ func ErrorName(err error) string { return nameOf(err) }
 type storedError struct{ report *ErrorReport }
 
 func stepError(report *ErrorReport, retryable bool) error {
-	return &markedError{error: storedError{report}, name: report.Name, permanent: !retryable}
+	return &markedError{error: storedError{report}, name: report.Name, bases: report.Bases, permanent: !retryable}
 }
 
 func (e storedError) Error() string { return e.report.Message }

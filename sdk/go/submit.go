@@ -33,7 +33,7 @@ func (j JobRequest) MarshalJSON() ([]byte, error) {
 	fields := j.Options.fields()
 	fields["name"] = j.Name
 	fields["payload"] = j.Payload
-	text, err := encode(fields)
+	text, err := encodeValue(fields)
 	if err != nil {
 		return nil, fmt.Errorf("orrery: the job %q can't be sent as JSON: %w", j.Name, err)
 	}

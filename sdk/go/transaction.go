@@ -21,11 +21,11 @@ func (t JobType[P, R]) SubmitIn(ctx context.Context, tx Querier, payload P, opti
 
 // SubmitIn submits the job in tx and returns its id. schema is the store's; "" means "orrery".
 func (j JobRequest) SubmitIn(ctx context.Context, tx Querier, schema string) (string, error) {
-	payload, err := encode(j.Payload)
+	payload, err := encodeValue(j.Payload)
 	if err != nil {
 		return "", fmt.Errorf("orrery: the job %q can't be sent as JSON: %w", j.Name, err)
 	}
-	options, err := encode(j.Options.fields())
+	options, err := encodeValue(j.Options.fields())
 	if err != nil {
 		return "", fmt.Errorf("orrery: the options of %q can't be sent as JSON: %w", j.Name, err)
 	}

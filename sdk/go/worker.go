@@ -31,10 +31,17 @@ type WorkerOptions struct {
 	Queues      []string      // takes jobs only from these; default: from all that the key allows
 	Lease       time.Duration // a job runs elsewhere after this long without a heartbeat; default: 15 s
 	Name        string        // shown in the dashboard; default: the program's name
-	Logger      *slog.Logger  // for problems with the connection; default: slog.Default()
+	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
 
 	// Middleware runs around every handler, for example to start a span. It must call next.
 	Middleware func(ctx context.Context, next func(context.Context) error) error
+
+	// OnCompleted, OnRetry and OnFailed are called once the node has stored the end of an attempt: its job has
+	// completed, will be retried, or has failed for good. Each call has a goroutine of its own. ctx has the
+	// values of the handler's context, so [AttemptOf] works. After a time-out, err is [ErrTimeout].
+	OnCompleted func(ctx context.Context, result json.RawMessage)
+	OnRetry     func(ctx context.Context, err error)
+	OnFailed    func(ctx context.Context, err error)
 }
 
 // Worker asks Orrery for jobs and runs each in a goroutine.
@@ -47,6 +54,7 @@ type Worker struct {
 	declaration  json.RawMessage
 	handlers     map[string]Handler
 	middleware   func(context.Context, func(context.Context) error) error
+	listeners    listeners
 	lease        time.Duration
 	batchEndsMax int
 	log          *slog.Logger
@@ -68,6 +76,7 @@ type Worker struct {
 	state     workerState
 	free      int // slots that neither an attempt nor a poll has
 	running   int // attempts without an end
+	telling   int // ends that are being logged, or whose listeners are running
 	lastBegun time.Time
 	held      map[string]*attempt // by token, until the node has their end
 	polls     pollLedger
@@ -106,6 +115,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		client:        client,
 		handlers:      map[string]Handler{},
 		middleware:    options.Middleware,
+		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
@@ -130,7 +140,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		w.handlers[handler.name] = handler
 	}
 	var err error
-	if w.declaration, err = encode(w.declare(options)); err != nil {
+	if w.declaration, err = encodeValue(w.declare(options)); err != nil {
 		return nil, fmt.Errorf("orrery: a handler's declaration can't be sent as JSON: %w", err)
 	}
 	return w, nil
@@ -222,7 +232,7 @@ func (w *Worker) announce(ctx context.Context) error {
 
 // Stop takes no more jobs and waits until the running ones have finished and are reported. If ctx
 // ends first, it cancels their contexts with [ErrShutdown], and the jobs run again elsewhere without
-// using up an attempt. That takes up to 10 s more.
+// using up an attempt. That takes up to 10 s more. Listeners that are still running then get 5 s.
 //
 // The error says if no node could be told how some jobs ended. They run again after their lease.
 func (w *Worker) Stop(ctx context.Context) error {
@@ -239,6 +249,7 @@ func (w *Worker) shutDown(ctx context.Context) error {
 	if !wasRunning {
 		return nil
 	}
+	defer w.awaitListeners()
 	w.heartbeatDue.notify()
 	if !w.awaitIdle(ctx) {
 		for _, a := range w.heldAttempts() {
@@ -266,9 +277,14 @@ func (w *Worker) shutDown(ctx context.Context) error {
 
 // awaitIdle waits until no attempt is held and no poll can bring one. It returns false if ctx ends first.
 func (w *Worker) awaitIdle(ctx context.Context) bool {
+	return w.awaitUntil(ctx, func() bool { return len(w.held) == 0 && len(w.polls.open) == 0 })
+}
+
+// awaitUntil calls isIdle with w.mu held.
+func (w *Worker) awaitUntil(ctx context.Context, isIdle func() bool) bool {
 	for {
 		w.mu.Lock()
-		idle := len(w.held) == 0 && len(w.polls.open) == 0
+		idle := isIdle()
 		w.mu.Unlock()
 		if idle {
 			return true
@@ -325,6 +341,9 @@ func (w *Worker) forget(a *attempt) {
 	delete(w.held, a.Token)
 	a.stop(ErrAttemptEnded)
 	close(a.forgotten)
+	if end := a.endReport; end != nil {
+		w.tellEnd(a, &end.body, end.verdict)
+	}
 	if a.ended && a.hasSlot {
 		w.releaseSlot(a)
 		w.slotsFreed.notify()

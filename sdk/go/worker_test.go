@@ -115,7 +115,7 @@ func (n *fakeNode) worker(options WorkerOptions) *Worker {
 	n.t.Cleanup(server.Close)
 	// A worker drops an answer that took half a lease, and this node hands out each attempt once.
 	options.Lease = cmp.Or(options.Lease, time.Hour)
-	options.Logger = slog.New(slog.DiscardHandler)
+	options.Logger = cmp.Or(options.Logger, slog.New(slog.DiscardHandler))
 	worker := must(NewWorker(must(NewClient(ClientOptions{URL: server.URL})), options))
 	n.t.Cleanup(func() { _ = worker.Stop(n.t.Context()) })
 	return worker

@@ -3,6 +3,7 @@
 package workflows
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -31,10 +32,12 @@ type scene struct {
 	worker   *orrery.Worker
 	job      *orrery.JobHandle[string]
 	slots    int
+	options  orrery.WorkerOptions
 
 	mu      sync.Mutex
 	effects []string
 	calls   map[string]int
+	logged  string // by the worker
 }
 
 func newScene(t *testing.T) *scene {
@@ -79,9 +82,10 @@ func (s *scene) startWith(payload string, run func(context.Context, string) (str
 // replaceWorker interrupts what the last worker is running.
 func (s *scene) replaceWorker() {
 	s.stopWorker()
-	s.worker = must(orrery.NewWorker(s.client, orrery.WorkerOptions{
-		Handlers: s.handlers, Concurrency: s.slots, Logger: slog.New(slog.DiscardHandler),
-	}))
+	options := s.options
+	options.Handlers, options.Concurrency = s.handlers, s.slots
+	options.Logger = cmp.Or(options.Logger, slog.New(slog.DiscardHandler))
+	s.worker = must(orrery.NewWorker(s.client, options))
 	check(s.worker.Start(s.t.Context()))
 }
 
