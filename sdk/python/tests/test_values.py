@@ -83,7 +83,7 @@ def test_options_get_the_names_and_units_of_the_api_but_payloads_do_not() -> Non
         "retry": {"not_on": ["KeyError"], "base": timedelta(seconds=1.5)},
         "payload": {"snake_case": 1, "delay": 2},
     }
-    assert job_request(ship, options) == {
+    assert job_request(orrery.handler("ship", queue="shop")(lambda _, payload: None), options) == {
         "name": "ship",
         "queue": "shop",
         "runAt": "2027-01-01T00:00:00+00:00",

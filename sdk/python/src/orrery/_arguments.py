@@ -1,23 +1,131 @@
-"""Turns the arguments of a task into a payload, and back."""
+"""Turns the arguments of a task into a payload, and back.
 
-import inspect
+The payload has them by the names of their parameters, with a list for `*args` and an object for
+`**kwargs`. Its field `$types` has a note for each that no annotation brings back.
+"""
+
+import functools
 from collections.abc import Callable, Mapping, Sequence
+from inspect import Parameter
 from typing import Any
+
+from ._errors import UnsendableError
+from ._values.annotations import shape_in, shape_of, signature_of
+from ._values.crossing import read, why_refused, write_exactly
+from ._values.problems import Problem
+from ._values.shapes import ANY, Entries, Items, Shape
+
+_NOTES = "$types"
+
+
+class ArgumentError(UnsendableError, TypeError):
+    """A `TypeError`, as for a plain call with wrong arguments."""
+
+
+class _Payload(dict[str, Any]):
+    """It has been written and checked already."""
+
+    title: str
 
 
 class Arguments:
-    def __init__(self, function: Callable[..., Any]) -> None:
-        self._signature = inspect.signature(function)
+    def __init__(self, function: Callable[..., Any], name: str) -> None:
+        self._function = function
+        self._title = f"{name}()"
+        self._signature = signature_of(function)
+        self._parameters = parameters = self._signature.parameters
+        by_kind = {one.kind: one.name for one in parameters.values()}
+        self._args = by_kind.get(Parameter.VAR_POSITIONAL)
+        self._kwargs = by_kind.get(Parameter.VAR_KEYWORD)
+        self._has_places = self._args is not None or Parameter.POSITIONAL_ONLY in by_kind
+        self._required = [
+            name
+            for name, one in parameters.items()
+            if one.default is one.empty and name not in (self._args, self._kwargs)
+        ]
 
     def payload(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
-        """The arguments by the names of their parameters."""
-        return dict(self._signature.bind(*args, **kwargs).arguments)
+        """Raises an `ArgumentError` unless the task would get these arguments."""
+        try:
+            given = self._signature.bind(*args, **kwargs).arguments
+        except TypeError as error:
+            raise ArgumentError(f"{self._title}: {error}") from None
+        return self._write(given)
+
+    def check(self, payload: object) -> object:
+        """For a payload that was passed to `submit`, which may have been made by hand."""
+        if isinstance(payload, _Payload) and payload.title == self._title:
+            return payload
+        try:
+            if isinstance(payload, dict) and _NOTES in payload:
+                self.read(payload)
+                return payload
+            given = self._by_parameter(payload)
+        except ValueError as error:
+            raise ArgumentError(f"{self._title}: {error}") from None
+        return self._write(given)
 
     def read(self, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:
         """The arguments of a parsed payload. Raises `ValueError` if they don't fit."""
-        if not isinstance(payload, dict | None):
-            raise ValueError("the payload must be an object of the task's arguments")
+        given = self._by_parameter(payload)
+        notes = given.pop(_NOTES, {})
+        if not isinstance(notes, dict):
+            raise ValueError(f"payload.{_NOTES} must be an object")
+        for name, data in given.items():
+            if not self._is_default_none(name, data):
+                given[name] = read(data, self._shapes[name], f"payload.{name}", notes.get(name))
         bound = self._signature.bind_partial()
-        bound.arguments.update(payload or {})
-        bound.apply_defaults()
+        bound.arguments.update(given)
+        if self._has_places:
+            bound.apply_defaults()
         return bound.args, bound.kwargs
+
+    @functools.cached_property
+    def _shapes(self) -> dict[str, Shape]:
+        """Found at the first use, when the module has defined all its classes."""
+        shapes = {name: shape_in(self._function, name) for name in self._parameters}
+        if self._args is not None and (item := shapes[self._args]) is not ANY:
+            shapes[self._args] = Items(list, lambda: [item])
+        if self._kwargs is not None and (entry := shapes[self._kwargs]) is not ANY:
+            shapes[self._kwargs] = Entries(dict, lambda: [shape_of(str), entry])
+        return shapes
+
+    def _is_default_none(self, name: str, value: object) -> bool:
+        return value is None and self._parameters[name].default is None
+
+    def _write(self, given: Mapping[str, Any]) -> _Payload:
+        payload, notes = _Payload(), {}
+        payload.title = self._title
+        for name, value in given.items():
+            shape = ANY if self._is_default_none(name, value) else self._shapes[name]
+            try:
+                payload[name], note = write_exactly(
+                    list(value) if name == self._args else value, shape
+                )
+            except Problem as problem:
+                reason = why_refused(problem, "an argument", name)
+                raise ArgumentError(f"{self._title}: {reason}") from None
+            if note is not None:
+                notes[name] = note
+        if notes:
+            payload[_NOTES] = notes
+        return payload
+
+    def _by_parameter(self, payload: object) -> dict[str, Any]:
+        """With `**kwargs`, fields that no parameter names go there."""
+        if payload is not None and not isinstance(payload, Mapping):
+            raise ValueError("the payload must be an object of the task's arguments by their names")
+        given = dict(payload or {})
+        for name in self._required:
+            if name not in given:
+                raise ValueError(f"payload.{name} is missing")
+        if self._args in given and not isinstance(given[self._args], list | tuple):
+            raise ValueError(f"payload.{self._args} must be a list")
+        if self._kwargs in given and not isinstance(given[self._kwargs], dict):
+            raise ValueError(f"payload.{self._kwargs} must be an object")
+        if others := [name for name in given if name not in self._parameters and name != _NOTES]:
+            if self._kwargs is None:
+                raise ValueError(f"payload.{others[0]} is not a parameter of the task")
+            moved = {name: given.pop(name) for name in others}
+            given[self._kwargs] = given.get(self._kwargs, {}) | moved
+        return given

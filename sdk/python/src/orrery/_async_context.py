@@ -163,7 +163,7 @@ class AsyncContext(BaseContext):
         **options: Unpack[HandlerSubmitOptions],
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
-        verdict = await self._wait(self._attempt.submit(job_request(job, options), payload))
+        verdict = await self._wait(self._attempt.submit(job, job_request(job, options), payload))
         return str(verdict["id"])
 
     # The waits take their turns when they are called, whichever task awaits them first.
@@ -258,7 +258,7 @@ class AsyncContext(BaseContext):
 
         async def fan_out() -> Any:
             if wait.is_new and self._attempt.leaving is None:
-                with self._timeline.request(), Items(self._attempt, wait, call) as pages:
+                with self._timeline.request(), Items(self._attempt, wait, call, job) as pages:
                     async for item in _each_of(items):
                         for report in pages.add(item):
                             await self._ask(report)

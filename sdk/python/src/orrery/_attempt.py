@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import logging
 import math
 import threading
@@ -27,9 +26,11 @@ from ._errors import (
 from ._failure import failure_report, timeout_error
 from ._json import to_text
 from ._middleware import NO_HOOKS, Hooks
+from ._options import payload_for
 from ._outbox import Report, Verdict, after, pending_verdict
-from ._sets import in_stable_order, keep_hash_order
+from ._sets import keep_hash_order
 from ._step_runs import StepRuns, current_step
+from ._values.parsing import parse
 from ._wait_calls import payload_text
 from ._waits import REVISION, Waits
 
@@ -167,17 +168,16 @@ class Attempt:
             self.has_begun = True
         if not self.is_revised or self.is_before("emptyBelow"):
             keep_hash_order()
-        parsed = json.loads(self.data["payload"])
         try:
-            payload = self.handler.read_payload(parsed)
+            return self.handler.read_payload(parse(self.data["payload"]))
         except ValueError as error:
             raise InvalidPayloadError(str(error), retryable=False) from None
-        return payload if payload is parsed else in_stable_order(payload)
 
     def returned(self, result: object) -> None:
         self.result = result
         try:
-            report = {"kind": "completed", "result": to_text(result, "the result")}
+            data = self.handler._write_result(result)
+            report = {"kind": "completed", "result": to_text(data, "the result")}
         except Exception as error:
             return self.raised(JobError(str(error), name=type(error).__name__, retryable=False))
         if self._next_payload is not None:
@@ -213,7 +213,7 @@ class Attempt:
                 )
             if self._next_payload is not None:
                 raise ValueError("it was called twice: call it once, and return at once")
-            self._next_payload = payload_text(payload, "the payload")
+            self._next_payload = payload_text(payload_for(self.handler, payload), "the payload")
         except ValueError as error:
             raise self._refuse_to_continue(str(error)) from None
 
@@ -342,11 +342,11 @@ class Attempt:
             raise ReportRefusedError(verdict["message"])
         return verdict
 
-    def submit(self, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
+    def submit(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
         try:
             call: dict[str, Any] = {
                 "request": to_text(request, "an option"),
-                "payload": to_text(payload, "the payload"),
+                "payload": to_text(payload_for(job, payload), "the payload"),
             }
         except ValueError as error:
             self._refuse_call({"message": str(error)})

@@ -212,7 +212,8 @@ class Calls:
         batches: list[list[_BulkItem]] = []
         size = 0
         for at, job in enumerate(jobs):
-            request = job_request(job["name"], {**job, "name": None})
+            options = {"payload": None, **job, "name": None}
+            request = job_request(job["name"], options, f"the payload of job {at}")
             has_own_id = "id" in request
             alone = any(name in request for name in _SHARED_KEYS)
             if not has_own_id and not alone:

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import itertools
 import math
+from collections import deque
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from enum import Enum
 from functools import cached_property
 from typing import Any
 
-from ._json import plain, to_text
+from ._json import to_text
+from ._values.classes import values_of
+from ._values.writing import dump_model, encode, key_text, to_data
 
 _SEARCH_CHARS_MAX = 250_000
 """How much text a replay hashes at most to find the order in which a payload was written."""
@@ -52,15 +56,23 @@ class PayloadCheck(Check):
         self._orders_max = _SEARCH_CHARS_MAX // len(text)
 
     def for_new_wait(self) -> str:
-        return self._text if self._is_searchable() else hash_of(self._shape.sorted_text())
+        is_searchable = self._is_searchable(self._shape)
+        return self._text if is_searchable else hash_of(self._shape.sorted_text())
 
     def accepts(self, stored: str | None) -> bool:
-        if stored == self._text or stored == hash_of(self._shape.sorted_text()):
+        if stored == self._text or self._has_text(self._shape, stored):
             return True
-        return self._is_searchable() and any(hash_of(one) == stored for one in self._shape.texts())
+        # Older versions wrote asterisks for pydantic's secrets.
+        masked = _shape_of(self._payload, reveals=False)
+        return stored == hash_of(masked.text()) or self._has_text(masked, stored)
 
-    def _is_searchable(self) -> bool:
-        return self._shape.orders() <= self._orders_max
+    def _has_text(self, shape: _Shape, stored: str | None) -> bool:
+        if stored == hash_of(shape.sorted_text()):
+            return True
+        return self._is_searchable(shape) and any(hash_of(one) == stored for one in shape.texts())
+
+    def _is_searchable(self, shape: _Shape) -> bool:
+        return shape.orders() <= self._orders_max
 
     @cached_property
     def _shape(self) -> _Shape:
@@ -89,6 +101,9 @@ class _Shape:
             for order in itertools.permutations(parts) if self.is_unordered else [parts]:
                 yield f"{self.head}{','.join(order)}{self.tail}"
 
+    def text(self) -> str:
+        return f"{self.head}{','.join(part.text() for part in self.parts)}{self.tail}"
+
     def sorted_text(self) -> str:
         if not self.parts:
             return self.head + self.tail
@@ -96,31 +111,29 @@ class _Shape:
         return f"{self.head}{','.join(sorted(parts) if self.is_unordered else parts)}{self.tail}"
 
 
-def _shape_of(value: Any, lists_are_sets: bool = False) -> _Shape:
+def _shape_of(value: Any, lists_are_sets: bool = False, reveals: bool = True) -> _Shape:
     if type(value) is int:
         return _Shape(str(value))
     if value is None or isinstance(value, (str, int, float)):
         return _Shape(to_text(value, "the payload"))
-    if isinstance(value, list | tuple | set | frozenset):
-        items = tuple(_shape_of(item, lists_are_sets) for item in value)
+    if isinstance(value, list | tuple | set | frozenset | deque):
+        items = tuple(_shape_of(item, lists_are_sets, reveals) for item in value)
         return _Shape("[", items, "]", lists_are_sets or isinstance(value, set | frozenset))
     if isinstance(value, Mapping):
         fields = tuple(
-            _Shape(_key_text(key), (_shape_of(item, lists_are_sets),))
+            _Shape(f"{encode(key_text(key))}:", (_shape_of(item, lists_are_sets, reveals),))
             for key, item in value.items()
         )
         return _Shape("{", fields, "}", True)
-    # The JSON of a pydantic model doesn't show which of its lists are sets.
-    shape = _shape_of(plain(value), hasattr(value, "model_dump") and _has_set(value.model_dump()))
+    if hasattr(value, "model_dump"):
+        # The JSON of a pydantic model doesn't show which of its lists are sets.
+        shape = _shape_of(dump_model(value, reveals=reveals), _has_set(value.model_dump()))
+    else:
+        parts = value.value if isinstance(value, Enum) else values_of(value)
+        shape = _shape_of(to_data(value, True) if parts is None else parts, reveals=reveals)
     if shape.head == "{":
         shape.is_unordered = False  # The class gives its fields their order.
     return shape
-
-
-def _key_text(key: object) -> str:
-    if type(key) is str:
-        return f"{to_text(key, 'a key')}:"
-    return to_text({key: 0}, "a key")[1:-2]
 
 
 def _has_set(value: object) -> bool:

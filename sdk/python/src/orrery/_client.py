@@ -17,8 +17,9 @@ from ._errors import UnreachableError
 from ._handler import Handler
 from ._http import Response, Transport
 from ._job import Job, JobState
-from ._options import JobChanges, NewJob, SubmitOptions, job_request
+from ._options import JobChanges, NewJob, SubmitOptions, job_request, payload_for
 from ._per_process import PerProcess
+from ._task_results import read_any_result
 from ._tls import client_tls
 
 if TYPE_CHECKING:
@@ -195,7 +196,8 @@ class JobHandle(Generic[R]):
     def result(self, timeout: float | None = None) -> R:
         """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
         value = self._client._run(self._calls.result(self.id, timeout))
-        return cast(R, value) if self._handler is None else self._handler.read_result(value)
+        handler = self._handler
+        return cast(R, read_any_result(value)) if handler is None else handler.read_result(value)
 
     def logs(self) -> list[str]:
         """The lines of its log."""
@@ -218,6 +220,8 @@ class JobHandle(Generic[R]):
 
     def retry(self, payload: object = ..., *, from_start: bool = False) -> Job:
         """Runs a finished job again. `from_start` discards its steps and its checkpoint."""
+        if payload is not ...:
+            payload = payload_for(self._handler, payload)
         return self._client._run(self._calls.retry(self.id, payload, from_start))
 
     def run_now(self) -> Job:
@@ -226,6 +230,8 @@ class JobHandle(Generic[R]):
 
     def update(self, **changes: Unpack[JobChanges]) -> Job:
         """Changes a job that waits."""
+        if "payload" in changes:
+            changes["payload"] = payload_for(self._handler, changes["payload"])
         return self._client._run(self._calls.update(self.id, changes))
 
     def purge(self) -> None:

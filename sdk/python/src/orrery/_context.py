@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import logging
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -15,6 +14,7 @@ from ._errors import Stopped
 from ._options import JobOptions
 from ._outbox import Verdict
 from ._step_runs import current_step
+from ._values.parsing import parse
 from ._wait_calls import WaitCall
 from ._waits import Wait
 
@@ -53,7 +53,7 @@ class BaseContext:
     @property
     def payload(self) -> Any:
         """The job's payload as parsed JSON, for middleware."""
-        return json.loads(self._data["payload"])
+        return parse(self._data["payload"])
 
     @property
     def queue(self) -> str:
@@ -92,12 +92,12 @@ class BaseContext:
     @property
     def last_checkpoint(self) -> Any:
         """The last checkpoint of earlier attempts, or `None`."""
-        return json.loads(self._attempt.checkpoints.read())
+        return parse(self._attempt.checkpoints.read())
 
     @property
     def parents(self) -> dict[str, Parent]:
         """In a flow: the jobs that this one depends on, by their keys."""
-        parents = json.loads(self._data.get("parents", "{}"))
+        parents = parse(self._data.get("parents", "{}"))
         return {
             key: Parent(parent["state"], parent.get("result"), parent.get("error"))
             for key, parent in parents.items()
@@ -160,6 +160,8 @@ class BaseContext:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:
             wait = attempt.waits.use(call.kind, call.name, call.check)
+            if wait.is_new and call.refusal is not None:
+                raise attempt.refuse_wait(f"{title}: {call.refusal}")
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
             elif wait.is_new and attempt.is_before("emptyBelow"):

@@ -16,6 +16,7 @@ from typing import Any
 from ._batcher import UNSUPPORTED_SECONDS, is_about_every_call
 from ._errors import UnreachableError
 from ._http import Transport
+from ._values.parsing import parse
 
 _REQUESTS_MAX = 3
 _IDS_MAX = 2_000
@@ -40,7 +41,7 @@ class _Group:
     def settle(self, job_id: str, text: bytes | None) -> None:
         for ended in self.waiters.pop(job_id, ()):
             if ended.set_running_or_notify_cancel():
-                ended.set_result(text and json.loads(text))
+                ended.set_result(text and parse(text))
 
 
 class EndWatcher:

@@ -20,6 +20,7 @@ from ._attempt import Attempt
 from ._checks import Check, chars, hash_of
 from ._errors import ChildError, JobError
 from ._handler import Handler
+from ._options import payload_for
 from ._outbox import Verdict
 from ._wait_calls import ChildOptions, WaitCall, child_request, payload_text, read_result
 from ._waits import PAYLOAD_CHARS_MAX, Wait
@@ -146,8 +147,9 @@ def call_each(
 class Items:
     """Collects a new fan-out's items into reports. Use it with `with`, and send each report."""
 
-    def __init__(self, attempt: Attempt, wait: Wait, call: WaitCall) -> None:
+    def __init__(self, attempt: Attempt, wait: Wait, call: WaitCall, job: object) -> None:
         self._attempt = attempt
+        self._job = job
         self._wait = wait
         self._terms = call.terms | {"total": 0}
         self._payloads: list[str] = []
@@ -169,7 +171,8 @@ class Items:
     def add(self, item: object) -> list[dict[str, Any]]:
         """Returns a report if the item fills one."""
         try:
-            payload = payload_text(item, f"item {self._terms['total']}")
+            what = f"item {self._terms['total']}"
+            payload = payload_text(payload_for(self._job, item, what), what)
         except ValueError as error:
             raise self._attempt.refuse_wait(f"ctx.call_each: {error}") from None
         self._terms.setdefault("payload", payload)

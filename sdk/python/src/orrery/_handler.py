@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import typing
@@ -9,8 +10,15 @@ from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from ._durations import Duration, milliseconds
-from ._json import convert
+from ._errors import UnsendableError
 from ._options import Retry, for_api
+from ._sets import in_stable_order
+from ._task_results import read_any_result
+from ._values.annotations import shape_in, signature_of
+from ._values.crossing import read, why_refused, write
+from ._values.problems import Misfit, Problem
+from ._values.records import Record
+from ._values.shapes import Shape
 
 if TYPE_CHECKING:
     from ._async_context import AsyncContext
@@ -45,39 +53,59 @@ class Handler(Generic[P, R]):
 
     def read_payload(self, value: object) -> P:
         """Parsed JSON as the type of the function's second parameter."""
-        return typing.cast(P, convert(value, self._payload_type, "payload"))
+        try:
+            payload = read(value, self._payload_shape, "payload")
+        except ValueError:
+            if value is not None:
+                raise
+            return typing.cast(P, self._omitted_payload())
+        return typing.cast(P, payload if payload is value else in_stable_order(payload))
 
     def read_result(self, value: object) -> R:
         """Parsed JSON as the function's return type."""
-        return typing.cast(R, convert(value, self._result_type, "result"))
+        return typing.cast(R, read_any_result(value, self._result_shape))
+
+    def _write_payload(self, payload: object, what: str) -> object:
+        """Raises an `UnsendableError` unless `read_payload` would give it back."""
+        try:
+            return write(payload, self._payload_shape)
+        except Problem as problem:
+            if payload is None:
+                with contextlib.suppress(ValueError):
+                    self._omitted_payload()
+                    return None
+            raise UnsendableError(why_refused(problem, what, "payload")) from None
+
+    def _write_result(self, result: object) -> object:
+        try:
+            return write(result, self._result_shape)
+        except Misfit:
+            return result  # The work is done. Whoever reads the result by its type gets the error.
+        except Problem as problem:
+            raise UnsendableError(why_refused(problem, "the result", "result")) from None
+
+    def _omitted_payload(self) -> object:
+        """The parameter's default, or a class whose fields all have theirs."""
+        if self._payload.default is not self._payload.empty:
+            return self._payload.default
+        shape = self._payload_shape
+        return in_stable_order(read({} if isinstance(shape, Record) else None, shape, "payload"))
 
     def _read_signature(self) -> None:
-        signature = inspect.signature(self.function)
+        signature = signature_of(self.function)
         try:
             signature.bind(None, None)
         except TypeError:
             raise TypeError(f"the handler {self.name} must take (ctx, payload)") from None
-        self._payload_name = list(signature.parameters)[:2][-1]
+        self._payload = list(signature.parameters.values())[:2][-1]
 
     @functools.cached_property
-    def _payload_type(self) -> Any:
-        return self._annotation(self._payload_name)
+    def _payload_shape(self) -> Shape:
+        return shape_in(self.function, self._payload.name)
 
     @functools.cached_property
-    def _result_type(self) -> Any:
-        return self._annotation("return")
-
-    def _annotation(self, name: str) -> Any:
-        """Resolves only this one, because others may be imported for type checkers alone."""
-        function = inspect.unwrap(self.function)
-
-        def holder() -> None: ...
-
-        holder.__annotations__ = {name: getattr(function, "__annotations__", {}).get(name, Any)}
-        try:
-            return typing.get_type_hints(holder, getattr(function, "__globals__", {}))[name]
-        except NameError:
-            return Any
+    def _result_shape(self) -> Shape:
+        return shape_in(self.function, "return")
 
 
 class _Decorator:

@@ -7,7 +7,6 @@ for ever, and can't give up a request that waits.
 import contextlib
 import functools
 import http.client
-import json
 import os
 import re
 import ssl
@@ -20,6 +19,7 @@ from ._errors import RefusedError, UnreachableError, UnsendableError
 from ._per_process import PerProcess
 from ._pool import Pool
 from ._tls import TlsSettings, context_of
+from ._values.parsing import parse
 from ._version import SDK_NAME
 
 
@@ -168,7 +168,7 @@ class Transport:
     def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
         ok = 200 <= response.status < 300
         try:
-            body = json.loads(data) if data else None
+            body = parse(data) if data else None
         except ValueError:
             if ok:
                 raise UnreachableError(f"the response from {self.url} isn't JSON") from None

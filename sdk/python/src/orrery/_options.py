@@ -128,8 +128,18 @@ def _value(name: str, value: Any, within: str) -> object:
     return for_api(value, name) if isinstance(value, Mapping) else value
 
 
-def job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:
+def payload_for(job: object, payload: object, what: str = "the payload") -> object:
+    """What to write for the payload. A handler refuses one that wouldn't reach it as it is."""
+    write = getattr(job, "_write_payload", None)
+    return payload if write is None else write(payload, what)
+
+
+def job_request(
+    job: str | Named, options: Mapping[str, Any], what: str = "the payload"
+) -> dict[str, Any]:
     """The body of a submission. A handler supplies its name and its queue."""
+    if "payload" in options:
+        options = {**options, "payload": payload_for(job, options["payload"], what)}
     if (node := _stand_in.active) is not None:
         node._note(job)
     request = for_api({name: value for name, value in options.items() if value is not None})

@@ -6,14 +6,16 @@ would give the stored results of its steps to other items.
 
 from __future__ import annotations
 
-import dataclasses
 import os
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from decimal import Decimal
 from enum import Enum
 from typing import Any, TypeVar
 from uuid import UUID
+
+from ._values.classes import fields_of
 
 T = TypeVar("T")
 
@@ -85,17 +87,25 @@ for _kind in (_Set, _FrozenSet):
 
 
 def _stable(value: Any) -> Any:
-    kind = type(value)
+    kind: Any = type(value)
+    if kind in (str, int, float, bool):
+        return value
     if kind in (set, frozenset):
         if value and all(map(_has_fixed_hash, value)):
             return value
         return (_Set if kind is set else _FrozenSet)(map(_stable, value))
-    if kind in (list, tuple):
+    if kind in (list, tuple, deque):
         return kind(map(_stable, value))
     if kind is dict:
         return {key: _stable(item) for key, item in value.items()}
-    for name, item in _fields_of(value).items():
-        object.__setattr__(value, name, _stable(item))
+    if isinstance(value, dict):
+        for key, item in value.items():
+            value[key] = _stable(item)
+    elif isinstance(value, tuple) and hasattr(kind, "_make"):
+        return kind._make(map(_stable, value))
+    else:
+        for name, item in _given_fields(value).items():
+            object.__setattr__(value, name, _stable(item))
     return value
 
 
@@ -103,14 +113,11 @@ def _has_fixed_hash(value: object) -> bool:
     """Sets of such values have always had a stable order, on which waiting jobs rely."""
     if isinstance(value, tuple | frozenset):
         return all(map(_has_fixed_hash, value))
-    if fields := _fields_of(value):
+    if fields := _given_fields(value):
         return all(map(_has_fixed_hash, fields.values()))
     return isinstance(value, int | float | Decimal | UUID) and not isinstance(value, Enum)
 
 
-def _fields_of(value: object) -> dict[str, Any]:
-    if dataclasses.is_dataclass(value):
-        names = [field.name for field in dataclasses.fields(value) if field.init]
-    else:
-        names = list(getattr(type(value), "model_fields", ()))
-    return {name: getattr(value, name) for name in names}
+def _given_fields(value: Any) -> dict[str, Any]:
+    fields = fields_of(value.__class__) or ()
+    return {field.name: getattr(value, field.name) for field in fields if field.argument}

@@ -1,7 +1,5 @@
 """The options `retry` and `undo` of a step: tells them from its function's, and checks them."""
 
-import inspect
-import json
 import random
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -11,6 +9,8 @@ from ._durations import milliseconds
 from ._failure import error_name
 from ._handler import Handler
 from ._options import Named, Retry
+from ._values.annotations import signature_of
+from ._values.parsing import parse
 from ._wait_calls import DELAY_MS_MAX, ChildOptions, child_request, payload_text
 
 _RETRY_AFTER_MS_MAX = 7 * 86_400_000
@@ -42,7 +42,7 @@ def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[s
 def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
     """A function gets the keywords that it names, and with `**kwargs` what is no such option."""
     try:
-        parameters = inspect.signature(function).parameters
+        parameters = signature_of(function).parameters
     except (TypeError, ValueError):
         return not _looks_like_option(key, value)
     if (named := parameters.get(key)) is not None and named.kind is not named.POSITIONAL_ONLY:
@@ -118,7 +118,7 @@ class UndoCall:
     def report(self, result: str) -> dict[str, Any]:
         """Calls the user's function, which may raise anything."""
         if self.payload_of is not None:
-            result = payload_text(self.payload_of(json.loads(result)), "the payload")
+            result = payload_text(self.payload_of(parse(result)), "the payload")
         return {"kind": "undo", "request": self.request, "payload": result}
 
 

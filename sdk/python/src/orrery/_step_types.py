@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar, Protocol, TypeAlias, TypeVar, cast
 
-from ._json import convert
 from ._sets import in_stable_order
+from ._values.annotations import shape_of
+from ._values.crossing import read
 
 T = TypeVar("T")
 
@@ -43,4 +44,4 @@ def from_json(kind: type[T], value: object) -> T:
 
     Use it for a step's result or a signal's body: `from_json(Booking, ctx.step("book", book))`.
     """
-    return cast(T, in_stable_order(convert(value, kind, "value")))
+    return cast(T, in_stable_order(read(value, shape_of(kind), "value")))

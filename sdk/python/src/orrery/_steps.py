@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import json
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from concurrent.futures import Future
@@ -13,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from ._errors import StepRefusedError
 from ._failure import copy_of_step_error
 from ._outbox import Verdict
+from ._values.parsing import parse
 
 if TYPE_CHECKING:
     from ._step_options import RetryPolicy, UndoCall
@@ -75,7 +75,7 @@ class Step:
     def value(self) -> Any:
         if self.error is not None:
             raise copy_of_step_error(self.error, self.is_retryable)
-        return json.loads(self.stored or "null")
+        return parse(self.stored or "null")
 
 
 class Steps:

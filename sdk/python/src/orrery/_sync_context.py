@@ -164,7 +164,7 @@ class Context(BaseContext):
         **options: Unpack[HandlerSubmitOptions],
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
-        return str(self._wait(self._attempt.submit(job_request(job, options), payload))["id"])
+        return str(self._wait(self._attempt.submit(job, job_request(job, options), payload))["id"])
 
     def sleep(self, when: Duration | datetime, *, name: str = "sleep") -> None:
         """Suspends the job for a duration or until a time. It holds no slot meanwhile."""
@@ -326,7 +326,7 @@ class Context(BaseContext):
             ),
         )
         if pending._wait.is_new:
-            with Items(self._attempt, pending._wait, pending._call) as pages:
+            with Items(self._attempt, pending._wait, pending._call, job) as pages:
                 for item in items:
                     for report in pages.add(item):
                         self._ask(report)

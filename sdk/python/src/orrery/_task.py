@@ -21,6 +21,7 @@ from ._durations import Duration
 from ._handler import Handler
 from ._json import to_text
 from ._options import NewJob, Retry, SubmitOptions, job_request
+from ._task_results import write_task_result
 from ._transaction import submit_in, submit_in_async
 
 if TYPE_CHECKING:
@@ -120,8 +121,14 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def run(self, ctx: object, payload: Any) -> Any:
         return self.function(*payload[0], **payload[1])
 
+    def _write_payload(self, payload: object, what: str) -> object:
+        return self._arguments.check(payload)
+
+    def _write_result(self, result: object) -> object:
+        return write_task_result(result, self._result_shape, self.name)
+
     def _read_signature(self) -> None:
-        self._arguments = Arguments(self.function)
+        self._arguments = Arguments(self.function, self.name)
 
 
 class AsyncTask(Task[A, R]):

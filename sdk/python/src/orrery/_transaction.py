@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 from . import _stand_in
 from ._handler import Handler
 from ._json import to_text
-from ._options import SubmitOptions, job_request
+from ._options import SubmitOptions, job_request, payload_for
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -114,7 +114,12 @@ def _values(
 ) -> tuple[str | None, ...]:
     request = job_request(job, options)
     name = request.pop("name")
-    return name, to_text(payload, "the payload"), idempotency_key, to_text(request, "the options")
+    return (
+        name,
+        to_text(payload_for(job, payload), "the payload"),
+        idempotency_key,
+        to_text(request, "the options"),
+    )
 
 
 def _id_in(row: Any) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -11,11 +10,13 @@ from typing import Any, Literal
 
 from ._checks import Check, PayloadCheck, chars, hash_of
 from ._durations import Duration, milliseconds, with_time_zone
-from ._errors import ChildError, SignalTimeoutError
+from ._errors import ChildError, SignalTimeoutError, UnsendableError
 from ._handler import Handler
 from ._json import to_text
-from ._options import JobSettings, Retention, Sla, job_request
+from ._options import JobSettings, Retention, Sla, job_request, payload_for
 from ._sets import in_stable_order
+from ._task_results import read_any_result
+from ._values.parsing import parse
 from ._waits import PAYLOAD_CHARS_MAX
 
 _NAME_MAX = 200
@@ -42,6 +43,8 @@ class WaitCall:
     terms: dict[str, Any]
     value_of: Callable[[Mapping[str, Any]], Any]
     """Turns the outcome into what the handler gets. May raise."""
+    refusal: str | None = None
+    """Why it can't be begun. One that an older library has begun goes on."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.name, str) or not 0 < chars(self.name) <= _NAME_MAX:
@@ -56,7 +59,7 @@ def wait_for(signal: str, timeout: Duration | datetime | None, name: str | None)
     def body(outcome: Mapping[str, Any]) -> Any:
         if "result" not in outcome:
             raise SignalTimeoutError(f'the signal "{signal}" did not come in time', retryable=False)
-        return json.loads(outcome["result"])
+        return parse(outcome["result"])
 
     if not isinstance(signal, str) or not _SIGNAL_NAME.fullmatch(signal):
         raise ValueError(
@@ -80,12 +83,20 @@ def call(
         return read_result(job, outcome.get("result", "null"))
 
     handler, request = child_request(job, options)
-    text = payload_text(payload, "the payload")
+    refusal = None
+    try:
+        text = payload_text(payload_for(job, payload), "the payload")
+    except UnsendableError as error:
+        refusal = str(error)
+        try:
+            text = payload_text(payload, "the payload")
+        except ValueError:
+            raise error from None
     terms = {"request": request, "payload": text, "detached": bool(detached)}
     if name is None:
         # Only its payload tells it from another call that new code has put before it.
-        return WaitCall("call", handler, PayloadCheck(payload, text), terms, result)
-    return WaitCall("call", name, Check(hash_of(handler)), terms, result)
+        return WaitCall("call", handler, PayloadCheck(payload, text), terms, result, refusal)
+    return WaitCall("call", name, Check(hash_of(handler)), terms, result, refusal)
 
 
 def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[str, str]:
@@ -103,8 +114,9 @@ def payload_text(payload: object, what: str) -> str:
 
 
 def read_result(job: Handler[Any, Any] | str, text: str) -> Any:
-    value = json.loads(text)
-    return value if isinstance(job, str) else in_stable_order(job.read_result(value))
+    data = parse(text)
+    value = read_any_result(data) if isinstance(job, str) else job.read_result(data)
+    return value if value is data else in_stable_order(value)
 
 
 def _time(when: Duration | datetime, what: str) -> dict[str, int]:

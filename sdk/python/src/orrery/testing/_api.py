@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from http.client import HTTPMessage
 from typing import Any, TypeVar, cast
@@ -13,6 +12,7 @@ from .._calls import Call, End, Request
 from .._client import Client
 from .._errors import JobNotCompletedError
 from .._http import Response
+from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
@@ -72,14 +72,14 @@ class Api:
                 touched[job.agenda] = None
                 if how is not None:
                     headers["deduplicated"] = how
-                return json.loads(job.text())
+                return parse(job.text())
             case ["POST", "jobs"]:
                 return self._submit_many(body, next(iter(touched)))
             case ["GET", "jobs"] if query.keys() <= {"state", "name", "queue", "tag"}:
-                shown = [json.loads(job.text()) for job in jobs.by_id.values()]
+                shown = [parse(job.text()) for job in jobs.by_id.values()]
                 return {"jobs": [job for job in shown if _matches(job, query)], "cursor": None}
             case ["GET", "job", job_id]:
-                return json.loads(self._find(job_id).text())
+                return parse(self._find(job_id).text())
             case ["GET", "job", job_id, "logs"]:
                 log = self._find(job_id).log
                 lines = [{"text": text} for text in log][int(query.get("after", 0)) :]
@@ -100,7 +100,7 @@ class Api:
             case _:
                 raise not_modelled(f"{request.method} {request.path}")
         touched[job.agenda] = None
-        return json.loads(job.text())
+        return parse(job.text())
 
     def _find(self, job_id: str) -> StoredJob:
         if (job := self._jobs.by_id.get(job_id.replace(",", "/"))) is None:

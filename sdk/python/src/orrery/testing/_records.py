@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
-import json
 import math
 from collections.abc import Mapping
 from datetime import datetime, timedelta
@@ -17,6 +15,8 @@ from .._job import JobState
 from .._json import to_text
 from .._options import _DURATIONS, _DURATIONS_WITHIN, job_request
 from .._task import Submitter, Task
+from .._values.annotations import signature_of
+from .._values.parsing import parse
 from ._requests import is_time, moment_ms, snake_case
 from ._stored_job import StoredJob, time_of
 
@@ -47,7 +47,7 @@ class SubmittedJob(JobHandle[Any]):
     @property
     def payload(self) -> Any:
         """As its handler gets it. For a task: the arguments by name, with their defaults."""
-        parsed = json.loads(self._job.payload)
+        parsed = parse(self._job.payload)
         try:
             payload = parsed if self._handler is None else self._handler.read_payload(parsed)
         except ValueError:
@@ -106,10 +106,10 @@ class Expected:
         if any(value != options.get(key) for key, value in self._options.items()):
             return False
         try:
-            as_json = json.loads(to_text(self._payload, "the payload"))
+            as_json = parse(to_text(self._payload, "the payload"))
         except ValueError:  # Such as `unittest.mock.ANY`.
             return bool(self._payload == job.payload)
-        return bool(self._payload == job.payload or as_json == json.loads(job._job.payload))
+        return bool(self._payload == job.payload or as_json == parse(job._job.payload))
 
 
 def name_of(job: Named) -> str:
@@ -129,7 +129,7 @@ def describe(name: str, handler: object, payload: Any, options: Mapping[str, Any
 
 
 def _arguments(task: Task[..., Any], args: Any, kwargs: Any) -> dict[str, Any]:
-    bound = inspect.signature(task.function).bind(*args, **kwargs)
+    bound = signature_of(task.function).bind(*args, **kwargs)
     bound.apply_defaults()
     return dict(bound.arguments)
 

@@ -21,6 +21,9 @@ class StandIn(Handler[Any, Any]):
     def read_payload(self, value: object) -> Any:
         return value if self._real is None else self._real.read_payload(value)
 
+    def _write_result(self, result: object) -> object:
+        return result if self._real is None else self._real._write_result(result)
+
     def run(self, ctx: Any, payload: Any) -> Any:
         if isinstance(self._real, Task):
             return self._function(*payload[0], **payload[1])

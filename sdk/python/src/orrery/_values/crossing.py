@@ -1,0 +1,100 @@
+"""Reads JSON by a shape, and writes a value only if that reading gives it back."""
+
+import contextlib
+from typing import Any
+
+from .notes import restore, with_note
+from .parsing import parse
+from .problems import Change, Misfit, Problem, Unwritable
+from .sameness import require_same
+from .shapes import ANY, Flaws, Scalar, Shape, is_exact
+from .writing import encode, to_data, why_unwritable
+
+_SCALARS = frozenset({str, int, bool, float, type(None)})
+
+
+def read(data: object, shape: Shape, root: str, note: object = None) -> Any:
+    """Raises a `ValueError` that names the field. A note takes the place of the shape."""
+    try:
+        return shape.read(data, Flaws()) if note is None else restore(data, note)
+    except Misfit as problem:
+        raise ValueError(problem.describe(root)) from None
+
+
+def write(value: object, shape: Shape) -> Any:
+    """What to give to `to_text`. Raises a `Problem` if `shape` wouldn't read it back."""
+    return value if shape is ANY else _there_and_back(value, shape, sorts=False)[0]
+
+
+def write_exactly(value: object, shape: Shape) -> tuple[Any, Any]:
+    """Like `write`, with a note for what the shape can't bring back. Later changes don't show."""
+    if shape is ANY:
+        return _noted(value)
+    previous = is_exact.set(True)
+    try:
+        data, got = _there_and_back(value, shape, sorts=True)
+    except Change as change:
+        try:
+            data, note = _noted(value)
+        except Problem:
+            raise change from None
+        return data, note or "json"
+    finally:
+        is_exact.reset(previous)
+    if got is not value:
+        # Such as a tuple for a `Sequence`, or a time with the name of its zone.
+        with contextlib.suppress(Problem):
+            if (noted := with_note(value))[1] and with_note(got) != noted:
+                return noted
+    return data, None
+
+
+def why_refused(problem: Problem, what: str, root: str) -> str:
+    if isinstance(problem, Unwritable):
+        return why_unwritable(problem, what, root)
+    if isinstance(problem, Misfit):
+        return f"{what} doesn't fit its annotation: {problem.describe(root)}"
+    return f"{what} wouldn't arrive as it was sent: {problem.describe(root)}"
+
+
+def _there_and_back(value: object, shape: Shape, sorts: bool) -> tuple[Any, Any]:
+    if type(shape) is Scalar and type(value) is shape.kind is not float:
+        return value, value
+    try:
+        data = to_data(value, True, sorts)
+        # From the text, because a class may change what it is given.
+        got = shape.read(parse(encode(data)), Flaws())
+        if _is_plain(value) and _is_plain(got) and value == got:
+            return data, value
+        shape.compare(value, got)
+    except RecursionError:
+        raise _too_deep() from None
+    return data, got
+
+
+def _noted(value: object) -> tuple[Any, Any]:
+    try:
+        data, note = with_note(value)
+        if not _is_plain(value):
+            require_same(value, restore(data, note))
+    except RecursionError:
+        raise _too_deep() from None
+    return data, note
+
+
+def _too_deep() -> Unwritable:
+    return Unwritable("contains itself, or is nested too deeply")
+
+
+def _is_plain(value: object) -> bool:
+    """Whether it has only JSON's own types. It must not contain itself."""
+    items: list[Any] = [value]
+    for item in items:
+        if (kind := type(item)) is dict:
+            items += item
+            items += item.values()
+        elif kind is list:
+            items += item
+        elif kind not in _SCALARS:
+            return False
+    return True

@@ -1,0 +1,394 @@
+"""A payload arrives as it was sent, or is refused at the call. with_node/ tries random ones."""
+
+import json
+import sys
+from collections import Counter, OrderedDict, defaultdict, deque
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from datetime import date, datetime, time, timedelta, timezone
+from decimal import Decimal
+from enum import Enum, Flag, IntEnum
+from pathlib import Path
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    Generic,
+    Literal,
+    NamedTuple,
+    NewType,
+    Optional,
+    TypedDict,
+    TypeVar,
+)
+from uuid import UUID, uuid4
+from zoneinfo import ZoneInfo
+
+import attrs
+import pydantic
+import pytest
+from pydantic import AliasChoices, AliasPath, BaseModel, Field, SecretStr
+from pydantic.alias_generators import to_camel
+
+import orrery
+from orrery._checks import PayloadCheck, hash_of
+from orrery._json import to_text
+from orrery._options import payload_for
+from orrery._values.parsing import parse
+
+if TYPE_CHECKING:
+    from decimal import Decimal as Hidden
+
+T = TypeVar("T")
+ID = UUID(int=7)
+DAY = date(2027, 1, 1)
+NOON = datetime(2027, 1, 1, 12, tzinfo=timezone.utc)
+DIGITS = "1.123456789012345678"
+OrderId = NewType("OrderId", UUID)
+
+
+@dataclass(frozen=True)
+class Cancel:
+    order: int
+
+
+@dataclass(frozen=True)
+class Hold:
+    order: int
+
+
+@dataclass(frozen=True)
+class Refund:
+    order: int
+    cents: int = 0
+
+
+@dataclass(frozen=True)
+class LateCancel(Cancel):
+    days: int
+
+
+@dataclass
+class Box(Generic[T]):
+    item: T
+
+
+@dataclass
+class Crate(Box[list[T]]):
+    label: T
+
+
+@dataclass
+class Tree:
+    at: date
+    children: list["Tree"]
+    twin: Optional["Tree"] = None
+
+
+@dataclass
+class Stamped:
+    id: UUID = field(init=False, default_factory=uuid4)
+    note: str = None  # type: ignore[assignment]
+
+
+@dataclass
+class Doubling:
+    cents: int
+
+    def __post_init__(self) -> None:
+        self.cents *= 2
+
+
+@dataclass
+class Unimported:
+    amount: "Hidden"
+
+
+@attrs.frozen
+class Card:
+    _expires: date
+    pin: str = attrs.field(default="0", validator=attrs.validators.matches_re(r"\d+"))
+
+
+class Point(NamedTuple):
+    at: "date"
+    wait: timedelta = timedelta()
+
+
+class Paid(TypedDict):
+    kind: Literal["paid"]
+    value: Decimal
+
+
+class Due(TypedDict):
+    kind: Literal["due"]
+    value: date
+
+
+class Level(IntEnum):
+    LOW = 1
+
+
+class Size(Enum):
+    A4 = (210, 297)
+
+
+class Right(Flag):
+    READ = 1
+    WRITE = 2
+
+
+class CancelModel(BaseModel):
+    order: int
+
+
+class RefundModel(BaseModel):
+    order: int
+    cents: int
+
+
+class Aliases(BaseModel):
+    written: int = Field(0, serialization_alias="Written")
+    read: int = Field(0, validation_alias="Read")
+    both: int = Field(0, alias="Both")
+    either: int = Field(0, validation_alias=AliasChoices("a", "b"))
+    deep: int = Field(0, validation_alias=AliasPath("path", 1, "to"))
+
+
+class Account(BaseModel, extra="forbid", alias_generator=to_camel):
+    api_keys: list[SecretStr] = []
+    balance: Decimal | None = None
+    more: dict[str, Aliases | None] = {}
+    pin: int = Field(default=0, exclude=True)
+
+    @pydantic.computed_field  # type: ignore[prop-decorator]
+    @property
+    def key_count(self) -> int:
+        return len(self.api_keys)
+
+
+ALIASES = Aliases.model_validate(
+    {"written": 1, "Read": 2, "Both": 3, "b": 4, "path": [0, {"to": 5}]}
+)
+ACCOUNT = Account.model_validate({"apiKeys": ["s3cret"], "balance": DIGITS, "more": {"a": ALIASES}})
+
+
+def handler_of(annotation: object, result: object = Any) -> orrery.Handler[Any, Any]:
+    def function(ctx: orrery.Context, payload: Any) -> Any: ...
+
+    function.__annotations__ = {"payload": annotation, "return": result}
+    return orrery.handler(function)
+
+
+def sent(annotation: object, value: object) -> Any:
+    handler = handler_of(annotation)
+    return handler.read_payload(parse(to_text(payload_for(handler, value), "the payload")))
+
+
+def received(annotation: object, text: str) -> Any:
+    return handler_of(annotation).read_payload(parse(text))
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        (Cancel | Refund, Refund(7, 500)),
+        (Refund | Cancel, Cancel(7)),
+        (list[Cancel] | list[Refund], [Refund(7, 500)]),
+        (Box[Cancel] | Box[Refund], Box(Refund(7, 500))),
+        (Cancel | LateCancel | None, LateCancel(7, 2)),
+        (CancelModel | RefundModel, RefundModel(order=7, cents=500)),
+        (Paid | Due, {"kind": "due", "value": DAY}),
+        (Paid | str, "text"),
+        (datetime | date, DAY),
+        (Path | str, "text"),
+        (Literal[0, False], False),
+        (Literal[Size.A4], Size.A4),
+        (OrderId, ID),
+        (Annotated[list[OrderId], {"unhashable": 1}], [ID]),
+        (Point, Point(DAY, timedelta(days=-1, microseconds=1))),
+        (Crate[date], Crate([DAY], DAY)),
+        (Tree, Tree(DAY, [Tree(DAY, [])], Tree(DAY, []))),
+        (list["Cancel"], [Cancel(7)]),
+        (Stamped, Stamped()),
+        (Card, Card(DAY)),
+        (dict[UUID, date], {ID: DAY}),
+        (dict[date, int], {DAY: 1}),
+        (dict[Level, int], {Level.LOW: 1}),
+        (dict[bool | None, float], {True: 1.5, None: 2.5}),
+        (tuple[Size, Right], (Size.A4, Right.READ | Right.WRITE)),
+        (tuple[bytes, time, Path], (b"\0\xff", time(1, 2, 3, 4), Path("a/b"))),
+        (tuple[deque[date], Counter[date]], (deque([DAY]), Counter([DAY]))),
+        (OrderedDict[str, date], OrderedDict(a=DAY)),
+        (defaultdict[str, list[date]], defaultdict(list, a=[DAY])),
+        (Aliases, ALIASES),
+        (Box[Account], Box(ACCOUNT)),
+    ],
+)
+def test_a_payload_arrives_as_it_was_sent(annotation: object, value: object) -> None:
+    got = sent(annotation, value)
+    assert (got, repr(got)) == (value, repr(value))
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "message"),
+    [
+        (Cancel | Hold, Hold(7), "payload is of type Hold, but would arrive as another choice"),
+        (Box[Cancel], Box(LateCancel(7, 2)), "payload.item .* as its base class Cancel"),
+        (Cancel, Refund(7, 500), "would arrive as Cancel, without cents"),
+        (list[str | UUID], [ID], r"payload\[0\] is of type UUID, but would arrive as .*\(str\)"),
+        (Decimal | str, "12", "is of type str, but would arrive as another choice"),
+        (Cancel, {"order": "s3cret"}, "payload.order must be int, not str"),
+        (Cancel, None, "payload must be dict, not None"),
+        (dict[int | str, int], {1: 1, "1": 2}, "two keys with the same text"),
+        (Any, [{1: 1, "1": 2}], r"\[0\] has two keys with the same text"),
+        (dict[int | str, int], {1: 1}, "payload's key is of type int"),
+        (dict[str, Any], {"a": b"s3cret"}, "payload.a is of type bytes"),
+        (Any, {"a": timedelta()}, "a is of type timedelta"),
+        (str, b"s3cret", "would arrive as str"),
+        (bytes, "text", "would arrive as bytes"),
+        (Doubling, Doubling(1), "payload.cents would arrive with another value"),
+        (Unimported, Unimported(Decimal(1)), "payload.amount has an annotation that can't be"),
+        (Account, Account.model_validate({"pin": 1}), "payload.pin would arrive with another"),
+        (Account, {"apiKeys": "s3cret"}, "payload.apiKeys is not valid"),
+        (Card, {"_expires": DAY, "pin": "s3cret"}, "payload is not a valid Card"),
+        (time, time(1, tzinfo=ZoneInfo("Europe/Berlin")), "would arrive with another value"),
+    ],
+)
+def test_what_would_change_is_refused(annotation: object, value: object, message: str) -> None:
+    with pytest.raises(orrery.UnsendableError, match=message) as caught:
+        sent(annotation, value)
+    assert "s3cret" not in str(caught.value)
+    assert caught.value.__cause__ is None
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "expected"),
+    [
+        (Cancel, {"order": 7, "unknown": 1}, Cancel(7)),
+        (Cancel, CancelModel(order=7), Cancel(7)),
+        (Doubling, {"cents": 1}, Doubling(1)),
+        (Box[UUID], Box(str(ID)), Box(ID)),
+        (str, ID, str(ID)),
+        (Sequence[int], (1, 2), [1, 2]),
+        (Iterable[str], "text", "text"),
+        (dict[str, int], {1: 1}, {"1": 1}),
+        (
+            dict[str, Any],
+            {"at": NOON, "do": Cancel(7)},
+            {"at": NOON.isoformat(), "do": {"order": 7}},
+        ),
+        (Any, {ID: DAY}, {str(ID): "2027-01-01"}),
+        ("Hidden", Cancel(7), {"order": 7}),
+        (Paid, {"value": [1], "unknown": 1}, {"value": [1], "unknown": 1}),
+        (Box[None] | None, None, None),
+    ],
+)
+def test_an_annotation_may_ask_for_another_type(
+    annotation: object, value: object, expected: object
+) -> None:
+    assert sent(annotation, value) == expected
+
+
+def test_a_time_keeps_its_offset_in_a_repeated_hour() -> None:
+    twice = datetime(2027, 10, 31, 2, 30, tzinfo=ZoneInfo("Europe/Berlin"), fold=1)
+    assert sent(datetime, twice).isoformat() == "2027-10-31T02:30:00+01:00"
+
+
+@pytest.mark.parametrize(
+    ("annotation", "text", "expected"),
+    [
+        (Box[Decimal], f'{{"item":{DIGITS}}}', Box(Decimal(DIGITS))),
+        (Decimal | None, "12.50", Decimal("12.50")),
+        (
+            Account,
+            '{"balance":12345678901234567.89}',
+            Account(balance=Decimal("12345678901234567.89")),
+        ),
+        (datetime, '"2027-01-01T12:00:00.12345+00:00"', NOON.replace(microsecond=123450)),
+        (datetime, '"2027-01-01T12:00:00.123456789Z"', NOON.replace(microsecond=123456)),
+        (datetime | str, '"2027-01-01 12:00:00.5+00"', NOON.replace(microsecond=500000)),
+        (time, '"12:00:00.5"', time(12, 0, 0, 500000)),
+        (timedelta, '"-1 days +02:00:00.5"', timedelta(days=-1, hours=2, seconds=0.5)),
+        (timedelta, '"PT1H30M"', timedelta(minutes=90)),
+        (bytes, r'"\\x6869"', b"hi"),
+        (Cancel | dict[str, Any], '{"order":7,"unknown":1}', Cancel(7)),
+        (Aliases, '{"written":1,"Read":2,"Both":3,"b":4,"path":[0,{"to":5}]}', ALIASES),
+    ],
+)
+def test_what_others_wrote_is_read(annotation: object, text: str, expected: object) -> None:
+    assert repr(received(annotation, text)) == repr(expected)
+
+
+def test_a_payload_without_a_type_has_floats_that_from_json_reads_in_full() -> None:
+    short, long = received(Any, f"[12.50,{DIGITS}]")
+    assert (type(short), short, long) == (float, 12.5, float(DIGITS))
+    assert str(orrery.from_json(Decimal, long)) == DIGITS
+
+
+def test_an_omitted_payload_has_the_defaults() -> None:
+    @dataclass
+    class Options:
+        force: bool = False
+
+    @orrery.handler
+    def with_default(ctx: orrery.Context, days: int = 30) -> None: ...
+
+    assert sent(Options, None) == Options()
+    assert sent(Aliases, None) == Aliases.model_validate({})
+    assert with_default.read_payload(payload_for(with_default, None)) == 30
+
+
+def test_a_result_is_refused_only_if_its_reader_would_not_notice_the_change() -> None:
+    handler = handler_of(Any, Cancel | Hold)
+    with pytest.raises(orrery.UnsendableError, match="result is of type Hold"):
+        handler._write_result(Hold(7))
+    assert handler._write_result("done") == "done"
+    with pytest.raises(ValueError, match="result must be dict, not str"):
+        handler.read_result("done")
+
+
+def test_a_replay_knows_the_payloads_of_version_0_3() -> None:
+    payload = {"account": ACCOUNT, "do": Refund(7), "at": NOON, Level.LOW: (ID, Size.A4)}
+    old = {
+        "account": ACCOUNT.model_dump(mode="json", by_alias=True),
+        "do": {"order": 7, "cents": 0},
+        "at": "2027-01-01T12:00:00+00:00",
+        "1": [str(ID), [210, 297]],
+    }
+    old_text = json.dumps(old, separators=(",", ":"))
+    text = to_text(payload, "the payload")
+    assert text == old_text.replace("**********", "s3cret")
+    assert PayloadCheck(payload, text).accepts(hash_of(old_text))
+    assert not PayloadCheck(payload, text).accepts(hash_of(old_text.replace("7", "8")))
+
+
+@pytest.mark.skipif(sys.version_info < (3, 12), reason="the syntax is new")
+def test_type_statements_and_parameters() -> None:
+    names: dict[str, Any] = {"__name__": __name__, "dataclass": dataclass}
+    source = "type Nest[X] = X | list[Nest[X]]\n@dataclass\nclass Pair[X]:\n both: 'tuple[X, X]'"
+    exec(source, names)
+    value = [[names["Pair"]((DAY, DAY))]]
+    assert sent(names["Nest"][names["Pair"][date]], value) == value
+
+
+@pytest.mark.skipif(sys.version_info < (3, 14), reason="annotations are evaluated at once")
+def test_unquoted_names_that_only_type_checkers_import() -> None:
+    @dataclass
+    class Line:
+        day: date
+        amount: Hidden | None
+
+    @orrery.handler
+    def unknown(ctx: orrery.Context, amount: Hidden) -> Hidden: ...  # type: ignore[empty-body]
+
+    @orrery.task
+    def known(line: Line, amount: Hidden, later: Later) -> None: ...  # noqa: F821
+
+    @dataclass
+    class Later:
+        day: date
+
+    arguments = (Line(DAY, None), Decimal(1), Later(DAY))
+    assert unknown.read_payload({"a": 1}) == {"a": 1}
+    assert known.read_payload(known.payload(*arguments)) == (arguments, {})
