@@ -114,6 +114,21 @@ nodeSuite("the hooks of the worker library", {}, {
     assert.doesNotMatch(app.lines.join(), /card-bad/);
   },
 
+  "a failure is final if notOn names a base class of its error": async (context) => {
+    class PaymentError extends Error {}
+    class CardDeclined extends PaymentError {}
+    const retry = { notOn: ["PaymentError"] };
+    const pay = defineJob({
+      name: "pay",
+      retry,
+      run: () => Promise.reject(new CardDeclined("no")),
+    });
+    await using app = await connect(context, { handlers: [pay] });
+    await app.client.submit("pay", null);
+    await app.until(1);
+    assert.deepEqual(app.events.map(({ kind, ctx }) => [kind, ctx?.maxAttempts]), [["failed", 3]]);
+  },
+
   "tells of failures that no handler threw as an error, which harm no neighbour": async (
     context,
   ) => {
