@@ -189,7 +189,13 @@ export type AttemptOutcome =
    * Its worker or host died, for reasons that are not known to be its own. `shared`: other attempts in it may be the
    * cause, so the loss does not count against its job.
    */
-  | { readonly kind: "lost"; readonly error: ErrorReport; readonly shared?: true }
+  | {
+    readonly kind: "lost";
+    readonly error: ErrorReport;
+    readonly shared?: true;
+    /** Present: a remote worker has fallen silent, which makes the job a suspect (actors/job/suspicion.ts). */
+    readonly ran?: RunTime;
+  }
   /**
    * It was stopped by a drain, or ended with a worker that a neighbour blocked. `begun: false` when its handler was
    * certainly never called: only then may an at-most-once job run again. `postponedToMs`: it ended by itself, and its
@@ -321,3 +327,9 @@ export const LOG_LINE_CHARS_MAX = 4_096;
 export const ERROR_CHARS_MAX = 8_192;
 /** Names of base classes in one error; the rest is dropped. */
 export const ERROR_BASES_MAX = 32;
+
+/** How long a lost attempt has run: until its worker's last heartbeat, or until the next was due. */
+export interface RunTime {
+  readonly leastMs: number;
+  readonly mostMs: number;
+}

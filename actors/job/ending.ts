@@ -4,7 +4,7 @@
  * Intuition: only the attempt that holds the current token can end, and it ends once (promise promise.P2). Failures are
  * caused by the user's code and count as attempts; losses and interruptions are caused by the system and do not. A loss
  * may still be caused by the code (it kills its host), so losses have a bound of their own, unless other attempts
- * may have been the cause.
+ * may have been the cause. Then the job is repeated apart from those (suspicion.ts).
  *
  *     end \ job         at-least-once                    at-most-once       being cancelled
  *     ok                completed                        completed          completed: it won
@@ -44,6 +44,7 @@ import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { orderOf } from "./start.ts";
+import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "../continuation/postponement.ts";
 import {
   type JobPatch,
@@ -98,8 +99,9 @@ export function ended(
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
+  const judged = job.suspicion && hasRunToItsEnd(message.outcome) ? unsuspected(job) : job;
   const concluded = conclude(
-    { id: context.id, job, running, nowMs, chance: context.chance, beginTrace },
+    { id: context.id, job: judged, running, nowMs, chance: context.chance, beginTrace },
     message.outcome,
   );
   const step = running.worker ? { ...concluded, reply: replyToWorker(concluded.state) } : concluded;
@@ -109,6 +111,12 @@ export function ended(
     ...step,
     carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: message.log } },
   };
+}
+
+/** Tells whether the handler has shown that it leaves its process alive. */
+function hasRunToItsEnd(outcome: AttemptOutcome): boolean {
+  if (outcome.kind !== "interrupted") return outcome.kind !== "lost";
+  return outcome.waits !== undefined || outcome.postponedToMs !== undefined;
 }
 
 /** A worker logs an end, and tells its application, by what the job has become. */
@@ -322,16 +330,21 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
       message: `${outcome.error.message}; the job is at-most-once, so it is not run again`,
     });
   }
-  if (losses > LOST_ATTEMPTS_MAX) {
-    return failed(ending, past, {
+  const { ran, shared } = outcome;
+  if (!shared && (losses > LOST_ATTEMPTS_MAX || isConvicted(job, losses))) {
+    const why = ran === undefined
+      ? `its worker or node died ${losses} times while running it`
+      : "the job probably ends its worker's process, for example by a crash, an exit or using up " +
+        `its memory: a worker died ${losses} times while it ran no other job`;
+    return failed({ ...ending, job: unsuspected(job) }, past, {
       name: LOST_ERROR_NAME,
-      message: `its worker or node died ${losses} times while running it; last error: ` +
-        `${outcome.error.message}`,
+      message: `${why}; last error: ${outcome.error.message}`,
     });
   }
+  const suspect = ran && { suspicion: afterLoss(job.suspicion, ran) };
   return transitionTo(
     job,
-    { ...AGAIN, ...past, ...laneAfter(ending), error: outcome.error },
+    { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error },
     ending,
   );
 }

@@ -250,6 +250,8 @@ export type JobEffect =
     /** Its start may be uncommitted still: a "changed" to it follows once it is. */
     readonly provisional?: true;
     readonly worker?: AssignedWorker;
+    /** With `worker`: its job is a suspect, and is kept apart for this long. */
+    readonly trialMs?: number;
   }
   /** The supervisor of a worker's attempt has ended: this node is to follow it. */
   | {

@@ -109,6 +109,7 @@ export function start(
         repeated: job.attempts.length > 0,
         ...(isProvisional && { provisional }),
         ...(remote && { worker: remote }),
+        ...(remote && job.suspicion && { trialMs: job.suspicion.trialMs }),
       }],
     },
   );

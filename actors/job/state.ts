@@ -45,6 +45,13 @@ export interface RunningAttempt {
   readonly worker?: AssignedWorker;
 }
 
+/** Why, and for how long, a job's next attempt is kept apart from others (suspicion.ts). */
+export interface Suspicion {
+  /** From 1 on. */
+  readonly level: number;
+  readonly trialMs: number;
+}
+
 /** A job: its immutable spec and all that changes. */
 export interface JobState {
   readonly spec: JobSpec;
@@ -56,6 +63,8 @@ export interface JobState {
   readonly counted: number;
   /** Lost attempts, counted separately, bounded by `LOST_ATTEMPTS_MAX`. */
   readonly lost: number;
+  /** Present: its last attempts were lost with their remote workers. */
+  readonly suspicion?: Suspicion;
   /** Attempts allowed in all; a manual retry raises it. */
   readonly maxAttempts: number;
   readonly startedAtMs: number | null;

@@ -13,7 +13,7 @@ import { API_KEY_KIND, decodeApiKey } from "../api_key/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../calendar/behaviour.ts";
 import { isDate } from "../calendar/state.ts";
 import { type FlowPlan, jobsOfPlan } from "../flow/spec.ts";
-import { JOB_KIND, label } from "../job/codec.ts";
+import { JOB_KIND, label, levelOfLane } from "../job/codec.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { JobWaits } from "../job/waits/state.ts";
 import { isQueuePattern } from "../queue/pauses.ts";
@@ -208,6 +208,11 @@ const TABLE = {
     since: "0.4.0",
     title: "a schedule that its handler declares as paused",
     schedule: ({ declared }) => declared?.paused === true,
+  },
+  "suspects": {
+    since: "0.4.0",
+    title: "a job that waits to be repeated after its worker died",
+    stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
   },
 } as const satisfies Record<string, Feature>;
 

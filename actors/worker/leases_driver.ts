@@ -12,12 +12,13 @@
  * for dead ends no attempt. worker.L2. Leases run only while this node could have heard their heartbeats.
  * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
  * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
- * gets neither new jobs nor those that it is about to lose.
+ * gets neither new jobs nor those that it is about to lose. worker.L6. The silence of a worker counts against a job
+ * only if the worker was there to receive it, and had no other.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { deadline, delay } from "../../runtime/async.ts";
-import { actorId } from "../../runtime/ids.ts";
+import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -44,7 +45,8 @@ import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "../job/mess
 import { maxAttemptsOf } from "../job/retry_policy.ts";
 import type { AssignedWorker } from "../job/state.ts";
 import { covers } from "../ownership/ownership.ts";
-import { GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
+import { ANSWER_CHARS_MAX, GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
+import type { Neighbours } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
   type HandedAttempt,
@@ -58,11 +60,13 @@ import {
   workerToken,
 } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
+import type { Occupancy } from "./reservations_driver.ts";
 
 const LOOK_EVERY_MS = 100;
 const OK: Verdict = { verdict: "ok" };
 const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
 const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
+const FULL: Verdict = { verdict: "retry", message: "the answer has no room for this verdict" };
 const OVER: Verdict = { verdict: "stale", message: "the attempt has ended" };
 const NOT_CANCELLED: Verdict = {
   verdict: "refused",
@@ -102,6 +106,9 @@ export interface LeasesOptions
   extends Omit<DispatcherOptions, "remote" | "events" | "histories" | "omitsValues"> {
   readonly self: ExecutorPlace;
   readonly registry: WorkerRegistry;
+  readonly neighbours: Pick<Neighbours, "endedUnreported" | "wasAlone">;
+  /** The attempt of this job has ended. */
+  readonly onEnd: (jobId: string) => void;
   readonly mayWork: () => boolean;
   /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
   readonly endPolls: (workerId: string) => void;
@@ -116,6 +123,15 @@ export interface LeasedJob {
   readonly queue: string;
   readonly attempt: number;
   readonly startedAtMs: number;
+}
+
+/** How the attempts of a take were handed out. */
+export interface Handout {
+  readonly workerId: string;
+  /** Their poll had waited, so its worker may have gone before. */
+  readonly isOld: boolean;
+  /** The nodes of the cluster at that time. */
+  readonly nodes: readonly InstanceId[];
 }
 
 interface Lease {
@@ -136,6 +152,8 @@ interface Lease {
   missed: number;
   /** False while it waits for the rest of its take: its lease doesn't run yet. */
   isHandedOut: boolean;
+  /** Absent: not yet, or by another node. */
+  handout: Handout | undefined;
   /** The worker has shown that it has the attempt. */
   isReceived: boolean;
   handler: WorkerHandler | undefined;
@@ -250,12 +268,13 @@ export class Leases {
   }
 
   /** The attempts of a take that are still held. Their leases begin now: the first may have waited for the last. */
-  handOut(attempts: readonly HandedAttempt[], workerId: string): HandedAttempt[] {
-    const leases = this.#byWorker.get(workerId);
+  handOut(attempts: readonly HandedAttempt[], handout: Handout): HandedAttempt[] {
+    const leases = this.#byWorker.get(handout.workerId);
     return attempts.filter(({ token }) => {
       const lease = leases?.get(token);
       if (lease?.state !== "held") return false;
       lease.isHandedOut = true;
+      lease.handout = handout;
       this.#hold(lease);
       return true;
     });
@@ -314,7 +333,13 @@ export class Leases {
     });
     if (waits.length === 0) return verdicts;
     await deadline(Promise.all(waits), STORE_WAIT_MS, this.#options).catch(() => {});
-    return [...verdicts];
+    return withinAnswer(verdicts);
+  }
+
+  /** The worker's attempts that have not ended. */
+  occupancyOf(workerId: string): Occupancy {
+    const leases = this.#byWorker.get(workerId)?.values().filter(({ end }) => !end) ?? [];
+    return { attempts: leases.length, hasAtMostOnce: leases.some(({ order }) => order.exclusive) };
   }
 
   /** The attempts that are held, by the id of their worker. */
@@ -347,6 +372,7 @@ export class Leases {
       renewedMs: 0,
       missed: 0,
       isHandedOut: takeId === undefined,
+      handout: undefined,
       isReceived: false,
       handler: undefined,
       stop: undefined,
@@ -572,12 +598,37 @@ export class Leases {
 
   #end(lease: Lease, outcome: AttemptOutcome): void {
     if (lease.state === "ending") return;
-    lease.state = "ending";
-    lease.end = Promise.withResolvers();
-    this.#tellReady(lease);
+    this.#close(lease, { mayRun: lease.reportedEnd === undefined && outcome !== NOT_RECEIVED });
     const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
     const retry = hasFailed ? this.#handlerOf(lease)?.retry : undefined;
     this.#reports.ended(lease.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);
+  }
+
+  /** The lease has run out (worker.L6). */
+  async #expire(lease: Lease): Promise<void> {
+    const { clock, neighbours, hasRevision } = this.#options;
+    const { worker: { id: workerId, leaseMs }, order: { key }, startedAtMs, handout } = lease;
+    const outcome = this.#lost(lease, `sent no heartbeat for ${leaseMs} ms`);
+    // An older node wouldn't find a suspect in its lane.
+    if (hasRevision?.() === false) return this.#end(lease, outcome);
+    const silentMs = clock.monotonicMs() - lease.renewedMs;
+    const leastMs = Math.max(0, Math.round(clock.wallMs() - startedAtMs - silentMs));
+    const ran = { leastMs, mostMs: leastMs + heartbeatMsOf(leaseMs) };
+    this.#close(lease, { mayRun: true });
+    const isToBlame = handout !== undefined && (lease.isReceived || !handout.isOld) &&
+      await neighbours.wasAlone({ workerId, jobId: key.jobId, atMs: startedAtMs }, handout.nodes);
+    this.#reports.ended(key, { ...outcome, ran, ...(!isToBlame && { shared: true }) });
+  }
+
+  /** `mayRun`: the worker hasn't said that the handler has ended. */
+  #close(lease: Lease, { mayRun }: { mayRun: boolean }): void {
+    const { clock, neighbours, onEnd } = this.#options;
+    const { worker: { id: workerId, leaseMs }, order: { key: { jobId } } } = lease;
+    lease.state = "ending";
+    lease.end = Promise.withResolvers();
+    this.#tellReady(lease);
+    if (mayRun) neighbours.endedUnreported({ workerId, jobId, atMs: clock.wallMs() }, leaseMs);
+    onEnd(jobId);
   }
 
   /** Signs the dispatcher's messages (worker.L1), and learns when a job has handled an end. */
@@ -630,9 +681,7 @@ export class Leases {
   #look(lease: Lease, { nowMs, deafMs }: { nowMs: number; deafMs: number }): void {
     const { leaseMs } = lease.worker;
     lease.renewedMs = Math.min(nowMs, lease.renewedMs + deafMs); // (worker.L2)
-    if (nowMs - lease.renewedMs >= leaseMs) {
-      return this.#end(lease, this.#lost(lease, `sent no heartbeat for ${leaseMs} ms`));
-    }
+    if (nowMs - lease.renewedMs >= leaseMs) return void this.#expire(lease);
     const { stop } = lease;
     if (stop === undefined) {
       const ranMs = this.#options.clock.wallMs() - lease.startedAtMs;
@@ -644,6 +693,8 @@ export class Leases {
     stop.sinceMs = Math.min(nowMs, stop.sinceMs + deafMs);
     const graceMs = (this.#handlerOf(lease)?.graceMs ?? GRACE_MS) + 2 * heartbeatMsOf(leaseMs);
     if (nowMs - stop.sinceMs < graceMs) return;
+    // A worker that died before the time-out would make it a failure of all its jobs (worker.L6).
+    if (stop.reason === "timeout" && lease.renewedMs < stop.sinceMs) return;
     this.#end(lease, stop.reason === "timeout" ? this.#timedOut(lease) : { kind: "cancelled" });
   }
 
@@ -654,11 +705,23 @@ export class Leases {
     return { kind: "timeout", error: { name: "TimeoutError", message } };
   }
 
-  #lost({ worker: { id } }: Lease, why: string): AttemptOutcome {
+  #lost({ worker: { id } }: Lease, why: string): Extract<AttemptOutcome, { kind: "lost" }> {
     const host = this.#options.registry.get(id)?.worker.host;
     const message = `the attempt was lost: worker ${id}${host ? ` on ${host}` : ""} ${why}`;
     return { kind: "lost", error: { name: "AttemptLost", message } };
   }
+}
+
+/** Puts off large verdicts once the answer is full: one that fits into no message would hold up all of its reports. */
+function withinAnswer(verdicts: readonly LocalVerdict[]): LocalVerdict[] {
+  let chars = 0;
+  return verdicts.map((verdict) => {
+    const values = verdict?.verdict === "ok" ? verdict.outcomes ?? verdict.ended : undefined;
+    if (!values?.length) return verdict;
+    if (chars >= ANSWER_CHARS_MAX) return FULL;
+    chars += JSON.stringify(values).length;
+    return verdict;
+  });
 }
 
 function verdictOfEnd({ reportedEnd }: Lease, { state, error }: EndAnswer): Verdict {

@@ -18,6 +18,8 @@ export const DECLARATIONS_CHARS_MAX = 64 * 1024 * 1024;
 export const ANSWER_CHARS_MAX = 512 * 1024;
 /** How long a node waits for the store before it answers a report with `retry`, or a poll with what it has, ms. */
 export const STORE_WAIT_MS = 4_000;
+/** How long a node waits for another one about a worker, ms: one that hangs must not delay the next heartbeat. */
+export const PEER_WAIT = { deadlineMs: 500 } as const;
 /** How long an attempt may clean up after a stop order, unless its handler says otherwise, ms. */
 export const GRACE_MS = 5_000;
 

@@ -5,32 +5,41 @@
  * from that node; if more jobs are due there, the node announces them again (takes_driver.ts).
  *
  * Invariants: worker.P1. A poll takes from one node at a time. worker.P2. A take whose attempts may not reach their
- * worker is abandoned, so that they are given back at once.
+ * worker is abandoned, so that they are given back at once. worker.P3. A worker may go without closing its
+ * poll. So a library's poll that has waited gets no job that a loss could fail: it is answered without attempts, and
+ * the job goes to the poll that follows it.
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import { ALONE_LEVEL } from "../job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
 import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
-import { type HandedAttempt, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, type HandedAttempt, takes, type WorkerInfo } from "./protocol.ts";
 import type { TakeRequest } from "./takes_driver.ts";
 
 /** An announcement that isn't repeated for this long is outdated, ms. */
 const ANNOUNCEMENT_KEPT_MS = 5_000;
 /** Takes that a poll may still try after its time is up: one for each node that may have jobs. */
 const LATE_TAKES_MAX = 8;
+/** If no new poll has come after this long, twice as many are ended, ms (worker.P3). */
+const NEW_POLL_MS = 100;
 
 export interface PollsOptions {
   readonly clock: Clock;
   readonly self: InstanceId;
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
+  /** The node that has reserved this worker for jobs that must run alone, if any. */
+  readonly holderOf: (workerId: string) => InstanceId | undefined;
 }
 
 export interface PollRequest {
   readonly worker: WorkerInfo;
   readonly number: number;
   readonly free: number;
+  /** False: it came with reports or a heartbeat, and ends with those. */
+  readonly waits: boolean;
 }
 
 /** A poll under way. */
@@ -46,11 +55,13 @@ interface Poll extends PollRequest {
   readonly answer: (attempts: readonly HandedAttempt[]) => void;
   /** Infinity while it may wait. */
   takesLeft: number;
+  /** It has waited, and its worker is a library, which polls again after any answer (worker.P3). */
+  isOld: boolean;
   /** The take that is under way, or that brought its attempts. */
   take: { readonly from: InstanceId; readonly request: TakeRequest } | null;
 }
 
-interface Announcement extends JobKind {
+interface Announcement extends DueJobs {
   readonly from: InstanceId;
   atMs: number;
 }
@@ -74,11 +85,20 @@ export class Polls {
     return this.#open.hasRoom(key.name);
   }
 
-  open({ worker, number, free }: PollRequest): OpenPoll {
+  open({ worker, number, free, waits }: PollRequest): OpenPoll {
     const { promise: attempts, resolve: answer } = Promise.withResolvers<
       readonly HandedAttempt[]
     >();
-    const poll: Poll = { worker, number, free, answer, takesLeft: Infinity, take: null };
+    const poll: Poll = {
+      worker,
+      number,
+      free,
+      waits,
+      answer,
+      takesLeft: Infinity,
+      isOld: false,
+      take: null,
+    };
     this.#open.add(worker.key.name, 1);
     void attempts.then(() => this.#open.add(worker.key.name, -1));
     this.#continue(poll);
@@ -93,17 +113,27 @@ export class Polls {
   }
 
   /** The node `from` has jobs of this kind that could start. */
-  announced({ queue, name }: JobKind, from: InstanceId): void {
+  announced({ queue, name, level, needsNewPoll }: DueJobs, from: InstanceId): void {
     const atMs = this.#options.clock.monotonicMs();
-    const key = `${from} ${name} ${queue}`;
+    const key = `${from} ${name} ${queue}${needsNewPoll ? ` ${level}` : ""}`;
     const known = this.#announced.get(key);
     if (known !== undefined) return void (known.atMs = atMs);
-    const announcement = { queue, name, from, atMs };
+    const announcement = { queue, name, level, needsNewPoll, from, atMs };
     for (const poll of this.#idle) {
-      if (takes(poll.worker, announcement)) return void this.#take(poll, from);
+      if (!this.#isFor(poll, announcement)) continue;
+      if (needsNewPoll && poll.isOld) break;
+      return void this.#take(poll, from);
     }
     this.#dropOutdated(atMs);
     this.#announced.set(key, announcement);
+    if (needsNewPoll) this.#renewPolls(key, announcement, 1);
+  }
+
+  /** The worker is no longer reserved, so its polls follow the announcements that they have let pass. */
+  released(workerId: string): void {
+    for (const poll of [...this.#idle]) {
+      if (poll.worker.id === workerId && this.#idle.delete(poll)) this.#continue(poll);
+    }
   }
 
   /** Ends the worker's polls up to this number: it has given them up or is silent, although their connections may be open. */
@@ -111,6 +141,23 @@ export class Polls {
     for (const poll of this.#idle) {
       if (poll.worker.id === workerId && poll.number <= finishedPoll) this.#abandon(poll);
     }
+  }
+
+  /** Ends `count` of the polls that could follow the announcement, and more until a new one has (worker.P3). */
+  #renewPolls(key: string, announcement: Announcement, count: number): void {
+    if (this.#announced.get(key) !== announcement) return;
+    const polls = this.#idle.values().filter((poll) => this.#isFor(poll, announcement))
+      .take(count).toArray();
+    if (polls.length === 0) return;
+    for (const poll of polls) if (this.#idle.delete(poll)) this.#continue(poll);
+    this.#options.clock.after(NEW_POLL_MS, () => this.#renewPolls(key, announcement, 2 * count));
+  }
+
+  #isFor({ worker }: Poll, announcement: Announcement): boolean {
+    if (!takes(worker, announcement)) return false;
+    const holder = this.#options.holderOf(worker.id);
+    const { from, level = 0 } = announcement;
+    return holder === undefined || holder === from && level >= ALONE_LEVEL;
   }
 
   #abandon(poll: Poll): void {
@@ -125,22 +172,27 @@ export class Polls {
   #continue(poll: Poll): void {
     this.#dropOutdated(this.#options.clock.monotonicMs());
     for (const announcement of poll.takesLeft > 0 ? this.#announced.values() : []) {
-      if (takes(poll.worker, announcement)) return void this.#take(poll, announcement.from);
+      if (!this.#isFor(poll, announcement)) continue;
+      if (announcement.needsNewPoll && poll.isOld) return poll.answer([]); // (worker.P3)
+      return void this.#take(poll, announcement.from);
     }
-    if (poll.takesLeft === Infinity) this.#idle.add(poll);
-    else poll.answer([]);
+    if (poll.takesLeft !== Infinity) return poll.answer([]);
+    poll.isOld = poll.waits && poll.worker.sdk !== null;
+    this.#idle.add(poll);
   }
 
   /** (worker.P1) */
   async #take(poll: Poll, from: InstanceId): Promise<void> {
     const { self, take, abandon } = this.#options;
-    const { worker, number } = poll;
+    const { worker, number, isOld } = poll;
     this.#idle.delete(poll);
     for (const [key, announcement] of this.#announced) {
-      if (announcement.from === from && takes(worker, announcement)) this.#announced.delete(key);
+      if (announcement.from !== from || announcement.needsNewPoll && isOld) continue;
+      if (this.#isFor(poll, announcement)) this.#announced.delete(key);
     }
     const free = Math.min(poll.free, POLL_ATTEMPTS_MAX);
-    const request = { id: `${self}.${++this.#takes}`, workerId: worker.id, poll: number, free };
+    const id = `${self}.${++this.#takes}`;
+    const request = { id, workerId: worker.id, poll: number, free, isOld };
     poll.takesLeft--;
     poll.take = { from, request };
     try {

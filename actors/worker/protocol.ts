@@ -157,6 +157,14 @@ export interface JobKind {
   readonly name: string;
 }
 
+/** The jobs of a kind that a node has ready. Nodes of 0.3.0 send and read only the kind. */
+export interface DueJobs extends JobKind {
+  /** Their level of suspicion (actors/job/suspicion.ts); absent: they are no suspects. */
+  readonly level?: number | undefined;
+  /** They may fail by a loss, so they go only to a worker that has just shown that it is there (worker.P3). */
+  readonly needsNewPoll?: true | undefined;
+}
+
 /** Tells whether the worker takes such jobs. */
 export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
   return handlerOf(worker, name) !== undefined && (worker.queues?.includes(queue) ?? true) &&

@@ -54,11 +54,17 @@ Deno.test("large declarations, also of known workers, leave room for other keys"
 
 Deno.test("the waiting polls of one key leave room for other keys", async () => {
   const take = () => Promise.resolve([]);
-  const polls = new Polls({ clock: new VirtualClock(), self, take, abandon: () => {} });
+  const polls = new Polls({
+    clock: new VirtualClock(),
+    self,
+    take,
+    abandon: () => {},
+    holderOf: () => undefined,
+  });
   const worker = workerOf("a", 0);
   const open = Array.from({ length: POLLS_MAX }, (_, number) => {
     assert.ok(polls.hasRoom(worker));
-    return polls.open({ worker, number, free: 1 });
+    return polls.open({ worker, number, free: 1, waits: true });
   });
   assert.deepEqual([polls.hasRoom(worker), polls.hasRoom(workerOf("b", 0))], [false, true]);
   open[0]!.stopWaiting();

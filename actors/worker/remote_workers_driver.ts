@@ -25,18 +25,22 @@ import {
   type LocalVerdict,
   type Sender,
 } from "./leases_driver.ts";
+import { Neighbours } from "./neighbours_driver.ts";
 import { type Channel, Nodes } from "./nodes_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Polls } from "./polls_driver.ts";
-import type { Heartbeat, JobKind, Report, StopOrder } from "./protocol.ts";
+import type { DueJobs, Heartbeat, Report, StopOrder } from "./protocol.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
+import { Reservations } from "./reservations_driver.ts";
 import { type TakeRequest, Takes } from "./takes_driver.ts";
+import { Trials } from "./trials_driver.ts";
 
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
 export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
 export interface RemoteWorkersOptions
-  extends Omit<LeasesOptions, "registry" | "mayWork" | "endPolls" | "system"> {
+  extends
+    Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls" | "system"> {
   readonly system: () => Pick<ActorSystem, "append" | "journal" | "labelCounts"> & {
     readonly mayWork: boolean;
     capacityFreed(lane?: string): void;
@@ -73,6 +77,7 @@ export class RemoteWorkers {
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
   readonly #takes: Takes;
+  readonly #trials: Trials;
   readonly #cancels: Channel<AttemptKey, void>;
   readonly #confirms: Channel<AttemptKey, void>;
 
@@ -86,9 +91,15 @@ export class RemoteWorkers {
       "workers/silent",
       (id: string): void => this.polls.finished(id, Infinity),
     );
+    const reservations = this.#reservations();
+    const vacated = () => this.#takes.announceSuspects();
+    const trials = this.#trials = new Trials({ clock, nodes, reservations, vacated });
+    const countOf = (id: string): number => this.leases.occupancyOf(id).attempts;
     const leases = this.leases = new Leases({
       ...options,
       registry,
+      neighbours: new Neighbours({ clock, nodes, countOf }),
+      onEnd: (jobId) => trials.end(jobId),
       mayWork: () => system().mayWork,
       endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
       system: {
@@ -98,14 +109,16 @@ export class RemoteWorkers {
     });
     const announcements = nodes.channel(
       "workers/due",
-      (kind: JobKind, from): void => this.polls.announced(kind, from),
+      (jobs: DueJobs, from): void => this.polls.announced(jobs, from),
     );
     const takes = this.#takes = new Takes({
       clock,
       slots,
       registry,
+      trials,
+      reservations,
       capacityFreed: (lane) => system().capacityFreed(lane),
-      announce: (kind) => nodes.all().forEach((node) => announcements.tell(node, kind)),
+      announce: (jobs) => nodes.all().forEach((node) => announcements.tell(node, jobs)),
       giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
       giveBackUnready: (workerId, takeId) => leases.giveBackUnready(workerId, takeId),
     });
@@ -113,15 +126,21 @@ export class RemoteWorkers {
       "workers/return",
       ({ workerId, token }) => leases.giveBack(workerId, { token }),
     );
-    const take = nodes.channel(
-      "workers/take",
-      async (request: TakeRequest) => leases.handOut(await takes.take(request), request.workerId),
-    );
+    const take = nodes.channel("workers/take", async (request: TakeRequest) => {
+      const { workerId, isOld = false } = request;
+      return leases.handOut(await takes.take(request), { workerId, isOld, nodes: nodes.all() });
+    });
     const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
       takes.abandon(id);
       leases.giveBack(workerId, { takeId: id });
     });
-    this.polls = new Polls({ clock, self: self.boot, take: take.ask, abandon: abandon.deliver });
+    this.polls = new Polls({
+      clock,
+      self: self.boot,
+      take: take.ask,
+      abandon: abandon.deliver,
+      holderOf: (id) => reservations.holderOf(id),
+    });
     this.reports = nodes.channel(
       "workers/report",
       (body) => leases.report(body.sender, body.reports),
@@ -167,6 +186,7 @@ export class RemoteWorkers {
     else if (effect.kind === "take-over") void this.leases.takeOver(effect, snapshot);
     else {
       const { takeId, ready } = this.#takes.started(snapshot.id) ?? {};
+      if (effect.trialMs !== undefined) this.#trials.begin(snapshot.id, effect.trialMs);
       this.leases.start({ ...effect, worker: effect.worker }, { snapshot, takeId, ready });
     }
     return true;
@@ -195,6 +215,25 @@ export class RemoteWorkers {
         return behaviour.receive(state, claim, { ...context, isAlive });
       },
     };
+  }
+
+  #reservations(): Reservations {
+    return new Reservations({
+      clock: this.#options.clock,
+      nodes: this.nodes,
+      registry: this.registry,
+      occupancyOf: (id) => {
+        const { attempts, hasAtMostOnce } = this.leases.occupancyOf(id);
+        const woken = this.#takes.wokenFor(id);
+        return {
+          attempts: attempts + woken.length,
+          hasAtMostOnce: hasAtMostOnce || woken.some((jobs) => jobs.needsNewPoll && !jobs.level),
+        };
+      },
+      waitingFor: (worker) => this.#takes.aloneFor(worker),
+      ready: () => this.#takes.announceSuspects(),
+      released: (id) => this.polls.released(id),
+    });
   }
 
   #loads(namespaces: readonly string[] | null): WorkerLoad[] {

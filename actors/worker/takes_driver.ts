@@ -8,6 +8,8 @@
  * Invariants: worker.T1. A job starts for a worker only within its queue's limits, and takes none of the node's slots.
  * worker.T2. Jobs are announced only if their limits would let one start, or after a full take, so that takes don't come back empty again and
  * again. worker.T3. Every attempt that is started for a take is in its answer, or is given back as never begun.
+ * worker.T4. A take leaves the backlogs alone that its worker may not get (trials_driver.ts), or it would follow their
+ * announcements again and again.
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
@@ -16,14 +18,19 @@ import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { baseLane, type DueEntry } from "../../runtime/snapshot.ts";
 import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
 import type { Slots } from "../dispatch/slots.ts";
-import { queueOfLane } from "../job/codec.ts";
+import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../job/codec.ts";
 import type { AssignedWorker } from "../job/state.ts";
+import { ALONE_LEVEL } from "../job/suspicion.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
-import { type HandedAttempt, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, type HandedAttempt, takes, type WorkerInfo } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
+import type { Reservations } from "./reservations_driver.ts";
+import type { Trials } from "./trials_driver.ts";
 
 /** An announcement is repeated after this long, ms: shut lanes are tried again every second. */
 const ANNOUNCED_MS = 500;
+/** So a job that hasn't been tried for this long no longer waits, or its limits keep it back, ms. */
+const TRIED_MS = 2_500;
 /** A backlog counts as long when more jobs than this were taken since it was last empty. */
 const LONG_AFTER = 32;
 /** So many long queues are opened for any take. */
@@ -57,6 +64,8 @@ export interface TakeRequest {
   readonly workerId: string;
   readonly poll: number;
   readonly free: number;
+  /** The poll has waited, so its worker may have gone (worker.P3). */
+  readonly isOld?: boolean;
 }
 
 export interface TakesOptions {
@@ -64,9 +73,11 @@ export interface TakesOptions {
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
   readonly registry: WorkerRegistry;
+  readonly trials: Pick<Trials, "allows" | "admit" | "end">;
+  readonly reservations: Pick<Reservations, "consider">;
   /** Opens a lane; without one, only looks for jobs to wake. */
   readonly capacityFreed: (lane?: string) => void;
-  readonly announce: (kind: JobKind) => void;
+  readonly announce: (jobs: DueJobs) => void;
   /** Gives back an attempt that its worker won't get. */
   readonly giveBack: (workerId: string, token: string) => void;
   /** The same for all attempts of a take whose histories are still being read. */
@@ -74,8 +85,11 @@ export interface TakesOptions {
 }
 
 /** The due jobs of one kind. */
-interface Backlog extends JobKind {
+interface Backlog extends DueJobs {
   readonly key: string;
+  readonly level: number;
+  /** For jobs that must run alone: when one last could have started, but for a worker (monotonic, ms). */
+  triedAtMs: number;
   /** Shut for lack of a take, the longest waiting first. */
   readonly lanes: Set<string>;
   announcedAtMs: number;
@@ -89,6 +103,8 @@ interface Take {
   readonly request: TakeRequest;
   readonly worker: WorkerInfo;
   free: number;
+  /** The backlogs that its worker could not get when it began (worker.T4). */
+  readonly barred: readonly Backlog[];
   /** The expected size of the jobs that were woken for it, and the real size of `attempts`. */
   expectedChars: number;
   chars: number;
@@ -132,18 +148,43 @@ export class Takes {
     const { clock, slots, registry } = this.#options;
     const queue = queueOfLane(entry.lane) ?? "";
     if (!registry.serves(name, queue)) return undefined;
-    const backlog = this.#backlogOf({ queue, name });
+    const backlog = this.#backlogOf(entry.lane, { queue, name });
     const take = this.#takeFor(entry, backlog);
     const lane = baseLane(entry.lane);
-    if (take !== undefined || clock.monotonicMs() - backlog.announcedAtMs >= ANNOUNCED_MS) {
+    const isAlone = backlog.level >= ALONE_LEVEL;
+    const mayAnnounce = take !== undefined ||
+      clock.monotonicMs() - backlog.announcedAtMs >= ANNOUNCED_MS;
+    if (mayAnnounce || isAlone) {
       const room = slots.reserve({ ...entry, lane });
       if (room !== "held") return room;
-      if (take !== undefined) return this.#admit(entry, { take, backlog, lane });
+      const isTooOld = backlog.needsNewPoll && take?.request.isOld;
+      if (take !== undefined && !isTooOld) return this.#admit(entry, { take, backlog, lane });
       slots.settled(entry.id);
-      this.#announce(backlog); // (worker.T2)
+      if (isAlone) backlog.triedAtMs = clock.monotonicMs();
+      if (mayAnnounce) this.#announce(backlog); // (worker.T2)
+      // Later jobs must not overtake this one while its worker polls again.
+      if (take !== undefined) this.#finish(take);
     }
     backlog.lanes.add(entry.lane);
     return "no-lane";
+  }
+
+  /** This node's jobs of the highest level that wait to run alone, of those that the worker takes. */
+  aloneFor(worker: WorkerInfo): DueJobs | undefined {
+    return this.#highestAlone(this.#backlogsOf(worker));
+  }
+
+  /** A worker may have room for a suspect now. */
+  announceSuspects(): void {
+    for (const backlog of this.#backlogs.values()) {
+      if (backlog.level > 0 && backlog.lanes.size > 0) this.#announce(backlog);
+    }
+  }
+
+  /** The kinds of the jobs that are being woken for this worker. */
+  wokenFor(workerId: string): DueJobs[] {
+    return this.#woken.values().filter(({ take }) => take.worker.id === workerId)
+      .map(({ backlog }) => backlog);
   }
 
   /** The worker for which this job is being woken, if any. */
@@ -176,20 +217,25 @@ export class Takes {
     const woken = this.#woken.get(id);
     if (woken === undefined) return undefined;
     this.#woken.delete(id);
+    this.#options.trials.end(id);
     this.#settled(woken.take);
     return this.#options.slots.settled(id);
   }
 
   /** Starts due jobs for a poll, and resolves with their attempts. */
   take(request: TakeRequest): Promise<HandedAttempt[]> {
-    const { clock, registry, capacityFreed } = this.#options;
+    const { clock, registry, capacityFreed, trials, reservations } = this.#options;
     const worker = registry.get(request.workerId)?.worker;
     if (worker === undefined) return Promise.resolve([]);
+    const backlogs = this.#backlogsOf(worker);
+    const jobs = this.#highestAlone(backlogs);
+    if (jobs && !request.isOld) reservations.consider(worker, { free: request.free, jobs });
     return new Promise((answer) => {
       const take: Take = {
         request,
         worker,
         free: request.free,
+        barred: backlogs.filter(({ level }) => !trials.allows(worker.id, level)),
         expectedChars: 0,
         chars: 0,
         pending: 0,
@@ -202,7 +248,8 @@ export class Takes {
       this.#takes.set(request.id, take);
       this.#open.push(take);
       // The asking node has used up these announcements.
-      for (const backlog of this.#backlogsOf(worker)) {
+      for (const backlog of backlogs) {
+        if (take.barred.includes(backlog)) continue;
         backlog.announcedAtMs = -Infinity;
         if (backlog.lanes.size === 0) backlog.taken = 0;
       }
@@ -221,6 +268,7 @@ export class Takes {
   #takeFor({ wakeAtMs }: DueEntry, backlog: Backlog): Take | undefined {
     for (const take of this.#open) {
       if (!takes(take.worker, backlog)) continue;
+      if (!this.#options.trials.allows(take.worker.id, backlog.level)) continue;
       const isDue = wakeAtMs <= (take.firstDueMs ?? Infinity) + DUE_SPREAD_MS ||
         wakeAtMs <= this.#options.clock.wallMs();
       if (isDue && fits(take.expectedChars, backlog.chars)) return take;
@@ -235,6 +283,10 @@ export class Takes {
     const { take, backlog } = woken;
     take.firstDueMs ??= Math.max(wakeAtMs, this.#options.clock.wallMs());
     this.#woken.set(id, woken);
+    if (backlog.level > 0) {
+      backlog.triedAtMs = -Infinity;
+      this.#options.trials.admit(id, { workerId: take.worker.id, level: backlog.level });
+    }
     if (this.#backlogs.size > 1 && this.#backlogs.delete(backlog.key)) {
       this.#backlogs.set(backlog.key, backlog);
     }
@@ -274,7 +326,9 @@ export class Takes {
    * for long queues, of which there may be hundreds; short ones always get their chance.
    */
   #openLanes(take: Take): boolean {
-    const waiting = this.#backlogsOf(take.worker).filter(({ lanes }) => lanes.size > 0);
+    const { trials } = this.#options;
+    const waiting = this.#waitingFor(take)
+      .filter(({ level }) => trials.allows(take.worker.id, level));
     const [queues, long] = [new Set<string>(), new Set<string>()];
     for (const { queue, taken } of waiting) {
       if (taken <= LONG_AFTER) queues.add(queue);
@@ -298,18 +352,34 @@ export class Takes {
     this.#options.clock.after(0, () => {
       if (!this.#open.includes(take)) return;
       const goesOn = !take.hasLeftJob && (this.#openLanes(take) || take.free < free);
-      if (goesOn) return this.#closeWhenQuiet(take);
-      this.#close(take);
-      if (take.pending === 0) this.#answer(take);
+      if (goesOn) this.#closeWhenQuiet(take);
+      else this.#finish(take);
     });
+  }
+
+  #finish(take: Take): void {
+    this.#close(take);
+    if (take.pending === 0) this.#answer(take);
   }
 
   #close(take: Take): void {
     if (!this.#open.includes(take)) return;
     this.#open = this.#open.filter((other) => other !== take);
-    for (const backlog of this.#backlogsOf(take.worker)) {
-      if (backlog.lanes.size > 0) this.#announce(backlog);
+    for (const backlog of this.#waitingFor(take)) this.#announce(backlog);
+  }
+
+  /** (worker.T4) */
+  #waitingFor({ worker, barred }: Take): Backlog[] {
+    return this.#backlogsOf(worker).filter((one) => one.lanes.size > 0 && !barred.includes(one));
+  }
+
+  #highestAlone(backlogs: readonly Backlog[]): Backlog | undefined {
+    let highest: Backlog | undefined;
+    for (const backlog of backlogs) {
+      if (backlog.level < (highest?.level ?? ALONE_LEVEL)) continue;
+      if (this.#options.clock.monotonicMs() - backlog.triedAtMs < TRIED_MS) highest = backlog;
     }
+    return highest;
   }
 
   #answer(take: Take): void {
@@ -325,20 +395,27 @@ export class Takes {
     backlog.announcedAtMs = this.#options.clock.monotonicMs();
     if (this.#announcing.push(backlog) > 1) return;
     queueMicrotask(() => {
-      for (const { queue, name } of this.#announcing.splice(0)) {
-        this.#options.announce({ queue, name });
+      for (const { queue, name, level, needsNewPoll } of this.#announcing.splice(0)) {
+        this.#options.announce(
+          needsNewPoll ? { queue, name, level, needsNewPoll } : { queue, name },
+        );
       }
     });
   }
 
-  #backlogOf({ queue, name }: JobKind): Backlog {
-    const key = `${name} ${queue}`;
+  #backlogOf(lane: string, { queue, name }: DueJobs): Backlog {
+    const level = levelOfLane(lane);
+    const needsNewPoll = level > 0 || isAtMostOnceLane(lane) || undefined;
+    const key = needsNewPoll ? `${name} ${queue} ${level}` : `${name} ${queue}`;
     let backlog = this.#backlogs.get(key);
     if (backlog === undefined) {
       backlog = {
         key,
         queue,
         name,
+        level,
+        needsNewPoll,
+        triedAtMs: -Infinity,
         lanes: new Set(),
         announcedAtMs: -Infinity,
         taken: 0,

@@ -12,6 +12,7 @@ Deno.test("a worker's job doesn't wait for one that is due later, which the next
     clock,
     slots: { reserve: () => "held", settled: () => {} },
     registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
+    trials: { allows: () => true },
     capacityFreed: () => {},
     announce: () => announced++,
     giveBack: () => assert.fail("nothing is given back"),

@@ -129,6 +129,7 @@ export class BodyReader {
     request: BodySource,
     { optional = false, ...options }: {
       bytesMax: number;
+      depthMax?: number;
       optional?: boolean;
       readNumbers?: ReadNumbers;
     },

@@ -12,6 +12,7 @@ import type { MemoryBudget } from "../../runtime/memory/budget.ts";
 import type { Audit } from "../audit/audit.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { LateAnswer, lateResponse } from "./late_answer.ts";
 import {
   auditLog,
   authorization,
@@ -99,15 +100,21 @@ function handler(route: Route, options: MountOptions) {
     const caller = context.get("caller");
     const memory = new RequestMemory(budget, caller.principal.name, route.memoryKinds);
     const call = () => callHandler(route, { context, caller, memory, bodies, bodyBytesMax });
+    const send = (result: unknown) => outgoing(responseOf(result), { context, memory, deadlines });
+    let isLate = false;
     try {
       const result = await withRoom(call, memory);
       if (result instanceof Problem) return refuse(context, result);
-      return outgoing(responseOf(result), { context, memory, deadlines });
+      if (!(result instanceof LateAnswer)) return send(result);
+      isLate = true;
+      const whole = result.value.then(send).finally(() => memory.release());
+      whole.catch((error) => unexpected(error, context.req.path));
+      return lateResponse(whole, result.gone);
     } catch (error) {
       // Hono's onError only gets instances of Error.
       return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));
     } finally {
-      memory.release();
+      if (!isLate) memory.release();
     }
   };
 }

@@ -10,6 +10,7 @@ import type { Context, z } from "../../deps.ts";
 import type { AccessRequirement, Caller } from "../auth/access_requirements.ts";
 import { check, refused } from "../schemas/validate.ts";
 import type { BodyReader, ReadNumbers } from "./body.ts";
+import type { LateAnswer } from "./late_answer.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { JsonText, Reply } from "./reply.ts";
 import type { RequestHeader } from "./request_headers.ts";
@@ -32,6 +33,8 @@ export interface RouteBody<Schema extends z.ZodType = z.ZodType> {
   readonly optional?: boolean;
   /** Absent: as for all routes. */
   readonly bytesMax?: number;
+  /** Absent: as for all routes. */
+  readonly depthMax?: number;
   /** Absent: only payloads keep their numbers as they were written. */
   readonly readNumbers?: ReadNumbers;
 }
@@ -63,6 +66,7 @@ export type Answer<Declared> =
         | SentBy<Declared[Status]>
         | JsonText<SentBy<Declared[Status]>>
         | Reply<200, SentBy<Declared[Status]>>
+        | LateAnswer<SentBy<Declared[Status]>>
       : Reply<Status & number, SentBy<Declared[Status]>>;
   }[keyof Declared]
   | Response
@@ -207,12 +211,13 @@ function readQuery(schema: z.ZodObject, { url }: Request): unknown {
 }
 
 async function readBody(
-  { schema, optional = false, bytesMax, readNumbers }: RouteBody,
+  { schema, optional = false, bytesMax, depthMax, readNumbers }: RouteBody,
   { request, bodies, bodyBytesMax }: BodyOptions & { readonly request: RouteRequest },
 ): Promise<RouteRequest | Problem> {
   const read = await bodies.typedJson(request, {
     bytesMax: bytesMax ?? bodyBytesMax,
     optional,
+    ...(depthMax && { depthMax }),
     ...(readNumbers && { readNumbers }),
   });
   if (read instanceof Problem) return read;

@@ -57,6 +57,8 @@ import { boundedError, cutText, errorSchema } from "./reported_error.ts";
 
 /** Bytes of a request: with its envelope it fits into a message between nodes. */
 export const WORK_BYTES_MAX = 3 * 1024 * 1024;
+/** Far more than a report may nest, so that one that is too deep is refused by itself. */
+export const WORK_DEPTH_MAX = 2_000;
 const REPORTS_MAX = 1_000;
 const HELD_MAX = 10_000;
 const HANDLERS_MAX = 1_000;
@@ -119,6 +121,13 @@ function isJson(text: string): boolean {
     return false;
   }
   return text.length <= JSON_DEPTH_MAX || scanJson(text).depth <= JSON_DEPTH_MAX;
+}
+
+const DEPTH_RULE = `must be nested at most ${JSON_DEPTH_MAX} levels deep`;
+
+function nestsTooDeep(value: unknown, levelsLeft = JSON_DEPTH_MAX): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return levelsLeft === 0 || Object.values(value).some((one) => nestsTooDeep(one, levelsLeft - 1));
 }
 
 const stepName = z.string().min(1).max(200);
@@ -316,6 +325,7 @@ export class DeclarationReader {
     const text = JSON.stringify(sent ?? null);
     const known = this.#known.get(text);
     if (known?.principal === principal) return known.worker;
+    if (nestsTooDeep(sent)) return invalid([{ path: "worker", message: DEPTH_RULE }]);
     if (text.length > DECLARATION_CHARS_MAX) {
       const message = `must be at most ${DECLARATION_CHARS_MAX} characters of JSON`;
       return invalid([{ path: "worker", message }]);
@@ -378,6 +388,7 @@ function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
 
 /** The report, or what is wrong with it. */
 export function readReport(sent: unknown, nowMs: number): Report | string {
+  if (nestsTooDeep(sent)) return `the report: ${DEPTH_RULE}`;
   const checked = check(reportSchema, sent);
   if (!checked.ok) {
     return checked.errors.map(({ path, message }) => `${path || "the report"}: ${message}`).join(

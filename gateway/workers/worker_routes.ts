@@ -6,6 +6,7 @@ import { heartbeatMsOf } from "../../actors/worker/limits.ts";
 import type { Report, Verdict } from "../../actors/worker/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { OpenPoll, WorkerService } from "../../services/workers/worker_service.ts";
+import { LateAnswer } from "../http/late_answer.ts";
 import { type Lifecycle, STOPPING, WORK_PATH } from "../http/lifecycle.ts";
 import { Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
@@ -14,6 +15,7 @@ import {
   readReport,
   shownWorkSchema,
   WORK_BYTES_MAX,
+  WORK_DEPTH_MAX,
   workSchema,
 } from "./work_request.ts";
 import { parseWork } from "./declared_payloads.ts";
@@ -26,6 +28,8 @@ export interface WorkerRouteParts {
   readonly lifecycle: Lifecycle;
 }
 
+/** A poll that has waited this long begins its response, so that it is noticed when its worker goes, ms. */
+const HEADERS_AFTER_MS = 25;
 const NO_WORKERS = { workers: [], unserved: [], unreachable: [] };
 
 export function workerRoutes(parts: WorkerRouteParts): Route[] {
@@ -47,7 +51,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
 
 function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
   const declarations = new DeclarationReader();
-  const waiting = new WaitingPolls(lifecycle);
+  const waiting = new WaitingPolls(lifecycle, clock);
   return route({
     method: "POST",
     path: WORK_PATH,
@@ -61,6 +65,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       schema: workSchema,
       shown: shownWorkSchema,
       bytesMax: WORK_BYTES_MAX,
+      depthMax: WORK_DEPTH_MAX,
       readNumbers: parseWork,
     },
     responses: {
@@ -84,15 +89,15 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       const reports = read.filter((report): report is Report => typeof report !== "string");
       const waitMs = isPollOnly ? body.poll?.waitMs ?? 0 : 0;
       const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
-      let unwatch = () => {};
+      let watched: WatchedPoll | undefined;
       const refusals = read.map((report) => typeof report === "string" ? report : null);
-      return workers.exchange({ worker, poll, reports, heartbeat }, {
+      const answering = workers.exchange({ worker, poll, reports, heartbeat }, {
         opened: (open) => {
           if (isPollOnly) memory.release();
-          if (waitMs > 0) unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
+          if (waitMs > 0) watched = waiting.watch(open, [raw.signal, principal.revoked]);
         },
         roomFor: (chars, forMs) => memory.roomForAnswer(chars, forMs),
-      }).finally(() => unwatch()).then((answer) => {
+      }).finally(() => watched?.end()).then((answer) => {
         const verdicts = answer.verdicts.values();
         return {
           attempts: answer.attempts.map(attemptView),
@@ -104,31 +109,55 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
           waitedMs: Math.round(clock.monotonicMs() - beganMs),
         };
       });
+      return watched === undefined ? answering : Promise.race([
+        answering,
+        watched.isLate.then((abandon) => new LateAnswer(answering, abandon)),
+      ]);
     },
   });
+}
+
+interface WatchedPoll {
+  /** Resolves when its response must begin, with the function that abandons it. */
+  readonly isLate: Promise<() => void>;
+  /** To be called when it is answered. */
+  end(): void;
 }
 
 /** The polls that wait at this gateway. They end when it stops, and don't count as requests under way. */
 class WaitingPolls {
   readonly #polls = new Set<OpenPoll>();
 
-  constructor(private readonly lifecycle: Lifecycle) {
+  constructor(private readonly lifecycle: Lifecycle, private readonly clock: Clock) {
     lifecycle.stopping.addEventListener("abort", () => {
       for (const poll of this.#polls) poll.stopWaiting();
     });
   }
 
-  /** Abandons the poll when one of the signals aborts. Returns the function to call when it is answered. */
-  watch(poll: OpenPoll, signals: readonly (AbortSignal | undefined)[]): () => void {
+  /** Abandons the poll when one of the signals aborts. */
+  watch(poll: OpenPoll, signals: readonly (AbortSignal | undefined)[]): WatchedPoll {
     this.#polls.add(poll);
     this.lifecycle.end();
     for (const signal of signals) signal?.addEventListener("abort", poll.abandon);
     if (signals.some((signal) => signal?.aborted)) poll.abandon();
     if (this.lifecycle.stopping.aborted) poll.stopWaiting();
-    return () => {
+    const { promise: isLate, resolve } = Promise.withResolvers<() => void>();
+    let hasResponse = false;
+    // Its request counts again for the moment in which its response is made.
+    const respond = () => {
+      if (!hasResponse) this.lifecycle.begin();
+      hasResponse = true;
+    };
+    const timer = this.clock.after(HEADERS_AFTER_MS, () => {
+      respond();
+      resolve(poll.abandon);
+    });
+    const end = () => {
+      timer.cancel();
+      respond();
       this.#polls.delete(poll);
-      this.lifecycle.begin();
       for (const signal of signals) signal?.removeEventListener("abort", poll.abandon);
     };
+    return { isLate, end };
   }
 }

@@ -13,6 +13,7 @@ import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec
 import { covers } from "../../actors/ownership/ownership.ts";
 import type { VersionGate } from "../../actors/versions/version_gate.ts";
 import type { LeasedJob, LocalVerdict, Sender } from "../../actors/worker/leases_driver.ts";
+import { PEER_WAIT } from "../../actors/worker/limits.ts";
 import type { OpenPoll } from "../../actors/worker/polls_driver.ts";
 import {
   type HandedAttempt,
@@ -35,8 +36,7 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
 
-/** How long a heartbeat or a listing waits for another node, ms: one that hangs must not delay the next heartbeat. */
-const PEER_WAIT = { deadlineMs: 500 } as const;
+/** How long a listing waits for another node, ms. */
 const LIST_WAIT = { deadlineMs: 2_000 } as const;
 /** How long a poll waits for room for its attempts' histories, ms: meanwhile its worker gets no other jobs. */
 const ROOM_WAIT_MS = 1_000;
@@ -206,7 +206,8 @@ export class WorkerService {
   ): Promise<WorkAnswer["attempts"]> {
     const { clock, workers } = this.#deps;
     if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return [];
-    const open = workers.polls.open({ worker, number: poll.number, free: poll.free });
+    const { number, free } = poll;
+    const open = workers.polls.open({ worker, number, free, waits: until === undefined });
     const timer = until === undefined ? clock.after(poll.waitMs, open.stopWaiting) : undefined;
     until?.then(open.stopWaiting, open.abandon);
     opened?.(open);

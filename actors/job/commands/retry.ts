@@ -16,6 +16,7 @@ import type { JobMessage } from "../messages.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { unsuspected } from "../suspicion.ts";
 import { isUndoing, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
@@ -43,7 +44,7 @@ export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): 
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
   const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
-  const step = transitionTo({ ...undismissed(job), spec }, {
+  const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
     state: isEarly ? "scheduled" : "pending",
     runAtMs: isEarly ? job.runAtMs : nowMs,
     maxAttempts: job.counted + job.spec.retry.attempts,

@@ -47,7 +47,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
  * Annotations: e details of the error · a those of each attempt's · j ticket of the latest jobs that it has created
- * with ordered keys · i who changed it · d who cancelled it. The last two
+ * with ordered keys · l level of suspicion · t its trial · i who changed it · d who cancelled it. The last two
  * are also read as fields.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
@@ -87,6 +87,8 @@ export function encodeHead(job: JobState): string {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
     j: job.lastJoin,
+    l: job.suspicion?.level,
+    t: job.suspicion?.trialMs,
     i: job.changedBy,
     d: job.cancelledBy,
   });
@@ -106,6 +108,7 @@ export function decodeHead(
   const turn = fields.text("o", null);
   const run = fields.number("g", null);
   const lastJoin = annotations.text("j", null);
+  const level = annotations.number("l", null);
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
   return {
@@ -137,6 +140,7 @@ export function decodeHead(
     ...(fields.raw("u") !== undefined && { submitted: fields.texts("u") }),
     ...(fields.raw("y") !== undefined && { waits: readWaits(fields.raw("y")) }),
     ...(lastJoin !== null && { lastJoin }),
+    ...(level !== null && { suspicion: { level, trialMs: annotations.number("t", 0) } }),
     ...(changedBy !== null && { changedBy }),
     ...(cancelledBy !== null && { cancelledBy }),
   };

@@ -64,14 +64,27 @@ export function isAtMostOnceLane(lane: string): boolean {
   return subLaneName(lane)?.endsWith(AT_MOST_ONCE) === true;
 }
 
-function handlerLaneOf(base: string, { name, delivery }: JobState["spec"]): string {
-  return subLane(base, escaped(name) + (delivery === "at-most-once" ? AT_MOST_ONCE : ""));
+/** With their level, it ends the name of a handler's lane for suspects, which not every worker may get (suspicion.ts). */
+const SUSPECTS = "%2Blost";
+
+/** The level of suspicion of the jobs in `lane`; 0: they are no suspects. */
+export function levelOfLane(lane: string): number {
+  const name = subLaneName(lane) ?? "";
+  const at = name.indexOf(SUSPECTS);
+  return at < 0 ? 0 : Number(name.slice(at + SUSPECTS.length));
+}
+
+function handlerLaneOf(base: string, { spec: { name, delivery }, suspicion }: JobState): string {
+  if (delivery === "at-most-once") return subLane(base, escaped(name) + AT_MOST_ONCE);
+  return subLane(base, escaped(name) + (suspicion ? SUSPECTS + suspicion.level : ""));
 }
 
 /** The handler whose jobs wait in `lane`; undefined: it is a lane for jobs of any name. */
 export function handlerOfLane(lane: string): string | undefined {
   const name = subLaneName(lane);
-  return name === undefined ? undefined : unescaped(name.replace(AT_MOST_ONCE, ""));
+  if (name === undefined) return undefined;
+  const mark = name.indexOf("%2B");
+  return unescaped(mark < 0 ? name : name.slice(0, mark));
 }
 
 function escaped(name: string): string {
@@ -110,7 +123,7 @@ export function indexingOf(job: JobState): Indexing {
   const base = spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey);
   return {
     wakeAtMs: wakeAtMs(job),
-    lane: job.waiting === "handler" ? handlerLaneOf(base, spec) : base,
+    lane: job.waiting === "handler" ? handlerLaneOf(base, job) : base,
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],

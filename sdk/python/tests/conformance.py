@@ -85,6 +85,8 @@ def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
         case "compute":
             # Calls through PyDLL keep the interpreter's lock, as one long sorted() does.
             ctypes.PyDLL(None).poll(None, 0, action["ms"])
+        case "crash":
+            os.kill(os.getpid(), signal.SIGKILL)
         case "postpone":
             ctx.postpone(timedelta(milliseconds=action["ms"]))
         case "fail":

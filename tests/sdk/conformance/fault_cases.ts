@@ -3,6 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { FINAL_STATES } from "../../support/client.ts";
 import { pause } from "../../support/eventually.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { LONG } from "../../support/test_length.ts";
@@ -82,6 +83,25 @@ async function failOver(
 }
 
 export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "a job that ends its worker's process fails, and its 50 neighbours don't"(scene) {
+    const once = { retry: { attempts: 1 } };
+    const killer = await scene.script([{ op: "crash" }], once);
+    const others = await Promise.all(Array.from(
+      { length: 50 },
+      (_, at) => scene.script([{ op: "sleep", ms: at % 2 * 400 }], once),
+    ));
+    const launch = () => scene.launch({ leaseMs: 1_000, concurrency: 60 });
+    let worker = launch();
+    await until(async () => {
+      if (worker.hasExited) worker = launch();
+      return FINAL_STATES.has((await scene.job(killer)).state);
+    }, () => `the end of the job that crashes\n${worker.errors}`);
+    const { error } = await scene.ends(killer, "failed");
+    assert.match(error?.message ?? "", /probably ends its worker's process/);
+    if (worker.hasExited) launch();
+    for (const id of others) await scene.ends(id);
+  },
+
   async "the jobs of a killed worker run elsewhere"(scene) {
     const victim = await scene.worker(SHORT_LEASE);
     await failOver(scene, victim, { fail: () => victim.signal("SIGKILL") });

@@ -90,6 +90,10 @@ export class Program implements AsyncDisposable {
     }
   }
 
+  get hasExited(): boolean {
+    return this.#status !== undefined;
+  }
+
   /** Waits for its exit code, and until no child process of it has its output open. */
   async exit(): Promise<number> {
     const { code } = await until(() => this.#status, () => `the exit\n${this.errors}`);

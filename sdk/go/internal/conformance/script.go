@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -97,6 +98,8 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		for start := time.Now(); time.Since(start) < a.Ms.duration(); {
 			continue
 		}
+	case "crash":
+		os.Exit(137)
 	case "fail":
 		return nil, failure(a)
 	case "postpone":

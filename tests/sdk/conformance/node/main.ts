@@ -169,6 +169,9 @@ async function perform(
     case "compute":
       for (const endMs = Date.now() + action.ms; Date.now() < endMs;);
       break;
+    case "crash":
+      process.kill(process.pid, "SIGKILL");
+      break;
     case "fail": {
       const { name, retryable, retryAfterMs } = action;
       const retryAfter = retryAfterMs === undefined ? undefined : `${retryAfterMs}ms`;

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { type KillersPlan, runKillers } from "../../sim/workers/killers.ts";
+import { LONG } from "../support/test_length.ts";
+
+const SEEDS = LONG ? 100 : 2;
+const USUAL: KillersPlan = {
+  nodes: 1,
+  loss: 0,
+  workers: 1,
+  concurrency: 64,
+  leaseMs: 2_000,
+  killers: [[0, 0]],
+  longestMs: 6_000,
+};
+
+/** With the most deaths and time that each may take. */
+const PLANS: Record<string, [Partial<KillersPlan>, number, number]> = {
+  "one worker": [{}, 6, 90_000],
+  "one worker of a cluster": [{ nodes: 3 }, 6, 90_000],
+  "several killers and workers, and lost messages": [
+    { nodes: 3, workers: 3, loss: 0.01, killers: [[0, 0], [500, 500], [0, 5_000]] },
+    30,
+    180_000,
+  ],
+  "neighbours that run for minutes": [{ longestMs: 100_000, concurrency: 300 }, 12, 600_000],
+};
+
+for (const [title, [plan, deathsMax, msMax]] of Object.entries(PLANS)) {
+  Deno.test(`only the jobs that end their worker's process fail: ${title}`, async () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { failures, deaths, tookMs } = await runKillers(seed, { ...USUAL, ...plan });
+      assert.deepEqual(failures, [], `seed ${seed}`);
+      assert.ok(deaths <= deathsMax && tookMs <= msMax, `seed ${seed}: ${deaths} in ${tookMs} ms`);
+    }
+  });
+}

@@ -1,0 +1,191 @@
+/** Workers that have gone or die, and jobs that could harm their neighbours, against one node on a virtual clock. */
+import assert from "node:assert/strict";
+import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
+import { PATIENCE_MS } from "../../actors/worker/reservations_driver.ts";
+import { type Held, type Job, type Json, only, protocolNode } from "../support/protocol_node.ts";
+
+const ONCE = { delivery: "at-most-once" };
+const LEASE_MS = 4_000;
+const DONE = { kind: "completed" };
+const outcomes = (job: Job) => job.attempts.map(({ outcome }) => outcome);
+
+async function setup() {
+  const node = await protocolNode();
+  let workers = 0;
+  /** A library's worker with a new id. */
+  const library = (declared: Json = {}) =>
+    node.workerOf(`w${++workers}`, { sdk: "orrery-test", concurrency: 100, ...declared });
+  type Worker = ReturnType<typeof library>;
+  /** Polls and sends heartbeats until `held` has `count` attempts, or for `ms`. */
+  const work = async (worker: Worker, held: Held[], { count = Infinity, ms = 2_000 } = {}) => {
+    const { clock } = node.world;
+    for (const endMs = clock.wallMs() + ms; held.length < count && clock.wallMs() < endMs;) {
+      held.push(...await worker.poll(100 - held.length, 500));
+      await worker.beat(held);
+    }
+    return held as (Held & { jobId: string })[];
+  };
+  /** Workers die, each as soon as it has `count` jobs. */
+  const kill = async (times: number, count: number) => {
+    for (let at = 0; at < times; at++) {
+      assert.equal((await work(library(), [], { count })).length, count);
+      await node.pass(LEASE_MS + 200);
+    }
+  };
+  /** A job that must run alone next. Its companion has completed. */
+  const suspect = async () => {
+    const { id } = await node.submit();
+    for (let level = 1; level <= ALONE_LEVEL; level++) {
+      const companion = await node.submit();
+      await kill(1, 2);
+      await node.ask(`DELETE /job/${companion.id}`);
+    }
+    return id;
+  };
+  return { ...node, library, work, kill, suspect };
+}
+
+Deno.test("an at-most-once job passes the open polls of workers that have gone (worker.P3)", async () => {
+  const { submit, job, send, until, pass, library, work } = await setup();
+  const polls = [library(), library(), library()].map(({ worker, nextPoll }) =>
+    send("POST /work", { worker, poll: nextPoll(5, 20_000) })
+  );
+  await pass(10);
+  const { id } = await submit(ONCE);
+  for (const poll of polls) assert.deepEqual((await until(poll)).body.attempts, []);
+  await pass(2 * LEASE_MS);
+  assert.deepEqual([(await job(id)).state, outcomes(await job(id))], ["pending", []]);
+  assert.equal(only(await work(library(), [], { count: 1 })).jobId, id);
+});
+
+Deno.test("a later job doesn't overtake an at-most-once job whose worker polls again", async () => {
+  const { ask, send, until, pass, library } = await setup();
+  const one = library();
+  const waiting = send("POST /work", { worker: one.worker, poll: one.nextPoll(1, 20_000) });
+  await pass(100);
+  const jobs = [{ id: "first", name: "greet", ...ONCE, priority: 9 }, { name: "greet" }];
+  await ask("POST /jobs", jobs);
+  assert.deepEqual((await until(waiting)).body.attempts, []);
+  assert.equal(only(await one.poll()).jobId, "first");
+});
+
+Deno.test("a loss counts only if the worker was there to get the job (worker.L6)", async () => {
+  const { submit, job, send, until, pass, library, kill } = await setup();
+  const gone = library();
+  const waiting = send("POST /work", { worker: gone.worker, poll: gone.nextPoll(1, 20_000) });
+  await pass(100);
+  const { id } = await submit();
+  only((await until(waiting)).body.attempts);
+  await pass(LEASE_MS + 200);
+  await kill(3, 1);
+  assert.equal((await job(id)).state, "pending");
+  await kill(1, 1);
+  const { state, error } = await job(id);
+  assert.deepEqual([state, error?.name], ["failed", "AttemptLost"]);
+  assert.match(error!.message, /probably ends its worker's process.* died 4 times/);
+});
+
+Deno.test("the long jobs of a killed worker are repeated together, and new ones run beside them", async () => {
+  const { submit, library, work, kill } = await setup();
+  for (let at = 0; at < 50; at++) await submit();
+  await kill(1, 50);
+  await submit();
+  assert.equal((await work(library(), [], { ms: 500 })).length, 51);
+});
+
+Deno.test("after two losses, jobs start in groups, and those that outlive their trial make room", async () => {
+  const { submit, library, work, kill } = await setup();
+  for (let at = 0; at < 50; at++) await submit();
+  await kill(2, 50);
+  await submit();
+  const worker = library();
+  const held = await work(worker, [], { ms: 500 });
+  assert.equal(held.length, 16 + 1);
+  assert.equal((await work(worker, held, { ms: 20_000 })).length, 51);
+});
+
+Deno.test("a job that must run alone empties one worker, while the others go on (worker.RS1)", async () => {
+  const { submit, job, library, work, suspect, ask } = await setup();
+  const id = await suspect();
+  await ask("PUT /queue/default", { paused: true });
+  const workerFor = (queue: string) => library({ queues: ["default", queue], leaseMs: 60_000 });
+  const [one, two] = [workerFor("a"), workerFor("b")];
+  await Promise.all([submit({ queue: "a" }), submit({ queue: "b" })]);
+  const [first, second] = [await work(one, [], { count: 1 }), await work(two, [], { count: 1 })];
+  await ask("PUT /queue/default", { paused: false });
+  await work(one, first);
+  await Promise.all([submit({ queue: "a" }), submit({ queue: "b" })]);
+  assert.deepEqual([(await work(one, first)).length, (await work(two, second)).length], [1, 2]);
+
+  await one.report(first[0]!, DONE);
+  const alone = only(await work(one, [], { ms: 1_000 }));
+  assert.equal(alone.jobId, id);
+  await one.report(alone, DONE);
+  assert.equal((await job(id)).state, "completed");
+  assert.equal((await work(one, [], { ms: 500 })).length, 1);
+});
+
+Deno.test("it runs beside an endless job in the end, but not beside an at-most-once one (worker.RS3)", async () => {
+  const { submit, library, work, suspect, ask } = await setup();
+  const id = await suspect();
+  await ask("PUT /queue/default", { paused: true });
+  await submit({ queue: "other" });
+  const once = await submit({ queue: "other", ...ONCE });
+  const worker = library();
+  const held = await work(worker, [], { count: 2 });
+  await ask("PUT /queue/default", { paused: false });
+  assert.equal((await work(worker, held, { ms: PATIENCE_MS + 5_000 })).length, 2);
+  await worker.report(held.splice(held.findIndex(({ jobId }) => jobId === once.id), 1)[0]!, DONE);
+  assert.equal((await work(worker, held)).at(-1)?.jobId, id);
+});
+
+Deno.test("a job doesn't time out because its worker has died", async () => {
+  const { submit, job, pass, library } = await setup();
+  const { id } = await submit({ timeout: "1s", retry: { attempts: 1 } });
+  only(await library({ leaseMs: 15_000 }).poll());
+  await pass(15_200);
+  assert.deepEqual([(await job(id)).state, outcomes(await job(id))], ["pending", ["lost"]]);
+});
+
+Deno.test("a report that nests too deep, or has a wrong call, spoils no other", async () => {
+  const { submit, job, library } = await setup();
+  const ids = [(await submit()).id, (await submit()).id];
+  const worker = library();
+  const [bad, good] = await worker.poll(2);
+  let error: Json = { name: "Error", message: "" };
+  for (let depth = 0; depth < 200; depth++) error = { name: "Error", message: "", cause: error };
+  const calls = ["null", "[]", "7", '{"name":{}}', '{"name":"a","delay":1e400}']
+    .map((request) => ({ request, payload: "null" }));
+  const reports = [
+    { kind: "failed", error },
+    ...calls.map((call) => ({ kind: "submit", call: { ...call, number: 1 } })),
+    ...calls.map((call) => ({ kind: "undo", name: "s", turn: 1, ...call })),
+  ].map((report) => ({ token: bad!.token, ...report }));
+  const { verdicts } = await worker.work({
+    reports: [...reports, { token: good!.token, ...DONE }],
+  });
+  assert.deepEqual(verdicts.map(({ verdict }) => verdict), [...reports.map(() => "refused"), "ok"]);
+  const states = await Array.fromAsync(ids, async (id) => (await job(id)).state);
+  assert.deepEqual(states.sort(), ["completed", "running"]);
+});
+
+Deno.test("large verdicts take turns, so that an answer fits into a message between nodes", async () => {
+  const { submit, ask, library, work } = await setup();
+  const worker = library();
+  const begin = [{ kind: "signal", name: "go", signal: "go", turn: 1 }];
+  const wait = { kind: "wait", known: 0, begin, awaited: ["signal:1:go"] };
+  for (let at = 0; at < 20; at++) {
+    await ask(`POST /job/${(await submit()).id}/signal/go`, { payload: "x".repeat(60_000) });
+  }
+  let reports = (await work(worker, [], { count: 20 })).map(({ token }) => ({
+    token,
+    seq: 1,
+    ...wait,
+  }));
+  for (let round = 1; reports.length > 0; round++) {
+    const { verdicts } = await worker.work({ reports });
+    assert.ok(JSON.stringify(verdicts).length < 700_000 && round <= 3);
+    assert.ok(verdicts.every(({ verdict, ended }) => verdict === "retry" || ended?.length === 1));
+    reports = reports.filter((_, at) => verdicts[at]!.verdict === "retry");
+  }
+});
