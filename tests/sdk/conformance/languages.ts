@@ -32,11 +32,15 @@ export async function run(
   return output;
 }
 
-/** The interpreter of an environment with the pinned tools. It is kept for later runs. */
-export async function pythonWithTools(): Promise<string> {
-  const requirements = `${PYTHON}/requirements-dev.txt`;
-  const hash = createHash("sha1").update(await Deno.readFile(requirements))
-    .update(await run(["python3", "--version"])).digest("hex");
+/** The interpreter of an environment with the pinned tools. */
+export function pythonWithTools(): Promise<string> {
+  return pythonWith("python3", [`${PYTHON}/requirements-dev.txt`]);
+}
+
+/** The interpreter of an environment of `program` with these files' requirements. It is kept for later runs. */
+export async function pythonWith(program: string, files: readonly string[]): Promise<string> {
+  const hash = createHash("sha1").update(files.map((file) => Deno.readTextFileSync(file)).join(""))
+    .update(await run([program, "--version"])).digest("hex");
   const folder = `${ROOT}.cache/python-${hash.slice(0, 12)}`;
   const python = `${folder}/bin/python`;
   await Deno.mkdir(`${ROOT}.cache`, { recursive: true });
@@ -44,8 +48,9 @@ export async function pythonWithTools(): Promise<string> {
   using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
   await lock.lock(true);
   if (!existsSync(`${folder}/complete`)) {
-    await run(["python3", "-m", "venv", "--clear", folder]);
-    await run([python, "-m", "pip", "install", "--quiet", "--requirement", requirements]);
+    await run([program, "-m", "venv", "--clear", folder]);
+    const requirements = files.flatMap((file) => ["--requirement", file]);
+    await run([python, "-m", "pip", "install", "--quiet", "--no-compile", ...requirements]);
     await Deno.writeTextFile(`${folder}/complete`, "");
   }
   return python;

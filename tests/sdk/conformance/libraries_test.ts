@@ -14,6 +14,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
     "pyproject.toml",
     ".",
     "../../examples/python",
+    "../../examples/django",
     "../../tests/surface",
     "../../tests/sdk/reference",
   ];

@@ -1,0 +1,1 @@
+"""Orrery as a Django app: add "orrery.django" to `INSTALLED_APPS`."""

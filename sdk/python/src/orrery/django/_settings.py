@@ -1,0 +1,162 @@
+"""Reads and checks the setting `ORRERY`."""
+
+import contextlib
+import difflib
+import os
+import weakref
+import zoneinfo
+from collections.abc import Callable, Mapping
+from typing import Any
+from urllib.parse import urlsplit
+
+from django.conf import settings
+from django.core import checks
+from django.core.exceptions import ImproperlyConfigured
+
+from .._discovery import load_middleware
+from .._durations import milliseconds
+from .._handler import Handler
+from .._middleware import Hooks, Middleware
+from .._options import Retry, for_api
+
+_own_declarations: weakref.WeakKeyDictionary[Handler[Any, Any], Any] = weakref.WeakKeyDictionary()
+
+Rule = Callable[[Any], str | None]
+"""Says what a wrong value must be instead. It never repeats the value, which may be a secret."""
+
+
+def _text(value: Any) -> str | None:
+    return None if isinstance(value, str) else "text"
+
+
+def _url(value: Any) -> str | None:
+    with contextlib.suppress(ValueError):
+        parts = urlsplit(value if isinstance(value, str) else "")
+        if parts.scheme in ("http", "https") and parts.hostname:
+            return None
+    return 'the address of a node, such as "http://127.0.0.1:8080", not that of its store'
+
+
+def _flag(value: Any) -> str | None:
+    return None if isinstance(value, bool) else "True or False"
+
+
+def _count(value: Any) -> str | None:
+    return None if type(value) is int and value >= 1 else "a whole number from 1"
+
+
+def _list(value: Any) -> str | None:
+    is_list = isinstance(value, list | tuple) and all(isinstance(one, str) for one in value)
+    return None if is_list else "a list of texts"
+
+
+def _duration(value: Any) -> str | None:
+    with contextlib.suppress(TypeError, ValueError):
+        if milliseconds(value, "it") >= 0:
+            return None
+    return 'a timedelta, or text such as "30s"'
+
+
+def _retry(value: Any) -> str | None:
+    with contextlib.suppress(TypeError, ValueError):
+        if isinstance(value, Mapping) and value.keys() <= Retry.__annotations__.keys():
+            for_api({"retry": value})
+            return None
+    return f'retry rules such as {{"attempts": 5}}, of the keys {", ".join(Retry.__annotations__)}'
+
+
+def _zone(value: Any) -> str | None:
+    with contextlib.suppress(TypeError, ValueError, LookupError, OSError):
+        zoneinfo.ZoneInfo(value)
+        return None
+    return 'the name of a time zone, such as "Europe/Berlin"'
+
+
+_WORKER: dict[str, Rule] = {
+    "URL": _url,
+    "KEY": _text,
+    "CA_FILE": _text,
+    "CERT_FILE": _text,
+    "KEY_FILE": _text,
+    "CONCURRENCY": _count,
+    "PROCESSES": _count,
+    "MAX_JOBS_PER_PROCESS": _count,
+    "QUEUES": _list,
+    "NAME": _text,
+    "LEASE": _duration,
+    "STOP_TIMEOUT": _duration,
+    "TIMEZONE": _zone,
+}
+_RULES: dict[str, Rule] = {
+    **_WORKER,
+    "RETRY": _retry,
+    "TIMEOUT": _duration,
+    "EAGER": _flag,
+    "MIDDLEWARE": _list,
+    "IMPORTS": _list,
+    "EXCLUDE": _list,
+}
+
+
+def unchecked(name: str) -> Any:
+    """The value, or `None` if it is absent."""
+    values = getattr(settings, "ORRERY", {})
+    value = values.get(name) if isinstance(values, Mapping) else None
+    return os.fspath(value) if isinstance(value, os.PathLike) else value
+
+
+def setting(name: str) -> Any:
+    """As `unchecked`, but a wrong value raises `ImproperlyConfigured`."""
+    value = unchecked(name)
+    if value is not None and (wanted := _RULES[name](value)):
+        raise ImproperlyConfigured(f'ORRERY["{name}"] must be {wanted}.')
+    return value
+
+
+def worker_arguments() -> dict[str, Any]:
+    given = {name.lower(): value for name in _WORKER if (value := setting(name)) is not None}
+    return {"timezone": settings.TIME_ZONE, **given}
+
+
+def with_defaults(handlers: list[Handler[Any, Any]]) -> list[Handler[Any, Any]]:
+    """Gives `RETRY` and `TIMEOUT` to the handlers that have none of their own."""
+    given = {name.lower(): value for name in ("RETRY", "TIMEOUT") if (value := setting(name))}
+    for handler in handlers:
+        own = _own_declarations.setdefault(handler, handler.declaration)
+        handler.declaration = {**for_api(given), **own}
+    return handlers
+
+
+def project_middleware() -> list[Middleware]:
+    found = []
+    for path in setting("MIDDLEWARE") or ():
+        try:
+            found.append(load_middleware(path))
+            Hooks(found[-1:])
+        except (ImportError, AttributeError, TypeError, ValueError) as error:
+            message = f'"{path}" in ORRERY["MIDDLEWARE"] can\'t be used: {error}'
+            raise ImproperlyConfigured(message) from error
+    return found
+
+
+def check_settings(**_: object) -> list[checks.CheckMessage]:
+    names = getattr(settings, "ORRERY", {})
+    if not isinstance(names, Mapping):
+        message = 'ORRERY must be a dict, such as {"URL": "http://127.0.0.1:8080"}.'
+        return [checks.Error(message, id="orrery.E002")]
+    errors: list[checks.CheckMessage] = []
+    for name in names:
+        if name not in _RULES:
+            near = difflib.get_close_matches(str(name).upper(), _RULES, 1)
+            hint = f'Did you mean "{near[0]}"?' if near else f"The keys are {', '.join(_RULES)}."
+            errors.append(checks.Error(f'ORRERY has no key "{name}".', hint, id="orrery.E001"))
+            continue
+        try:
+            project_middleware() if name == "MIDDLEWARE" else setting(name)
+        except ImproperlyConfigured as error:
+            errors.append(checks.Error(str(error), id="orrery.E002"))
+    if all(unchecked(name) is not None for name in ("CONCURRENCY", "PROCESSES")):
+        message = 'ORRERY has both "CONCURRENCY" and "PROCESSES".'
+        hint = "Remove one: jobs run either in threads or in processes."
+        errors.append(checks.Error(message, hint, id="orrery.E002"))
+    return errors

@@ -1,0 +1,35 @@
+"""Applies the setting `ORRERY` when Django starts, and when a test changes it."""
+
+import contextlib
+
+from django.apps import AppConfig
+from django.core import checks
+from django.core.signals import setting_changed
+
+from .._default_client import configure
+from ._settings import check_settings, unchecked
+
+
+class OrreryConfig(AppConfig):
+    name = "orrery.django"
+    label = "orrery"
+    verbose_name = "Orrery"
+
+    def ready(self) -> None:
+        self._eager = contextlib.ExitStack()
+        checks.register(check_settings, "orrery")
+        setting_changed.connect(self._follow)
+        self._apply()
+
+    def _follow(self, setting: str, **_: object) -> None:
+        if setting == "ORRERY":
+            self._apply()
+
+    def _apply(self) -> None:
+        """Wrong values are left to the system checks, and to the client when it is first used."""
+        self._eager.close()
+        configure(unchecked("URL"), unchecked("KEY"), ca_file=unchecked("CA_FILE"))
+        if unchecked("EAGER") is True:
+            from .testing import TestNode
+
+            self._eager.enter_context(TestNode(eager=True))

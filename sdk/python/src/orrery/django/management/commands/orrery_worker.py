@@ -1,0 +1,58 @@
+"""The command `manage.py orrery_worker`."""
+
+import argparse
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandError, CommandParser
+
+from ...._command import _LEVELS, add_worker_arguments, worker_options
+from ...._default_client import configure
+from ...._errors import OrreryError
+from ...._worker import Worker
+from ..._connections import prepare_connections
+from ..._discovery import find_handlers, task_signals
+from ..._logging import log_to_console
+from ..._middleware import worker_middleware
+from ..._settings import project_middleware, setting, with_defaults, worker_arguments
+
+
+class Command(BaseCommand):
+    help = "Runs the project's tasks until it is stopped. Flags win over the setting ORRERY."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        add_worker_arguments(parser)
+        parser.add_argument("--log-level", type=str.lower, choices=_LEVELS, default="info")
+
+    def handle(self, *_: object, **flags: Any) -> None:
+        if setting("EAGER"):
+            raise CommandError('ORRERY["EAGER"] is True, so no job would reach this worker.')
+        handlers = with_defaults(find_handlers())
+        if not handlers:
+            raise CommandError(
+                "There are no tasks. Put them in the module `tasks` of an installed app, or name"
+                ' their modules in ORRERY["IMPORTS"].'
+            )
+        log_to_console(flags["log_level"].upper())
+        try:
+            options = _options(worker_options(argparse.Namespace(**flags)))
+            worker = Worker(handlers, **options)
+        except (TypeError, ValueError) as error:
+            raise CommandError(str(error)) from error
+        # The jobs that tasks submit go to the same node.
+        configure(options.get("url"), options.get("key"), ca_file=options.get("ca_file"))
+        prepare_connections()
+        try:
+            worker.run()
+        except OrreryError as error:
+            raise CommandError(str(error)) from error
+
+
+def _options(flags: dict[str, Any]) -> dict[str, Any]:
+    options = worker_arguments()
+    if "processes" in flags:
+        options.pop("concurrency", None)
+    if "concurrency" in flags:
+        options.pop("processes", None)
+        options.pop("max_jobs_per_process", None)
+    middleware = [*task_signals(), *project_middleware(), *flags.get("middleware", ())]
+    return {**options, **flags, "middleware": worker_middleware(middleware)}

@@ -1,0 +1,38 @@
+"""Tests the tasks of a Django project without a node."""
+
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Any
+
+from .. import testing
+from .._handler import Handler
+from .._middleware import Middleware
+from ._discovery import import_tasks, task_signals
+from ._middleware import DefaultLocale
+from ._settings import project_middleware, with_defaults
+
+__all__ = ["TestNode"]
+
+
+class TestNode(testing.TestNode):
+    """An `orrery.testing.TestNode` with the project's tasks and middleware.
+
+    Jobs use the test's own database connection, which stays open.
+    """
+
+    def __init__(
+        self,
+        eager: bool = False,
+        handlers: Iterable[Handler[Any, Any]] = (),
+        middleware: Iterable[Middleware] = (),
+        *,
+        now: datetime | None = None,
+        raise_failures: bool = True,
+    ) -> None:
+        super().__init__(
+            eager,
+            with_defaults([*import_tasks(), *handlers]),
+            [DefaultLocale(), *task_signals(), *project_middleware(), *middleware],
+            now=now,
+            raise_failures=raise_failures,
+        )
