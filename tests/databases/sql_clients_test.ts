@@ -1,5 +1,6 @@
 /**
- * The three clients submit in the application's own transaction: with pg, Drizzle, psycopg and database/sql.
+ * The three clients submit in the application's own transaction: with pg, Drizzle, psycopg, asyncpg,
+ * SQLAlchemy and database/sql.
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
@@ -12,7 +13,7 @@ import { Application, PAYLOAD_HANDLER } from "./application.ts";
 import { drizzle, sql } from "./deps.ts";
 
 const CLIENTS = fileURLToPath(new URL("clients/", import.meta.url));
-const PSYCOPG = "psycopg==3.3.11";
+const DRIVERS = ["psycopg==3.3.11", "asyncpg==0.32.0", "SQLAlchemy==2.0.59", "greenlet==3.5.6"];
 const PAYLOAD = { order: 4711 };
 
 Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (test) => {
@@ -78,14 +79,17 @@ Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (t
   });
 
   await test.step({
-    name: "psycopg",
+    name: "psycopg, asyncpg and SQLAlchemy",
     ignore: !isInstalled("python3"),
     async fn() {
       const target = workspace.path("python");
-      await run(["python3", "-m", "pip", "install", "--quiet", "--target", target, PSYCOPG]);
+      const install = ["install", "--quiet", "--no-compile", "--target", target, ...DRIVERS];
+      await run(["python3", "-m", "pip", ...install]);
       const env = { PYTHONPATH: `${target}:${PYTHON}/src`, PYTHONDONTWRITEBYTECODE: "1" };
-      const output = await run(["python3", `${CLIENTS}psycopg_app.py`, server.url], { env });
-      await assertJobs(output.trim().split("\n"));
+      const output = await run(["python3", `${CLIENTS}python_app.py`, server.url], { env });
+      const pairs = output.trim().split("\n");
+      assert.equal(pairs.length, 9, output);
+      for (const pair of pairs) await assertJobs(pair.split(" "));
     },
   });
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 
-from . import _stand_in
+from . import _databases, _stand_in
 from ._handler import Handler
 from ._json import to_text
 from ._options import SubmitOptions, job_request, payload_for
@@ -16,10 +16,16 @@ if TYPE_CHECKING:
 P = TypeVar("P")
 
 
-class Connection(Protocol):
-    """A connection of psycopg 3 or psycopg2, or Django's `connection`."""
-
+class _WithCursor(Protocol):
     def cursor(self) -> Any: ...
+
+
+class _WithExecute(Protocol):
+    def execute(self, *args: Any, **kwargs: Any) -> Any: ...
+
+
+Connection = _WithCursor | _WithExecute
+"""A connection of psycopg, asyncpg or Django, or a connection or session of SQLAlchemy."""
 
 
 @overload
@@ -57,9 +63,7 @@ def submit_in(
     """
     if (node := _stand_in.active) is not None:
         return node.client.submit(job, payload, idempotency_key=idempotency_key, **options).id
-    with connection.cursor() as cursor:
-        cursor.execute(_statement(schema), _values(job, payload, idempotency_key, options))
-        return _id_in(cursor.fetchone())
+    return _databases.submit(connection, schema, _values(job, payload, idempotency_key, options))
 
 
 @overload
@@ -91,19 +95,12 @@ async def submit_in_async(
     schema: str = "orrery",
     **options: Unpack[SubmitOptions],
 ) -> str:
-    """As `submit_in`, for psycopg's `AsyncConnection`."""
+    """As `submit_in`, for asyncpg and the asynchronous connections of psycopg and SQLAlchemy."""
     if (node := _stand_in.active) is not None:
         client = node.async_client
         return (await client.submit(job, payload, idempotency_key=idempotency_key, **options)).id
-    async with connection.cursor() as cursor:
-        await cursor.execute(_statement(schema), _values(job, payload, idempotency_key, options))
-        return _id_in(await cursor.fetchone())
-
-
-def _statement(schema: str) -> str:
-    quoted = schema.replace('"', '""').replace("%", "%%")
-    arguments = "%s::text, %s::text, idempotency_key => %s::text, options => %s::text::jsonb"
-    return f'select "{quoted}".submit({arguments}) as id'
+    values = _values(job, payload, idempotency_key, options)
+    return await _databases.submit_async(connection, schema, values)
 
 
 def _values(
@@ -111,7 +108,7 @@ def _values(
     payload: object,
     idempotency_key: str | None,
     options: Mapping[str, Any],
-) -> tuple[str | None, ...]:
+) -> _databases.Values:
     request = job_request(job, options)
     name = request.pop("name")
     return (
@@ -120,8 +117,3 @@ def _values(
         idempotency_key,
         to_text(request, "the options"),
     )
-
-
-def _id_in(row: Any) -> str:
-    """The connection decides whether rows are tuples or dictionaries."""
-    return str(row["id"] if isinstance(row, Mapping) else row[0])
