@@ -67,7 +67,7 @@ def everything(
         (Any, {1: (1, {DAY}), "2": frozenset([(ID,)]), None: {DAY: 1.5}, 2.5: ()}),
         (Any, {"$result": 1, "$types": "UUID"}),
         (dict, {1: DAY}),
-        (list, [(1, 2)]),
+        (set, {(1, 2)}),
         (dict[str, Any], {"at": DAY}),
         (datetime, TWICE),
         (Sequence[int], (1, 2)),

@@ -3,7 +3,7 @@
 import json
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
@@ -246,7 +246,9 @@ def test_a_payload_arrives_as_it_was_sent(annotation: object, value: object) -> 
         (dict[str, Any], {"a": b"s3cret"}, "payload.a is of type bytes"),
         (Any, {"a": timedelta()}, "a is of type timedelta"),
         (str, b"s3cret", "would arrive as str"),
-        (bytes, "text", "would arrive as bytes"),
+        (Box[bytes], {"item": "text"}, "payload.item is of type str, but would arrive as bytes"),
+        (Box[list[Cancel]], {"item": [Refund(7)]}, r"payload.item\[0\] is of type Refund"),
+        (Hashable, Cancel(7), "would arrive as dict"),
         (Doubling, Doubling(1), "payload.cents would arrive with another value"),
         (Unimported, Unimported(Decimal(1)), "payload.amount has an annotation that can't be"),
         (Account, Account.model_validate({"pin": 1}), "payload.pin would arrive with another"),
@@ -270,6 +272,8 @@ def test_what_would_change_is_refused(annotation: object, value: object, message
         (Doubling, {"cents": 1}, Doubling(1)),
         (Box[UUID], Box(str(ID)), Box(ID)),
         (str, ID, str(ID)),
+        (tuple[date, timedelta], Point(DAY), (DAY, timedelta())),
+        (int | Level, Level.LOW, 1),
         (Sequence[int], (1, 2), [1, 2]),
         (Iterable[str], "text", "text"),
         (dict[str, int], {1: 1}, {"1": 1}),

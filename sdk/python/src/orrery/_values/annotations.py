@@ -109,7 +109,8 @@ def _build(annotation: Any, scope: _Scope) -> Shape:
         except (NameError, AttributeError, TypeError, SyntaxError):
             return Unresolved() if isinstance(scope.owner, type) else ANY
     if isinstance(annotation, typing.TypeVar):
-        return dict(scope.bindings).get(annotation, ANY)
+        bound = dict(scope.bindings).get(annotation)
+        return bound or _shape(annotation.__bound__ or Any, _Scope(annotation))
     if hasattr(annotation, "__supertype__"):
         return _shape(annotation.__supertype__, replace(scope, owner=annotation))
     origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)

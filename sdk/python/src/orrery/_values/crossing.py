@@ -6,11 +6,9 @@ from typing import Any
 from .notes import restore, with_note
 from .parsing import parse
 from .problems import Change, Misfit, Problem, Unwritable
-from .sameness import require_same
+from .sameness import is_plain, require_same
 from .shapes import ANY, Flaws, Scalar, Shape, is_exact
 from .writing import encode, to_data, why_unwritable
-
-_SCALARS = frozenset({str, int, bool, float, type(None)})
 
 
 def read(data: object, shape: Shape, root: str, note: object = None) -> Any:
@@ -64,7 +62,7 @@ def _there_and_back(value: object, shape: Shape, sorts: bool) -> tuple[Any, Any]
         data = to_data(value, True, sorts)
         # From the text, because a class may change what it is given.
         got = shape.read(parse(encode(data)), Flaws())
-        if _is_plain(value) and _is_plain(got) and value == got:
+        if is_plain(value) and is_plain(got) and value == got:
             return data, value
         shape.compare(value, got)
     except RecursionError:
@@ -75,7 +73,7 @@ def _there_and_back(value: object, shape: Shape, sorts: bool) -> tuple[Any, Any]
 def _noted(value: object) -> tuple[Any, Any]:
     try:
         data, note = with_note(value)
-        if not _is_plain(value):
+        if not is_plain(value):
             require_same(value, restore(data, note))
     except RecursionError:
         raise _too_deep() from None
@@ -84,17 +82,3 @@ def _noted(value: object) -> tuple[Any, Any]:
 
 def _too_deep() -> Unwritable:
     return Unwritable("contains itself, or is nested too deeply")
-
-
-def _is_plain(value: object) -> bool:
-    """Whether it has only JSON's own types. It must not contain itself."""
-    items: list[Any] = [value]
-    for item in items:
-        if (kind := type(item)) is dict:
-            items += item
-            items += item.values()
-        elif kind is list:
-            items += item
-        elif kind not in _SCALARS:
-            return False
-    return True

@@ -31,6 +31,10 @@ class Change(Problem):
     """The JSON fits, but is read as another value."""
 
 
+class Untyped(Misfit, Change):
+    """The annotation says too little to build the value."""
+
+
 def name_of(value: object) -> str:
     name = value.__class__.__name__
     return {"Number": "float", "NoneType": "None"}.get(name, name).lstrip("_")

@@ -7,9 +7,11 @@ from collections.abc import Callable, Mapping
 from functools import cached_property
 from typing import Any
 
-from .classes import Field, fields_of, values_of
+from .classes import Field, fields_of, is_model, values_of
 from .problems import Change, Misfit, Problem, another_value, name_of
+from .sameness import is_plain
 from .shapes import ANY, Flaws, Shape, must_be
+from .texts import text_type_of
 
 
 class _Fields(Shape):
@@ -122,7 +124,11 @@ class Record(_Fields):
         """The class may change what it is made from, so only what JSON loses counts."""
         pairs = sent.items() if isinstance(sent, Mapping) else ()
         for name, item in pairs:
-            if name in arrived and values_of(item) is not None:
+            if name not in arrived:
+                continue
+            is_decoded = isinstance(arrived[name], bytes) and not is_model(self.kind)
+            is_text = text_type_of(item.__class__) is not None and not isinstance(item, bytes)
+            if is_decoded or not (is_plain(item) or is_text):
                 self._compare_field(name, item, arrived[name])
 
     def _compare_field(self, name: str, sent: object, got: object) -> None:

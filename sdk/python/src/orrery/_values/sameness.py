@@ -12,6 +12,21 @@ from .texts import text_type_of
 from .writing import is_lazy_text
 
 _JSON_SCALARS = (bool, str, int, float)
+_PLAIN = frozenset({*_JSON_SCALARS, type(None)})
+
+
+def is_plain(value: object) -> bool:
+    """Whether it has only JSON's own types. It must not contain itself."""
+    items: list[Any] = [value]
+    for item in items:
+        if (kind := type(item)) is dict:
+            items += item
+            items += item.values()
+        elif kind is list:
+            items += item
+        elif kind not in _PLAIN:
+            return False
+    return True
 
 
 def is_same(sent: object, got: object) -> bool:

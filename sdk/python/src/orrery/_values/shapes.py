@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import date
-from enum import Enum
 from functools import cached_property
 from itertools import repeat
 from typing import Any
 
 from .classes import values_of
 from .parsing import Number, parse, with_plain_floats
-from .problems import Change, Misfit, Problem, Unwritable, change, name_of
-from .sameness import is_same, require_same
+from .problems import Change, Misfit, Problem, Untyped, Unwritable, change, name_of
+from .sameness import is_plain, is_same, require_same
 from .texts import TextType, text_type_of
 from .writing import key_text, to_data
 
@@ -50,7 +49,9 @@ class Shape:
 
     def compare(self, sent: Any, got: Any) -> None:
         """Raises a `Problem` unless `got` is `sent`, or is it as the annotation's own type."""
-        is_instance = self.kind is not object and self.kind in sent.__class__.__mro__
+        is_instance = self.kind is not object and (
+            self.kind in sent.__class__.__mro__ or values_of(sent) is not None
+        )
         if is_exact.get() or is_instance or sent is None or isinstance(sent, str | int | float):
             require_same(sent, got)
         elif not is_same(sent, got):
@@ -62,12 +63,15 @@ class Shape:
 
 
 ANY = Shape()
+_LISTS = (list, tuple, set, frozenset, deque)
 
 
 def _require_same_json(sent: Any, got: Any) -> None:
     """A field without a type gets parsed JSON, but not a default in place of its value."""
     data = to_data(sent)
     if type(data) is not type(got) or (isinstance(data, list | dict) and len(data) != len(got)):
+        raise change(sent, got)
+    if is_plain(sent) and data != got:
         raise change(sent, got)
 
 
@@ -186,12 +190,10 @@ class Items(Shape):
         try:
             return items if self.kind in (list, Iterable) else self.kind(items)
         except TypeError:
-            raise Misfit("has items that can't be in a set. Annotate their type") from None
+            raise Untyped("has items that can't be in a set. Annotate their type") from None
 
     def compare(self, sent: Any, got: Any) -> None:
-        if not isinstance(got, Iterable) or isinstance(got, str | Mapping):
-            return ANY.compare(sent, got)
-        if not isinstance(sent, Iterable) or values_of(sent) is not None:
+        if not isinstance(sent, _LISTS) or not isinstance(got, _LISTS):
             return ANY.compare(sent, got)
         if isinstance(sent, set | frozenset) or isinstance(got, set | frozenset):
             return self._compare_unordered(list(sent), got, isinstance(sent, set | frozenset))
@@ -318,15 +320,13 @@ class Choice(Shape):
             return require_same(sent, got)
         if len(self._choices) == 1 and got is not None:
             return self._choices[0].compare(sent, got)
-        is_named = any(choice.kind is sent.__class__ for choice in self._choices)
-        is_other_class = is_named and sent.__class__ is not got.__class__
-        if is_other_class and isinstance(sent, Enum):
-            raise _ambiguous(sent, got)
         if is_same(sent, got):
             return
         if got is None:
             raise change(sent, got)
         data = to_data(sent, True)
+        is_named = any(choice.kind is sent.__class__ for choice in self._choices)
+        is_other_class = is_named and sent.__class__ is not got.__class__
         if is_other_class or any(_gives(choice, data, sent) for choice in self._choices):
             raise _ambiguous(sent, got)
         own = [choice for choice in self._choices if choice.kind is got.__class__]
