@@ -21,7 +21,15 @@ def read(data: object, shape: Shape, root: str, note: object = None) -> Any:
 
 def write(value: object, shape: Shape) -> Any:
     """What to give to `to_text`. Raises a `Problem` if `shape` wouldn't read it back."""
-    return value if shape is ANY else _there_and_back(value, shape, sorts=False)[0]
+    if shape is ANY:
+        return value
+    if type(value) is dict or type(value) is list:
+        # Plain JSON needs neither a copy nor a comparison field by field.
+        with contextlib.suppress(TypeError, ValueError, RecursionError):
+            got = shape.read(parse(encode(value)), Flaws())
+            if got == value and is_plain(value) and is_plain(got):
+                return value
+    return _there_and_back(value, shape, sorts=False)[0]
 
 
 def write_exactly(value: object, shape: Shape) -> tuple[Any, Any]:

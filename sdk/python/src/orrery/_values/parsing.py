@@ -19,6 +19,9 @@ class Number(float):
 
 def _number(text: str) -> float:
     number = float(text)
+    # A float keeps any 15 digits, but no zero at the end.
+    if len(text) < 16 and text[-1] != "0" and "e" not in text and "E" not in text:
+        return number
     shortest = repr(number)
     try:
         is_kept = shortest == text or Decimal(shortest).as_tuple() == Decimal(text).as_tuple()

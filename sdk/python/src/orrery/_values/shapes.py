@@ -243,9 +243,12 @@ class Entries(Shape):
         if type(data) is not dict:
             raise must_be(dict, data)
         keys, values = self.parts
+        has_text_keys = keys.kind is str or keys is ANY
+        if has_text_keys and values is ANY and self.kind is dict:
+            return with_plain_floats(data)
         entries = {}
         for text, item in data.items():
-            key = text if keys.kind is str or keys is ANY else self._key(text, flaws)
+            key = text if has_text_keys else self._key(text, flaws)
             if key in entries:
                 raise Misfit("has two keys that are read as the same")
             try:
