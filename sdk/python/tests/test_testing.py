@@ -154,6 +154,8 @@ def test_due_jobs_run_by_priority_and_a_stand_in_gets_the_arguments(node: TestNo
     jobs = [send.options(priority=priority).delay(priority) for priority in (0, 9, 5)]
     assert jobs[0].result() == "mocked"
     assert [call.args for call in sent.call_args_list] == [(9,), (5,), (0,)]
+    node.stand_in(send, Mock())
+    assert send.delay(1).wait().state == "completed"
 
 
 def test_a_job_that_would_never_end_says_why(node: TestNode) -> None:
@@ -308,17 +310,27 @@ def test_what_it_lacks_is_refused(node: TestNode) -> None:
             call()
 
 
-def test_the_examples_of_the_manual_pass_with_the_plugin(tmp_path: Path) -> None:
-    page = (ROOT / "../../docs/python-testing.md").read_text()
-    examples = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-    (tmp_path / "test_examples.py").write_text("\n\n".join(examples))
+def pass_with_plugin(path: Path) -> None:
+    """Runs all tests of a file in another process, with the plugin that the package declares."""
     plugin = re.search(r'pytest11\]\norrery = "(.*)"', (ROOT / "pyproject.toml").read_text())
     assert plugin is not None
     ran = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-W", "error", "-p", plugin[1]],
-        cwd=tmp_path,
+        [sys.executable, "-m", "pytest", "-q", "-W", "error", "-p", plugin[1], path],
+        cwd=path.parent,
         env=os.environ | {"PYTHONPATH": str(ROOT / "src"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
         capture_output=True,
         text=True,
+        timeout=120,
     )
-    assert f"\n{page.count('def test_')} passed" in ran.stdout, ran.stdout + ran.stderr
+    assert f"\n{path.read_text().count('def test_')} passed" in ran.stdout, ran.stdout + ran.stderr
+
+
+def test_the_examples_of_the_manual(tmp_path: Path) -> None:
+    page = (ROOT / "../../docs/python-testing.md").read_text()
+    path = tmp_path / "test_examples.py"
+    path.write_text("\n\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)))
+    pass_with_plugin(path)
+
+
+def test_in_django() -> None:
+    pass_with_plugin(ROOT / "tests/in_django.py")

@@ -3,6 +3,7 @@
 import inspect
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import NonCallableMock
 
 from .._handler import Handler
 from .._task import Task
@@ -22,6 +23,8 @@ class StandIn(Handler[Any, Any]):
         return value if self._real is None else self._real.read_payload(value)
 
     def _write_result(self, result: object) -> object:
+        if isinstance(result, NonCallableMock):
+            return None  # The test has set no `return_value`.
         return result if self._real is None else self._real._write_result(result)
 
     def run(self, ctx: Any, payload: Any) -> Any:

@@ -1,0 +1,57 @@
+"""Jobs reach the thread that has Django's connection. test_testing.py runs this in a process."""
+
+import django
+from asgiref.sync import async_to_sync, sync_to_async
+from django.conf import settings
+from django.db import connection, transaction
+
+import orrery
+import orrery.django.testing
+from orrery.testing import TestNode
+
+# Another thread would have another database, without the table.
+settings.configure(
+    INSTALLED_APPS=["orrery.django"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}},
+)
+django.setup()
+connection.cursor().execute("create table seven as select 7")
+
+
+@orrery.task
+def read() -> int:
+    with connection.cursor() as cursor:
+        cursor.execute("select * from seven")
+        return int(cursor.fetchone()[0])
+
+
+@orrery.task
+async def read_async() -> int:
+    return await sync_to_async(read.function)()  # type: ignore[no-any-return]
+
+
+def test_from_def_and_from_async_def() -> None:
+    seen = []
+
+    class Listener(orrery.Middleware):
+        async def on_completed(self, ctx: orrery.BaseContext, result: int) -> None:
+            seen.append(await read_async())
+
+    async def in_loop() -> None:
+        for task in (read, read_async):
+            task.delay()
+            await task.delay_async()
+
+    with TestNode(eager=True, middleware=[Listener()]):
+        read.delay()
+        read_async.delay()
+        async_to_sync(in_loop)()
+    assert seen == [7] * 6
+
+
+def test_the_fixture_is_the_projects_and_gets_a_job_on_commit(orrery_node: TestNode) -> None:
+    assert isinstance(orrery_node, orrery.django.testing.TestNode)
+    with transaction.atomic():
+        read.delay_on_commit()
+        orrery_node.assert_not_submitted()
+    assert orrery_node.assert_submitted(read).result() == 7
