@@ -6,7 +6,6 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
-from datetime import date
 from functools import cached_property
 from itertools import repeat
 from typing import Any
@@ -372,10 +371,10 @@ class Choice(Shape):
 
     @staticmethod
     def _rank(choice: Shape, choices: list[Shape]) -> int:
-        if isinstance(choice, Text) and choice.text_type.needs_type:
-            return 1
-        if choice.kind is date and any(one.kind.__name__ == "datetime" for one in choices):
-            return -1
+        if isinstance(choice, Text):
+            names = [one.text_type.name for one in choices if isinstance(one, Text)]
+            is_date = choice.text_type.name == "date" and "datetime" in names
+            return -1 if is_date else int(choice.text_type.needs_type)
         return 2 if type(choice) is Shape else 0
 
 
