@@ -19,7 +19,7 @@ import {
   Unfit,
   withoutRequest,
 } from "./plain_value.ts";
-import { JSON, List, Object } from "./primordials.ts";
+import { JSON, Object } from "./primordials.ts";
 
 export const CIRCULAR = new Unfit("a circular reference");
 const NOT_FINITE = "use null or text";
@@ -58,12 +58,18 @@ export function whyUnfit({ advice }: Unfit): string {
   return `which JSON cannot represent${advice === undefined ? "" : `: ${advice}`}`;
 }
 
+/** An object that is being written, and the key of its part that is. */
+interface Level {
+  readonly value: object;
+  readonly outer: Level | undefined;
+  key: string | number | undefined;
+}
+
 class Writer {
   readonly #rules: WriterRules;
   #budget: number;
-  /** The objects that are being written, and the keys from the outermost to the present part. */
-  readonly #open = new List<object>();
-  readonly #keys = new List<string | number>();
+  /** The innermost object that is being written. */
+  #level: Level | undefined;
 
   constructor(rules: WriterRules) {
     this.#rules = rules;
@@ -73,15 +79,18 @@ class Writer {
   /** Undefined: `value` is left out. `inInstance`: it lies within an object of a class, whose functions are no data. */
   write(value: unknown, key: string | number, inInstance: boolean): string | undefined {
     if (typeof value !== "object" || value === null) return this.#plain(value, inInstance);
-    if (this.#open.includes(value)) return this.#unfit(CIRCULAR);
-    this.#open.push(value);
+    const outer = this.#level;
+    for (let level = outer; level !== undefined; level = level.outer) {
+      if (level.value === value) return this.#unfit(CIRCULAR);
+    }
+    this.#level = { value, outer, key: undefined };
     const own = "toJSON" in value && typeof value.toJSON === "function"
       ? ownJson(value as { toJSON(): unknown }, `${key}`)
       : value;
     const text = typeof own !== "object" || own === null || isOrdinary(own)
       ? this.#plain(own, inInstance || own !== value)
       : this.#instance(own, inInstance);
-    this.#open.pop();
+    this.#level = outer;
     return text;
   }
 
@@ -128,10 +137,9 @@ class Writer {
     this.#take(length === 0 ? 2 : length + 1);
     let text = "";
     for (let at = 0; at < length; at++) {
-      this.#keys.push(at);
+      this.#level!.key = at;
       const item = this.write(items[at], at, inInstance) ?? this.#spend("null");
       text += at === 0 ? item : `,${item}`;
-      this.#keys.pop();
     }
     return `[${text}]`;
   }
@@ -142,9 +150,8 @@ class Writer {
     let text = "";
     for (let at = 0; at < keys.length; at++) {
       const key = keys[at]!;
-      this.#keys.push(key);
+      this.#level!.key = key;
       const member = this.write((object as Record<string, unknown>)[key], key, inInstance);
-      this.#keys.pop();
       if (member === undefined) continue;
       this.#take(text === "" ? 1 : 2);
       text += `${text === "" ? "" : ","}${this.#text(key)}:${member}`;
@@ -163,7 +170,11 @@ class Writer {
   }
 
   #place(): string[] {
-    return Array.from(this.#keys, String);
+    let keys: string[] = [];
+    for (let level = this.#level; level !== undefined; level = level.outer) {
+      if (level.key !== undefined) keys = [`${level.key}`, ...keys];
+    }
+    return keys;
   }
 
   #spend(text: string): string {
