@@ -41,11 +41,10 @@ const job = await client.submit("order");
 await job.signal("approval", "bob");
 console.log(await job.result(), charges, runs > 2, (await job.logs()).lines[0].text.slice(-15));
 console.log((await client.jobs({ name: "mail" })).jobs[0].payload.to);`;
-/** As Jest loads it, and with its fake timers. */
+/** As Jest loads it. */
 const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
 const { createTestNode } = require("orrery/testing");
 const { defineJob } = require("orrery/worker");
-globalThis.queueMicrotask = () => {};
 const handlers = [defineJob({ name: "no", run: () => Promise.reject(new Error("no")) })];
 createTestNode({ handlers }).client.submit("no").then((job) => job.result())
   .catch((error) => console.log(error instanceof JobNotCompletedError));`;
