@@ -8,21 +8,23 @@
 import { jsonText } from "./reply.ts";
 
 export class LateAnswer<Value> {
-  /** `gone` is called if the client leaves before the answer is sent. */
+  /** `gone` is called if the client leaves while it can have nothing of the value. */
   constructor(readonly value: Promise<Value>, readonly gone: () => void) {}
 }
 
 /** A response with the body of `whole`. If that rejects, the response breaks off. */
 export function lateResponse(whole: Promise<Response>, gone: () => void): Response {
   const reading = whole.then(({ body }) => body!.getReader());
+  let hasBegun = false;
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {
       const { done, value } = await (await reading).read();
+      hasBegun = true;
       if (done) controller.close();
       else controller.enqueue(value);
     },
     cancel() {
-      gone();
+      if (!hasBegun) gone();
       reading.then((reader) => reader.cancel()).catch(() => {});
     },
   });

@@ -14,7 +14,7 @@ const END_MS = 1_800_000;
 const NEIGHBOURS = 50;
 const ARRIVAL_EVERY_MS = 700;
 
-export interface KillersPlan extends Pick<WorkerClusterOptions, "nodes" | "loss"> {
+export interface KillersPlan extends WorkerClusterOptions {
   readonly workers: number;
   readonly concurrency: number;
   readonly leaseMs: number;
@@ -22,6 +22,8 @@ export interface KillersPlan extends Pick<WorkerClusterOptions, "nodes" | "loss"
   readonly killers: readonly (readonly [number, number])[];
   /** The other jobs run up to this long, ms. New ones arrive until the killers have failed. */
   readonly longestMs: number;
+  /** Meanwhile every node is restarted, killed and paused. */
+  readonly hasNodeFaults?: boolean;
 }
 
 export interface KillersRun {
@@ -32,7 +34,7 @@ export interface KillersRun {
 }
 
 export async function runKillers(seed: number, plan: KillersPlan): Promise<KillersRun> {
-  const cluster = new WorkerCluster(seed, { ...plan, limits: [] });
+  const cluster = new WorkerCluster(seed, plan);
   const { time, random, failures } = cluster;
   const { leaseMs, concurrency } = plan;
   const killers = new Map(plan.killers.map((range, at) => [`killer-${at}`, range]));
@@ -78,6 +80,13 @@ export async function runKillers(seed: number, plan: KillersPlan): Promise<Kille
     for (let at = 0; at < NEIGHBOURS; at++) time.after(random.int(0, 20), submitOther);
     void goOn();
   });
+  let faultMs = BEGIN_MS;
+  for (const fault of plan.hasNodeFaults ? ["crash", "leave", "pause"] as const : []) {
+    for (const machine of cluster.machines) {
+      const forMs = random.int(20, 4_000);
+      time.after(faultMs += random.int(4_000, 9_000), () => machine[fault](forMs));
+    }
+  }
   const isOver = async () => {
     const jobs = await cluster.stored([...others.keys()].filter((id) => !settled.has(id)));
     return tookMs !== undefined && jobs.every((job) => job?.finishedAtMs);

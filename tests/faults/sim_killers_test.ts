@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type KillersPlan, runKillers } from "../../sim/workers/killers.ts";
 import { LONG } from "../support/test_length.ts";
 
@@ -6,6 +7,7 @@ const SEEDS = LONG ? 100 : 2;
 const USUAL: KillersPlan = {
   nodes: 1,
   loss: 0,
+  limits: [],
   workers: 1,
   concurrency: 64,
   leaseMs: 2_000,
@@ -21,6 +23,16 @@ const PLANS: Record<string, [Partial<KillersPlan>, number, number]> = {
     { nodes: 3, workers: 3, loss: 0.01, killers: [[0, 0], [500, 500], [0, 5_000]] },
     30,
     180_000,
+  ],
+  "nodes that fail, too": [
+    { nodes: 3, workers: 2, hasNodeFaults: true, leaseMs: 15_000 },
+    20,
+    400_000,
+  ],
+  "a queue with a limit": [
+    { workers: 2, limits: [{ queue: "default", concurrency: 12, rate: null, perKey: UNLIMITED }] },
+    8,
+    120_000,
   ],
   "neighbours that run for minutes": [{ longestMs: 100_000, concurrency: 300 }, 12, 600_000],
 };

@@ -13,6 +13,7 @@ const ENCODER = new TextEncoder();
 const WAYS: Record<string, (body: string) => string[]> = {
   whole: (body) => [`content-length: ${body.length}\r\n\r\n${body}`],
   split: (body) => [`content-length: ${body.length}\r\n\r\n`, body],
+  gzip: (body) => [`accept-encoding: gzip, br\r\ncontent-length: ${body.length}\r\n\r\n`, body],
   expecting: (body) => [`expect: 100-continue\r\ncontent-length: ${body.length}\r\n\r\n`, body],
   large: (body) => [`content-length: 200000\r\n\r\n${body.padEnd(200_000)}`],
   chunked: (body) => [
