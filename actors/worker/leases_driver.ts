@@ -243,12 +243,12 @@ export class Leases {
     if (!await this.#tell(key, { kind: "supervise", token, node: self })) {
       return this.#end(lease, TAKEN_OVER);
     }
+    // An end that was sent before this node was the supervisor may still be refused.
+    await lease.end?.promise;
     if (this.#leases.get(token) === undefined) {
       // It has ended here meanwhile, which its job didn't accept yet: its steps may be unreadable.
-      const outcome = this.#lost(
-        lease,
-        "was running it when its node went down, and no other node could take it over",
-      );
+      const why = "was running it when its node went down, and no other node could take it over";
+      const outcome = { ...this.#lost(lease, why), shared: true } as const;
       return void await this.#tell(key, { kind: "ended", token, outcome, supervisor: self.boot });
     }
     if (lease.state !== "taking-over") return;
@@ -612,7 +612,8 @@ export class Leases {
     // An older node wouldn't find a suspect in its lane.
     if (hasRevision?.() === false) return this.#end(lease, outcome);
     const silentMs = clock.monotonicMs() - lease.renewedMs;
-    const leastMs = Math.max(0, Math.round(clock.wallMs() - startedAtMs - silentMs));
+    const heardMs = lease.isReceived ? clock.wallMs() - silentMs : startedAtMs;
+    const leastMs = Math.max(0, Math.round(heardMs - startedAtMs));
     const ran = { leastMs, mostMs: leastMs + heartbeatMsOf(leaseMs) };
     this.#close(lease, { mayRun: true });
     const isToBlame = handout !== undefined && (lease.isReceived || !handout.isOld) &&

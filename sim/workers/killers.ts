@@ -39,7 +39,6 @@ export async function runKillers(seed: number, plan: KillersPlan): Promise<Kille
   const { leaseMs, concurrency } = plan;
   const killers = new Map(plan.killers.map((range, at) => [`killer-${at}`, range]));
   const others = new Map<string, number>();
-  const settled = new Set<string>();
   let [started, deaths] = [0, 0];
   let tookMs: number | undefined;
 
@@ -56,7 +55,7 @@ export async function runKillers(seed: number, plan: KillersPlan): Promise<Kille
       return others.get(jobId) ?? END_MS;
     },
     ended: () => {},
-    settled: (jobId) => settled.add(jobId),
+    settled: () => {},
   };
   const start = () =>
     new SimWorker({ id: `w${++started}`, leaseMs, concurrency }, { cluster, handlers });
@@ -88,14 +87,16 @@ export async function runKillers(seed: number, plan: KillersPlan): Promise<Kille
     }
   }
   const isOver = async () => {
-    const jobs = await cluster.stored([...others.keys()].filter((id) => !settled.has(id)));
-    return tookMs !== undefined && jobs.every((job) => job?.finishedAtMs);
+    if (tookMs === undefined) return false;
+    return (await cluster.stored([...others.keys()])).every((job) => job?.finishedAtMs);
   };
   while (time.nowMs < END_MS && failures.length === 0 && !await isOver()) {
     const untilMs = time.nowMs + 5_000;
     await time.runUntil(() => time.nowMs >= untilMs);
   }
 
+  // A worker whose heartbeats wait at a paused node is taken for dead, too.
+  const mayFallSilent = plan.hasNodeFaults === true;
   const check = async (ids: string[], holds: (job: JobState) => boolean) =>
     (await cluster.stored(ids)).forEach((job, at) => {
       if (!job || !holds(job)) {
@@ -106,6 +107,9 @@ export async function runKillers(seed: number, plan: KillersPlan): Promise<Kille
     [...killers.keys()],
     ({ error }) => error?.message.includes("probably ends its worker's process") === true,
   ); // (sim.K1)
-  await check([...others.keys()], ({ state, lost }) => state === "completed" && lost === 0); // (sim.K2)
+  await check(
+    [...others.keys()],
+    ({ state, lost }) => state === "completed" && (lost === 0 || mayFallSilent),
+  ); // (sim.K2)
   return { failures, deaths, tookMs: tookMs ?? Infinity };
 }

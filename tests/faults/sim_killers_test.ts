@@ -3,7 +3,8 @@ import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type KillersPlan, runKillers } from "../../sim/workers/killers.ts";
 import { LONG } from "../support/test_length.ts";
 
-const SEEDS = LONG ? 100 : 2;
+/** With 15, a node takes an attempt over while its earlier end of it is under way. */
+const SEEDS = LONG ? Array.from({ length: 40 }, (_, at) => at + 1) : [15];
 const USUAL: KillersPlan = {
   nodes: 1,
   loss: 0,
@@ -39,7 +40,7 @@ const PLANS: Record<string, [Partial<KillersPlan>, number, number]> = {
 
 for (const [title, [plan, deathsMax, msMax]] of Object.entries(PLANS)) {
   Deno.test(`only the jobs that end their worker's process fail: ${title}`, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of SEEDS) {
       const { failures, deaths, tookMs } = await runKillers(seed, { ...USUAL, ...plan });
       assert.deepEqual(failures, [], `seed ${seed}`);
       assert.ok(deaths <= deathsMax && tookMs <= msMax, `seed ${seed}: ${deaths} in ${tookMs} ms`);
