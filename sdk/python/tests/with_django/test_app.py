@@ -56,6 +56,8 @@ def test_an_unknown_option_of_the_backend_is_named() -> None:
     backend = {**settings.TASKS["default"], "OPTIONS": {"retries": 3}}
     with override_settings(TASKS={"default": backend}):
         assert [error.id for error in checks.run_checks()] == ["orrery.E003"]
+    with modify_settings(INSTALLED_APPS={"remove": "orrery.django"}):
+        assert {error.id for error in checks.run_checks()} == {"orrery.E004"}
 
 
 def test_the_client_follows_the_setting() -> None:

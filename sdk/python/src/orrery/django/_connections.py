@@ -11,7 +11,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext, sync_to_async
 from django.core.cache import caches
-from django.db import connections
+from django.db import Error, connections
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -26,10 +26,11 @@ def prepare_connections() -> None:
     for connection in connections.all():
         # Without this, each connection that a restart has broken would cost a job an attempt.
         connection.settings_dict["CONN_HEALTH_CHECKS"] = True
-        pool = getattr(connection, "pool", None)
-        if pool is not None:
+        if connection.vendor == "postgresql" and (pool := getattr(connection, "pool", None)):
             # Django opens it with the first query. Before 6.1, it has no setting for the check.
-            pool._check = functools.partial(_check_pooled, pool, pool._check)
+            pool._check = functools.partial(
+                _check_pooled, pool, pool._check or pool.check_connection
+            )
 
 
 def close_connections() -> None:
@@ -93,10 +94,11 @@ class _CleanThreads(ThreadPoolExecutor):
 def _close_old() -> None:
     for connection in connections.all(initialized_only=True):
         connection.queries_log.clear()
-        connection.close_if_unusable_or_obsolete()
+        # Some drivers raise when they close a broken connection, which mustn't fail a job.
+        with contextlib.suppress(Error):
+            connection.close_if_unusable_or_obsolete()
         if connection.in_atomic_block:
-            # A job has left an atomic block open, and Django would refuse to connect again.
-            connection.close()
+            # A job has left a block open. Django has closed it, and would not connect again.
             del connections[connection.alias]
 
 

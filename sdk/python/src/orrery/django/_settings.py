@@ -2,6 +2,7 @@
 
 import contextlib
 import difflib
+import inspect
 import os
 import weakref
 import zoneinfo
@@ -13,6 +14,7 @@ from django.conf import settings
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 
+from .._default_client import configure, configured
 from .._discovery import load_middleware
 from .._durations import milliseconds
 from .._handler import Handler
@@ -111,6 +113,12 @@ def setting(name: str) -> Any:
     if value is not None and (wanted := _RULES[name](value)):
         raise ImproperlyConfigured(f'ORRERY["{name}"] must be {wanted}.')
     return value
+
+
+def configured_arguments() -> dict[str, Any]:
+    """Those that `orrery.configure` was last called with, by the project or by this app."""
+    names = inspect.signature(configure).parameters
+    return {name: value for name in names if (value := configured(name)) is not None}
 
 
 def worker_arguments() -> dict[str, Any]:

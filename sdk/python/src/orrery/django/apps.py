@@ -7,7 +7,7 @@ from django.core import checks
 from django.core.signals import setting_changed
 
 from .._default_client import configure
-from ._settings import check_settings, unchecked
+from ._settings import check_settings, configured_arguments, unchecked
 
 
 class OrreryConfig(AppConfig):
@@ -17,6 +17,7 @@ class OrreryConfig(AppConfig):
 
     def ready(self) -> None:
         self._eager = contextlib.ExitStack()
+        self._configured = configured_arguments()
         checks.register(check_settings, "orrery")
         setting_changed.connect(self._follow)
         self._apply()
@@ -28,7 +29,8 @@ class OrreryConfig(AppConfig):
     def _apply(self) -> None:
         """Wrong values are left to the system checks, and to the client when it is first used."""
         self._eager.close()
-        configure(unchecked("URL"), unchecked("KEY"), ca_file=unchecked("CA_FILE"))
+        given = {name: unchecked(name.upper()) for name in ("url", "key", "ca_file")}
+        configure(**self._configured | {name: value for name, value in given.items() if value})
         if unchecked("EAGER") is True:
             from .testing import TestNode
 

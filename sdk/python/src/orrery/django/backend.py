@@ -5,6 +5,7 @@ from __future__ import annotations
 import bisect
 from typing import Any, ParamSpec, TypeVar, cast
 
+from django.apps import apps
 from django.core import checks
 from django.tasks import Task, TaskResult
 from django.tasks.backends.base import BaseTaskBackend
@@ -65,7 +66,7 @@ class OrreryBackend(BaseTaskBackend):
         return result_of_job(handler.task, job, self.alias)
 
     def check(self, **kwargs: Any) -> list[checks.CheckMessage]:
-        return [
+        errors: list[checks.CheckMessage] = [
             checks.Error(
                 f'TASKS["{self.alias}"]["OPTIONS"] has no key "{name}".',
                 f"The keys are {', '.join(_OPTIONS)}.",
@@ -74,3 +75,7 @@ class OrreryBackend(BaseTaskBackend):
             for name in self.options
             if name not in _OPTIONS
         ]
+        if not apps.is_installed("orrery.django"):
+            message = f'TASKS["{self.alias}"] needs "orrery.django" in INSTALLED_APPS.'
+            errors.append(checks.Error(message, id="orrery.E004"))
+        return errors

@@ -13,7 +13,13 @@ from ..._connections import prepare_connections
 from ..._discovery import find_handlers, task_signals
 from ..._logging import log_to_console
 from ..._middleware import worker_middleware
-from ..._settings import project_middleware, setting, with_defaults, worker_arguments
+from ..._settings import (
+    configured_arguments,
+    project_middleware,
+    setting,
+    with_defaults,
+    worker_arguments,
+)
 
 
 class Command(BaseCommand):
@@ -39,7 +45,8 @@ class Command(BaseCommand):
         except (TypeError, ValueError) as error:
             raise CommandError(str(error)) from error
         # The jobs that tasks submit go to the same node.
-        configure(options.get("url"), options.get("key"), ca_file=options.get("ca_file"))
+        node = {name: options[name] for name in ("url", "ca_file") if name in options}
+        configure(**configured_arguments() | node)
         prepare_connections()
         try:
             worker.run()
