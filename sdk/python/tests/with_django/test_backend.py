@@ -16,7 +16,7 @@ from django.utils import timezone
 
 import orrery
 
-from .probes.tasks.standard import add, fail_once, parse, wait
+from .probes.tasks.standard import add, echo, fail_once, parse, wait
 from .waiting import HANGS_AFTER, QUEUES, events, eventually
 
 
@@ -59,6 +59,14 @@ def test_a_task_fails_once_with_its_class_and_traceback(
     # Django logs the failure too, but Sentry gets it once.
     received = eventually(lambda: [one for one in sentry[1] if one["tags"]["job_id"] == result.id])
     assert len(received) == 1
+
+
+def test_an_argument_arrives_as_it_was_sent_or_is_refused() -> None:
+    value = {"$result": [2**70, 0.1, 1.0, 1e300, "ü\0", None], "$types": {"$result": "set"}}
+    assert finished(echo.enqueue(value)).return_value == [value, repr(value)]
+    for refused in ([{"a": {7: 1}}], float("nan"), {1}):
+        with pytest.raises((TypeError, ValueError)):
+            echo.enqueue(refused)
 
 
 def test_options_give_retries_and_the_context_counts_them() -> None:

@@ -17,6 +17,7 @@ from django.tasks import Task, TaskResult, TaskResultStatus
 from django.tasks.base import TaskError
 from django.utils import timezone
 
+from .._errors import UnsendableError
 from .._job import Job
 
 P = ParamSpec("P")
@@ -44,6 +45,7 @@ _STATUSES = {
 
 
 def payload_of(task: Task[..., Any], args: object, kwargs: object) -> dict[str, Any]:
+    _check_keys(task, [args, kwargs])
     payload = {
         "args": args,
         "kwargs": kwargs,
@@ -152,6 +154,20 @@ def with_error(notes: Sequence[Any] | None, attempt: int, error: BaseException) 
 
 def noted_errors(notes: Sequence[Any] | None) -> list[TaskError]:
     return [_noted_error(note) for note in notes or []]
+
+
+def _check_keys(task: Task[..., Any], value: object) -> None:
+    """Django lets through the keys that JSON would turn into text."""
+    if isinstance(value, dict):
+        if others := [key for key in value if not isinstance(key, str)]:
+            raise UnsendableError(
+                f"{task.module_path}: an argument has a dict with a key of type"
+                f" {type(others[0]).__name__}, which would arrive as text. Use text as keys"
+            )
+        value = list(value.values())
+    if isinstance(value, list):
+        for item in value:
+            _check_keys(task, item)
 
 
 def _with(frozen: T, **fields: Any) -> T:

@@ -31,6 +31,11 @@ async def wait(seconds: float) -> tuple[float]:
 
 
 @task
+def echo(value: object) -> list[object]:
+    return [value, repr(value)]
+
+
+@task
 def parse(text: str) -> Any:
     return json.loads(text)
 
