@@ -1,4 +1,4 @@
-"""Orrery's worker with a plain `def` handler; drains.ts describes the arguments."""
+"""Orrery's worker with a plain `def` task; drains.ts describes the arguments."""
 
 import itertools
 import os
@@ -11,8 +11,8 @@ concurrency, warm_up, total = map(int, sys.argv[3:])
 calls = itertools.count(1)
 
 
-@orrery.handler("bench-remote")
-def noop(ctx: orrery.Context, payload: object) -> None:
+@orrery.task("bench-remote")
+def noop(filler: str) -> None:
     if next(calls) in (warm_up, total):
         os.write(1, b'{"ok": null}\n')
 
