@@ -68,7 +68,8 @@ func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat) error {
 			a.stop(ErrCancelled)
 		case order.Reason == "timeout":
 			a.stop(ErrTimeout)
-		case order.Reason == "stale":
+		// An attempt is also stale once its end is stored, and the verdict of that may be on its way.
+		case order.Reason == "stale" && a.endReport == nil:
 			w.forget(a)
 		}
 	}

@@ -471,3 +471,29 @@ func TestMiddlewareWrapsTheHandler(t *testing.T) {
 	})
 	equal(t, node.expect("completed").Result, `"00-a-b-01"`)
 }
+
+func TestAHeartbeatThatOvertakesTheVerdictOfAnEndTakesNoEventAway(t *testing.T) {
+	node := newFakeNode(t)
+	var isStored atomic.Bool
+	orders, completed := make(chan bool, 10000), make(chan string, 1)
+	node.stop = func(string) string {
+		if !isStored.Load() {
+			return ""
+		}
+		orders <- true
+		return "stale"
+	}
+	node.judge = func(reportBody) verdict {
+		isStored.Store(true)
+		// A second heartbeat shows that the worker has read the answer to the first.
+		receive(t, orders)
+		receive(t, orders)
+		return verdict{Verdict: verdictOK, State: "completed"}
+	}
+	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null"}
+	node.start(WorkerOptions{
+		Handlers:    []Handler{testJob.Handle(func(context.Context, any) (any, error) { return 7, nil })},
+		OnCompleted: func(_ context.Context, result json.RawMessage) { completed <- string(result) },
+	})
+	equal(t, receive(t, completed), "7")
+}

@@ -1,5 +1,6 @@
 """The worker against a stand-in for a node. tests/sdk/conformance drives it against real ones."""
 
+import contextlib
 import json
 import socket
 import ssl
@@ -28,6 +29,7 @@ class Node(ThreadingHTTPServer):
         self.due: list[dict[str, Any]] = []
         self.reports: list[dict[str, Any]] = []
         self.requests: list[dict[str, Any]] = []
+        self.stop_orders: list[dict[str, str]] = []
         self.got_reports = threading.Event()
         self.takes_reports = threading.Event()
         self.takes_reports.set()
@@ -54,7 +56,7 @@ class Node(ThreadingHTTPServer):
             time.sleep(0.05)
         verdicts = [{"verdict": "ok"}] * len(reports)
         times = {"heartbeatMs": 2000, "waitedMs": 0}
-        return {"attempts": attempts, "verdicts": verdicts, "stop": [], **times}
+        return {"attempts": attempts, "verdicts": verdicts, "stop": self.stop_orders, **times}
 
 
 class Request(BaseHTTPRequestHandler):
@@ -125,6 +127,32 @@ def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
     [end] = node.reports
     assert (end["kind"], end["retryable"]) == ("failed", False)
     assert "too large" in end["error"]["message"]
+
+
+def test_a_heartbeat_that_overtakes_the_verdict_of_an_end_takes_no_event_away(node: Node) -> None:
+    results: list[object] = []
+    has_returned = threading.Event()
+
+    class Listener(orrery.Middleware):
+        def on_completed(self, ctx: orrery.BaseContext, result: Any) -> None:
+            results.append(result)
+
+    @orrery.handler
+    def witness(ctx: orrery.Context, payload: None) -> None:
+        with contextlib.suppress(orrery.Stopped):
+            ctx.pause(PATIENCE_SECONDS)
+        has_returned.set()
+
+    node.takes_reports.clear()
+    node.add("quick", 1)
+    node.add("witness", 1)
+    handlers: list[Any] = [orrery.handler("quick")(lambda *_: 7), witness]
+    with orrery.Worker(handlers, url=node.url, lease=LEASE, middleware=[Listener()]):
+        assert node.got_reports.wait(PATIENCE_SECONDS)
+        node.stop_orders = [{"token": f"{one.name}-0", "reason": "stale"} for one in handlers]
+        assert has_returned.wait(PATIENCE_SECONDS)
+        node.takes_reports.set()
+    assert results == [7]
 
 
 def test_all_slots_are_used_again_after_more_ends_than_one_poll_replaces(node: Node) -> None:

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
+from ._default_client import configure, configured
 from ._discovery import discover, load_middleware
 from ._errors import OrreryError
 from ._worker import Worker
@@ -88,6 +89,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     logging.basicConfig(
         level=namespace.log_level.upper(), format="%(asctime)s %(levelname)s %(name)s: %(message)s"
     )
+    if namespace.url is not None and configured("url") is None:
+        # Jobs that call `.delay` submit to the same node.
+        configure(namespace.url, configured("key"), ca_file=namespace.ca_file)
     try:
         worker = Worker(handlers, **worker_options(namespace))
     except (TypeError, ValueError) as error:

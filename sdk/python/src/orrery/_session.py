@@ -373,10 +373,13 @@ class Session:
 
     def _obey(self, token: str, reason: str) -> None:
         with self.lock:
+            # An attempt is also stale once its end is stored, and that verdict may be on its way.
+            if (attempt := self._held.get(token)) is None or attempt.end_report:
+                return
             if reason == "stale":
                 self._forget(token)
-            elif token in self._held:
-                self._held[token].stop({"kind": reason})
+            else:
+                attempt.stop({"kind": reason})
 
     def _time_forever(self) -> None:
         with self.lock:

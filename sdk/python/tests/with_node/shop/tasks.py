@@ -68,6 +68,11 @@ def use_pools() -> list[int | None]:
     return [sleeper.exitcode for sleeper in sleepers]
 
 
+@orrery.task(retry=ONCE)
+def delegate() -> str:
+    return process_id.delay().id
+
+
 @orrery.handler("shop.order")
 def order(ctx: orrery.Context, cents: int) -> list[object]:
     charged = ctx.step("charge", lambda: cents)
