@@ -125,7 +125,7 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
         },
       );
     default:
-      return ctx.sleep(untilMs === undefined ? action.ms : new Date(untilMs), named)
+      return ctx.sleep(untilMs === undefined ? `${action.ms}ms` : new Date(untilMs), named)
         .then(() => "slept");
   }
 }
