@@ -289,6 +289,10 @@ class Attempt:
             self.end_report = report
             self._session.end(self, report)
 
+    def release(self) -> None:
+        """After its events: frees its memory at once, without the collector of cycles."""
+        self.ctx = self.variables = self.error = self.on_stop = None
+
     def stop_event(self) -> threading.Event:
         with self.lock:
             if self._stop_event is None:

@@ -147,6 +147,8 @@ class Child:
                 self._attempt.stop(report)
         elif kind == "run":
             (data,) = details
+            if self._attempt is not None:
+                self._attempt.release()
             self._attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
             self._orders.put((kind, self._attempt))
         else:

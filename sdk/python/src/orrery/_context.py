@@ -185,7 +185,7 @@ class BaseContext:
 def current_context() -> BaseContext | None:
     """The `ctx` of the job that this code runs for, or `None` outside of jobs."""
     attempt = current_attempt.get()
-    return None if attempt is None else attempt.ctx
+    return None if attempt is None else attempt.ctx or BaseContext(attempt)
 
 
 class JobLogHandler(logging.Handler):

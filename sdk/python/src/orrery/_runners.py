@@ -36,7 +36,7 @@ class Threads:
         self._queue: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._lock = threading.Condition()
         self._threads = 0
-        self._unfinished = 0
+        self._unfinished: set[Callable[[], None]] = set()
         self._announcing = 0
 
     def start(self, attempts: list[Attempt]) -> None:
@@ -47,11 +47,12 @@ class Threads:
             self._run_in_threads([functools.partial(run_def, attempt) for attempt in plain])
 
     def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
-        if has_news(attempt, verdict):
-            # If the system allows no further thread, it waits for a free one.
-            with self._lock, contextlib.suppress(RuntimeError):
-                self._announcing += 1
-                self._run_in_threads([functools.partial(self._announce, attempt, verdict)])
+        if not has_news(attempt, verdict):
+            return attempt.release()
+        # If the system allows no further thread, it waits for a free one.
+        with self._lock, contextlib.suppress(RuntimeError):
+            self._announcing += 1
+            self._run_in_threads([functools.partial(self._announce, attempt, verdict)])
 
     def close(self) -> None:
         with self._lock:
@@ -62,26 +63,26 @@ class Threads:
                 self._loop.call_soon_threadsafe(self._closed.set)
 
     def _run_in_threads(self, works: list[Callable[[], None]]) -> None:
-        self._unfinished += len(works)
+        self._unfinished.update(works)
         for work in works:
             self._queue.put(work)
         # A handler that ignores its stop keeps its thread, so the pool has no fixed size. They
         # are daemon threads, so that such a handler can't keep the process from exiting.
-        while self._threads < self._unfinished:
+        while self._threads < len(self._unfinished):
             threading.Thread(target=self._serve, name="orrery-handler", daemon=True).start()
             self._threads += 1
 
     def _serve(self) -> None:
         while (work := self._queue.get()) is not None:
             contextvars.Context().run(work)
+            self._unfinished.discard(work)
             del work
-            with self._lock:
-                self._unfinished -= 1
 
     def _announce(self, attempt: Attempt, verdict: Verdict) -> None:
         try:
             announce(attempt, verdict, self._wait_for)
         finally:
+            attempt.release()
             with self._lock:
                 self._announcing -= 1
                 self._lock.notify()
