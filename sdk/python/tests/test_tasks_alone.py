@@ -48,6 +48,8 @@ def test_mistakes_are_refused_at_the_call() -> None:
         untyped.delay(width=1)
     with pytest.raises(TypeError, match=r"has no option countdown, only .*delay"):
         untyped.options(countdown=5)
+    with pytest.raises(AttributeError, match=r"write task\.options"):
+        untyped.apply_async(("a.png",), countdown=5)
     with pytest.raises(TypeError, match="has a yield"):
         orrery.task(lines)
 

@@ -11,7 +11,7 @@ import inspect
 import sys
 from collections.abc import Callable, Coroutine, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, ParamSpec, TypeVar, cast, overload
 
 from ._arguments import Arguments
 from ._async_client import AsyncJobHandle
@@ -36,6 +36,11 @@ class TaskOptions(SubmitOptions, total=False):
 
 
 _OPTIONS = frozenset(TaskOptions.__annotations__)
+_INSTEAD_OF_CELERY = {
+    "apply_async": 'write task.options(delay="5m").delay(…)',
+    "request": "call orrery.current_context()",
+    "retry": 'raise orrery.JobError("…", retry_after="2m")',
+}
 
 
 class Submitter(Generic[A, R]):
@@ -100,6 +105,12 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def __reduce__(self) -> str:
         """It is copied and pickled by its name, like a function."""
         return self.function.__qualname__
+
+    if not TYPE_CHECKING:  # Type checkers would accept any attribute.
+
+        def __getattr__(self, name: str) -> NoReturn:
+            advice = f": {_INSTEAD_OF_CELERY[name]}" if name in _INSTEAD_OF_CELERY else ""
+            raise AttributeError(f"a task has no attribute {name!r}{advice}")
 
     def __call__(self, /, *args: A.args, **kwargs: A.kwargs) -> R:
         return cast(R, self.function(*args, **kwargs))
