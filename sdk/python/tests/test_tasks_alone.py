@@ -1,5 +1,6 @@
 """What tasks and middleware do, and refuse, without a node."""
 
+import asyncio
 import copy
 import inspect
 import pickle
@@ -31,6 +32,19 @@ def test_a_task_is_still_a_function() -> None:
     delay.assert_called_once_with("a.png")
 
 
+@orrery.task
+async def fetch(url: str) -> str:
+    return url
+
+
+def test_an_async_task_is_still_a_coroutine_function() -> None:
+    assert inspect.iscoroutinefunction(fetch)
+    assert list(inspect.signature(fetch).parameters) == ["url"]
+    assert asyncio.run(fetch("a")) == "a"
+    with mock.patch(f"{__name__}.fetch") as patched:
+        assert isinstance(patched, mock.AsyncMock)
+
+
 def test_a_script_s_task_has_the_name_that_its_importers_use(tmp_path: Path) -> None:
     (tmp_path / "jobs.py").write_text("import orrery\nprint(orrery.task(lambda: 0).name)")
     env = {"PYTHONPATH": str(Path(orrery.__file__).parent.parent)}
@@ -50,6 +64,12 @@ def test_mistakes_are_refused_at_the_call() -> None:
         untyped.options(countdown=5)
     with pytest.raises(AttributeError, match=r"write task\.options"):
         untyped.apply_async(("a.png",), countdown=5)
+    with pytest.raises(TypeError, match=r"Mailer\.send is a method"):
+
+        class Mailer:
+            @orrery.task
+            def send(self, to: str) -> None: ...
+
     with pytest.raises(TypeError, match="has a yield"):
         orrery.task(lines)
 

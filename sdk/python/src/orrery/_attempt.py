@@ -151,6 +151,11 @@ class Attempt:
         """Nothing awaits a step that another thread still runs."""
         return self.has_failed or self._ended
 
+    @property
+    def goes_on_later(self) -> bool:
+        """It has stopped itself to wait, or was postponed."""
+        return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
+
     def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
         """Whether the stored waits have this position, and the handler has not yet got there."""
         position: int | None = self.data["waits"].get(mark) if "waits" in self.data else None
@@ -192,12 +197,13 @@ class Attempt:
             self._waits.finish(lambda: self._end_after_calls(report))
 
     def raised(self, error: BaseException) -> None:
-        if self.is_suspended:
-            return self._end({})
-        report = failure_report(error, self.is_revised)
         if self.stop_report is not None and isinstance(error, Exception):
             message = "Job %s (%s) raised an error after it was told to stop"
             logger.warning(message, self.data["jobId"], self.handler.name, exc_info=error)
+        if self.is_suspended:
+            return self._end({})
+        listed = self.handler.listed_names(error)
+        report = failure_report(error, self.is_revised, listed)
         with self.lock:
             self.has_failed = True
             if self.stop_report is None and self.leaving is None:

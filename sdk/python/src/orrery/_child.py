@@ -7,6 +7,7 @@ Messages are tuples, whose first item says what they are.
 | `run`, data                | the next attempt                                            |
 | `stop`, token, report      | it must stop                                                |
 | `verdict`, number, verdict | of one of its reports                                       |
+| `adopt`, data, end, errors | an attempt of a child that has died, to be announced next   |
 | `announce`, end, verdict   | the end that the node was given, and its verdict            |
 | `exit`                     | no attempt follows                                          |
 
@@ -66,8 +67,8 @@ class Child:
         os.register_at_fork(after_in_child=self._worker.close)
 
     def serve(self) -> None:
-        asyncio.set_event_loop(None)
         threading.Thread(target=self._listen, name="orrery-orders", daemon=True).start()
+        self._event_loop()
         try:
             for start in self._hooks.on_process_start:
                 start()
@@ -123,12 +124,18 @@ class Child:
         if attempt.handler.is_async:
             self._wait_for(run_async(attempt))
         else:
+            self._event_loop()  # For `asyncio.get_event_loop().run_until_complete`.
             run_def(attempt)
 
     def _wait_for(self, awaitable: Awaitable[object]) -> None:
+        self._event_loop().run_until_complete(awaitable)
+
+    def _event_loop(self) -> asyncio.AbstractEventLoop:
         """All attempts use one loop, because connection pools belong to the one that made them."""
-        self._loop = self._loop or asyncio.new_event_loop()
-        self._loop.run_until_complete(awaitable)
+        if self._loop is None or self._loop.is_closed():
+            self._loop = asyncio.new_event_loop()
+        asyncio.set_event_loop(self._loop)
+        return self._loop
 
     def _listen(self) -> None:
         with contextlib.suppress(EOFError, OSError):
@@ -145,11 +152,16 @@ class Child:
             token, report = details
             if self._attempt is not None and self._attempt.token == token:
                 self._attempt.stop(report)
-        elif kind == "run":
-            (data,) = details
+        elif kind in ("run", "adopt"):
+            data, *ended = details
             if self._attempt is not None:
                 self._attempt.release()
             self._attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
-            self._orders.put((kind, self._attempt))
+            if kind == "run":
+                self._orders.put((kind, self._attempt))
+            else:
+                self._attempt.end_report, self._attempt.error, cause = ended
+                if self._attempt.error is not None:
+                    self._attempt.error.__cause__ = cause
         else:
             self._orders.put((kind, self._attempt, *details))

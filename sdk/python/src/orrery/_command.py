@@ -10,6 +10,7 @@ from typing import Any
 from ._default_client import configure, configured
 from ._discovery import discover, load_middleware
 from ._errors import OrreryError
+from ._task import declared_tasks
 from ._worker import Worker
 
 _LEVELS = ("debug", "info", "warning", "error")
@@ -76,10 +77,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
         help="unless the modules set up logging (default: info)",
     )
     namespace = parser.parse_args(arguments)
-    modules = [path.removesuffix(".py").strip("./").replace("/", ".") for path in namespace.modules]
+    modules: list[str] = namespace.modules
+    for module in modules:
+        if "/" in module or module.endswith(".py"):
+            parser.error(f"{module} is a path: name the module as your application imports it")
     sys.path.insert(0, os.getcwd())
     try:
-        handlers = discover(*modules)
+        handlers = list(dict.fromkeys([*discover(*modules), *declared_tasks()]))
     except ModuleNotFoundError as error:
         if not any(f"{module}.".startswith(f"{error.name}.") for module in modules):
             raise

@@ -8,23 +8,29 @@ from typing import Any
 
 from ._handler import Handler
 from ._middleware import Middleware
+from ._task import declared_tasks
 
-_SKIPPED = frozenset({"__main__", "conftest", "migrations", "setup", "test", "tests"})
+_SKIPPED = frozenset({"__main__", "conftest", "migrations", "test", "tests"})
 
 
 def discover(*module_names: str) -> list[Handler[Any, Any]]:
-    """Imports the modules, and returns the handlers and tasks at their top level.
+    """Imports the modules, and returns their tasks, and the handlers at their top level.
 
     Of a package, it imports all modules but its tests, its migrations and `__main__`.
     """
-    found = (
-        value
+    modules = {
+        module.__name__: module
         for name in module_names
         for module in _with_submodules(importlib.import_module(name))
+    }
+    found = [
+        value
+        for module in modules.values()
         for value in list(vars(module).values())
         # `isinstance` would evaluate lazy objects, such as Django's settings and Flask's request.
         if issubclass(type(value), Handler)
-    )
+    ]
+    found += (task for task in declared_tasks() if task.function.__module__ in modules)
     return list(dict.fromkeys(found))
 
 
@@ -44,5 +50,5 @@ def load_middleware(path: str) -> Middleware:
 def _with_submodules(module: ModuleType) -> Iterator[ModuleType]:
     yield module
     for _, name, _ in pkgutil.iter_modules(vars(module).get("__path__", [])):
-        if name not in _SKIPPED and not name.startswith("test_") and not name.endswith("_test"):
+        if name not in _SKIPPED and not name.startswith("test_"):
             yield from _with_submodules(importlib.import_module(f"{module.__name__}.{name}"))

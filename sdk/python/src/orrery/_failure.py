@@ -4,7 +4,7 @@ import asyncio
 import contextlib
 import time
 import traceback
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from types import FrameType, TracebackType
 from typing import Any
@@ -22,11 +22,13 @@ _ATTRIBUTES_MAX = 14
 """With the class and `_DETAILS`, these are the 20 details that an error can have."""
 
 
-def failure_report(error: BaseException, with_bases: bool = False) -> dict[str, Any]:
-    """Nodes of 0.3.0 don't know the base classes of an error."""
+def failure_report(
+    error: BaseException, with_bases: bool = False, also: Sequence[str] = ()
+) -> dict[str, Any]:
+    """Nodes of 0.3.0 don't know the base classes of an error. It counts as the names in `also`."""
     report: dict[str, Any] = {"kind": "failed", "error": _describe(error, 0)}
     if with_bases:
-        report["error"]["bases"] = _bases(error)
+        report["error"]["bases"] = [*also, *_bases(error)][:_BASES_MAX]
     if _attribute(error, "retryable") is False:
         report["retryable"] = False
     after = _attribute(error, "retry_after")
@@ -52,6 +54,8 @@ def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> Timeou
 
 def error_name(error: object) -> object:
     """What stands in `on` and `not_on` for a class. Two libraries' `ConnectionError`s differ."""
+    if error is TimeoutError or error is asyncio.TimeoutError:
+        return "TimeoutError"  # The node's name for an attempt that has timed out.
     is_class = isinstance(error, type) and issubclass(error, BaseException)
     return _path_of(error) if is_class else error  # type: ignore[arg-type]
 

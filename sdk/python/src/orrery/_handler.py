@@ -51,6 +51,10 @@ class Handler(Generic[P, R]):
         """Calls the function with what `read_payload` returned."""
         return self.function(ctx, payload)
 
+    def listed_names(self, error: BaseException) -> list[str]:
+        """The names of its rule `on` that an error matches, whatever its class."""
+        return []
+
     def read_payload(self, value: object) -> P:
         """Parsed JSON as the type of the function's second parameter."""
         try:

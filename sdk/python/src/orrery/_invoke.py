@@ -1,6 +1,7 @@
 """Calls an attempt's middleware and handler, and ends it with what they return or raise.
 
-Call each in a `contextvars.Context` of its own.
+Call each in a `contextvars.Context` of its own. Middleware doesn't see the exception that unwinds a
+job which goes on later: it would roll back the work of steps that don't run again.
 """
 
 import asyncio
@@ -34,7 +35,11 @@ def run_def(attempt: Attempt) -> None:
             with contextlib.ExitStack() as stack:
                 for around in attempt.hooks.around:
                     stack.enter_context(_without_await(around(ctx), around))
-                result = _call(attempt, ctx)
+                try:
+                    result = _call(attempt, ctx)
+                finally:
+                    if attempt.goes_on_later:
+                        stack.close()
     except BaseException as error:
         attempt.raised(error)
     else:
@@ -68,7 +73,11 @@ async def run_async(attempt: Attempt) -> None:
                         await stack.enter_async_context(manager)
                     else:
                         stack.enter_context(manager)
-                result = await _call_async(attempt, ctx)
+                try:
+                    result = await _call_async(attempt, ctx)
+                finally:
+                    if attempt.goes_on_later:
+                        await stack.aclose()
     except BaseException as error:
         attempt.raised(error)
     else:

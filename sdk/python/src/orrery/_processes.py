@@ -82,7 +82,7 @@ class _Process:
 class Processes:
     """Each slot has a thread that keeps a child alive and hands it attempts.
 
-    `threads` announces the ends that no child does, such as those of killed ones.
+    `threads` announces the ends that no child does, such as of those that are killed at the stop.
     """
 
     def __init__(
@@ -102,6 +102,8 @@ class Processes:
         self._waiting: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
         self._announcers: dict[Attempt, Future[Verdict]] = {}
         """The attempts whose children wait for the verdicts of their ends."""
+        self._orphans: dict[Attempt, Future[Verdict]] = {}
+        """Those of them whose own children have ended."""
         self._closed = threading.Event()
         self._forker = Forker(lambda link: Child(link, handlers, hooks).serve())
         self._slots = [
@@ -147,10 +149,29 @@ class Processes:
     def _serve(self, process: _Process | None) -> None:
         while process is not None and (attempt := self._waiting.get()) is not None:
             if not self._run(process, attempt):
-                process = self._start_another()
+                process = self._replace(attempt)
                 self._session.close_slots(-1 if process else 0)
         if process is not None:
             process.end(LISTENER_SECONDS_AT_STOP)
+
+    def _replace(self, attempt: Attempt) -> _Process | None:
+        """The new child announces the end that the old one didn't live to see."""
+        process = self._start_another()
+        if (orphan := self._orphans.pop(attempt, None)) is None:
+            return process
+        verdict = orphan.result()
+        if process is None:
+            self._threads.conclude(attempt, verdict)
+            return None
+        cause = attempt.error and attempt.error.__cause__  # Pickling would drop it.
+        process.send("adopt", attempt.data, attempt.end_report, attempt.error, cause)
+        is_alive = self._announce(process, attempt, verdict)
+        return process if is_alive else self._start_another()
+
+    def _orphan(self, attempt: Attempt) -> None:
+        """Call it with the lock held, before an attempt ends without its process."""
+        if not attempt.end_report:
+            self._orphans[attempt] = self._announcers[attempt] = pending_verdict()
 
     def _start_another(self) -> _Process | None:
         """`None` if the worker stops first."""
@@ -179,6 +200,7 @@ class Processes:
             nonlocal was_killed
             was_killed = True
             session.close_slots(1)
+            self._orphan(attempt)
             kill(process.pid)
 
         with session.lock:
@@ -258,12 +280,14 @@ class Processes:
         how = _how_it_ended(process.end())
         with self._session.lock:
             if attempt.stop_report is not None:
+                self._orphan(attempt)
                 attempt.end_with(attempt.stop_report)
             elif not is_received:
                 logger.warning("An idle child process %s", how)
                 attempt.has_begun = False
                 self._waiting.put(attempt)
             else:
+                self._orphan(attempt)
                 attempt.error = ProcessDiedError(f"the job's process {how}")
                 attempt.end_with(failure_report(attempt.error, attempt.is_revised))
 

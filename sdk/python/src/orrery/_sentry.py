@@ -25,13 +25,19 @@ class _Sentry(Middleware):
     def around(self, ctx: BaseContext) -> Iterator[None]:
         with self._sentry.scope.use_isolation_scope(self._base.fork()) as scope:
             scope.clear_breadcrumbs()
-            scope.set_transaction_name(ctx.name, source="task")
-            scope.set_tag("job_id", ctx.job_id)
+            _describe(scope, ctx)
             yield
 
     def on_failed(self, ctx: BaseContext, error: BaseException) -> None:
         # If Sentry has made an event of the log's line, it drops this one as a repetition.
-        self._sentry.capture_exception(error, tags={"job_id": ctx.job_id})
+        with self._sentry.new_scope() as scope:  # A killed job's own scope is gone.
+            _describe(scope, ctx)
+            self._sentry.capture_exception(error)
 
     def on_process_stop(self) -> None:
         self._sentry.flush()
+
+
+def _describe(scope: Any, ctx: BaseContext) -> None:
+    scope.set_transaction_name(ctx.name, source="task")
+    scope.set_tag("job_id", ctx.job_id)

@@ -8,16 +8,20 @@ from __future__ import annotations
 import functools
 import importlib
 import inspect
+import logging
 import sys
+import weakref
 from collections.abc import Callable, Coroutine, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, ParamSpec, TypeVar, cast, overload
 
 from ._arguments import Arguments
 from ._async_client import AsyncJobHandle
+from ._attempt import current_attempt
 from ._client import JobHandle
 from ._default_client import default_async_client, default_client
 from ._durations import Duration
+from ._errors import JobError
 from ._handler import Handler
 from ._json import to_text
 from ._options import NewJob, Retry, SubmitOptions, job_request
@@ -26,6 +30,8 @@ from ._transaction import submit_in, submit_in_async
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+logger = logging.getLogger("orrery")
 
 A = ParamSpec("A")
 R = TypeVar("R")
@@ -53,11 +59,13 @@ class Submitter(Generic[A, R]):
     def delay(self, /, *args: A.args, **kwargs: A.kwargs) -> JobHandle[R]:
         """Submits a job that calls the function so, and returns when it is stored."""
         payload = self._task.payload(*args, **kwargs)
+        self._warn_in_replay()
         return default_client().submit(self._task, payload, **self._options)
 
     async def delay_async(self, /, *args: A.args, **kwargs: A.kwargs) -> AsyncJobHandle[R]:
         """As `delay`, without blocking the event loop."""
         payload = self._task.payload(*args, **kwargs)
+        self._warn_in_replay()
         return await default_async_client().submit(self._task, payload, **self._options)
 
     def delay_on_commit(self, /, *args: A.args, **kwargs: A.kwargs) -> None:
@@ -86,6 +94,17 @@ class Submitter(Generic[A, R]):
         payload = self._task.payload(*args, **kwargs)
         return cast(NewJob, {**self._options, "name": self._task, "payload": payload})
 
+    def _warn_in_replay(self) -> None:
+        attempt = current_attempt.get()
+        is_deduplicated = self._options.keys() & {"id", "unique", "idempotency_key"}
+        if attempt is not None and attempt.is_repeating and not is_deduplicated:
+            line = (
+                f"{self._task.name} is submitted again each time that this job wakes: call .delay"
+                " in a step, or use ctx.call"
+            )
+            attempt.explain(line)
+            logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
+
 
 class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     """A function with the parameters `A` and a result `R` that can run as a job. Made by `task`."""
@@ -95,9 +114,15 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     ) -> None:
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(f"the task {function.__name__} has a yield, so a call wouldn't run it")
+        if _is_method(function):
+            raise TypeError(
+                f"the task {function.__qualname__} is a method, but a job has no instance or class:"
+                " make it a function, or a @staticmethod"
+            )
         functools.update_wrapper(self, function, updated=())
         Handler.__init__(self, function, name or _default_name(function), declared)
         Submitter.__init__(self, self, {})
+        _declared[self] = None
 
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
@@ -132,6 +157,11 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def run(self, ctx: object, payload: Any) -> Any:
         return self.function(*payload[0], **payload[1])
 
+    def listed_names(self, error: BaseException) -> list[str]:
+        """A task that asks for a retry gets one, as with Celery's `self.retry`."""
+        asks = isinstance(error, JobError) and error.retry_after is not None
+        return list(self.declaration.get("retry", {}).get("on") or ())[:1] if asks else []
+
     def _write_payload(self, payload: object, what: str) -> object:
         return self._arguments.check(payload)
 
@@ -145,10 +175,30 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
 class AsyncTask(Task[A, R]):
     """A task that is written with `async def`."""
 
-    def __call__(  # type: ignore[override]
-        self, /, *args: A.args, **kwargs: A.kwargs
-    ) -> Coroutine[Any, Any, R]:
-        return cast(Coroutine[Any, Any, R], self.function(*args, **kwargs))
+    async def __call__(self, /, *args: A.args, **kwargs: A.kwargs) -> R:  # type: ignore[override]
+        return cast(R, await self.function(*args, **kwargs))
+
+    # By these, `inspect.iscoroutinefunction`, and so frameworks and mocks, know to await it.
+    __code__ = __call__.__code__
+    __defaults__ = __kwdefaults__ = None
+
+
+_declared: weakref.WeakKeyDictionary[Task[..., Any], None] = weakref.WeakKeyDictionary()
+
+
+def declared_tasks() -> list[Task[..., Any]]:
+    """All tasks of this process, wherever they are defined."""
+    return list(_declared)
+
+
+def _is_method(function: Callable[..., Any]) -> bool:
+    is_in_class = "." in _own_name(function)
+    return is_in_class and next(iter(inspect.signature(function).parameters), "") in ("self", "cls")
+
+
+def _own_name(function: Callable[..., Any]) -> str:
+    """With the names of the classes around it."""
+    return str(getattr(function, "__qualname__", "").rpartition("<locals>.")[2])
 
 
 def _default_name(function: Callable[..., Any]) -> str:
@@ -160,7 +210,7 @@ def _default_name(function: Callable[..., Any]) -> str:
             module = main.__spec__.name
         elif path := getattr(main, "__file__", None):
             module = Path(path).stem
-    return f"{module}.{function.__name__}"
+    return f"{module}.{_own_name(function) or function.__name__}"
 
 
 class _Decorator:

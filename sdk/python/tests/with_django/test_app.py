@@ -95,6 +95,20 @@ def test_eager_jobs_share_the_transaction_but_not_the_language() -> None:
     assert speak.options(queue="unserved").delay().get().state == "pending"
 
 
+def test_a_task_outside_of_tasks_modules_has_the_project_s_retry_rules() -> None:
+    runs = []
+    with override_settings(ORRERY={**settings.ORRERY, "EAGER": True}):
+
+        @orrery.task
+        def elsewhere() -> None:
+            runs.append(1)
+            raise KeyError
+
+        with pytest.raises(KeyError):
+            elsewhere.delay()
+    assert runs == [1]
+
+
 def test_an_import_error_in_tasks_is_raised(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

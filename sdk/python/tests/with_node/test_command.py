@@ -118,6 +118,9 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
     assert log_of(order).count("charged 4200") == 1
     assert result_of(pools) == [-signal.SIGTERM] * 3
     assert result_of(loops[0]) == result_of(loops[1])
+    assert result_of(worker.of(tasks.Sms.process_id).delay()) == "sms"
+    if mode:
+        assert [result_of(worker.of(tasks.use_the_loop).delay()) for _ in range(2)] == [7, 7]
     assert (result_of(loops[0])[0] == worker.process.pid) == (not mode)
 
     worker.process.terminate()
@@ -183,6 +186,7 @@ def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> No
     assert "ended by signal 11" in failure_of(crashes["segfault"])[1]
     worker.prints(f"retry {crashes['exit'].id} ProcessDiedError")
     worker.prints(f"failed {crashes['exit'].id} ProcessDiedError")
+    assert "in the worker's own process" not in worker.output
     gate.touch()
     jobs: list[orrery.JobHandle[Any]] = [*neighbours, *others]
     for job in jobs:
@@ -249,7 +253,8 @@ def test_the_worker_exits_if_it_can_start_no_more_processes(start: Start) -> Non
 def test_a_mistake_ends_the_command_with_its_cause(start: Start) -> None:
     cases: list[tuple[Command, int, str]] = [
         (start("shop.task"), 2, "there is no module shop.task in"),
-        (start("shop/journal.py"), 2, "nothing in shop.journal has @orrery.task"),
+        (start("shop/tasks.py"), 2, "name the module as your application imports it"),
+        (start("shop.journal"), 2, "nothing in shop.journal has @orrery.task"),
         (start("shop", "--processes", "2", "--concurrency", "8"), 2, "not both"),
         (start("shop", "--middleware", "shop.journal.Diary"), 2, "shop.journal.Diary"),
         (start("shop", *JOURNAL, "--processes", "2", SHOP_FAILS_TO_START="1"), 1, "no database"),

@@ -93,6 +93,43 @@ def test_a_workflow_completes_once() -> None:
     assert recorder.of("completed", "retry", "failed") == [("completed", "rested", "acme")]
 
 
+def test_a_transaction_around_a_workflow_keeps_the_work_of_its_steps() -> None:
+    rows: list[str] = []
+    uncommitted: list[str] = []
+
+    class Transaction(orrery.Middleware):
+        @contextlib.contextmanager
+        def around(self, ctx: orrery.BaseContext) -> Iterator[None]:
+            uncommitted.clear()
+            yield
+            rows.extend(uncommitted)
+
+    def in_def(ctx: orrery.Context, _: object) -> None:
+        ctx.step("a", uncommitted.append, "a")
+        ctx.sleep("300ms")
+        ctx.step("b", uncommitted.append, "b")
+
+    async def with_asyncio(ctx: orrery.AsyncContext, _: object) -> None:
+        await ctx.step("a", uncommitted.append, "a")
+        await ctx.sleep("300ms")
+        await ctx.step("b", uncommitted.append, "b")
+
+    run(in_def, Transaction())
+    run(with_asyncio, Transaction())
+    assert rows == ["a", "b", "a", "b"]
+
+
+def test_the_class_timeout_error_stands_for_time_outs() -> None:
+    def hang(ctx: orrery.Context, _: object) -> None:
+        ctx.pause(HANGS_AFTER_SECONDS)
+
+    attempts = [
+        run(hang, timeout="20ms", retry={**QUICKLY, rule: [TimeoutError]}).attempt
+        for rule in ("on", "not_on")
+    ]
+    assert attempts == [3, 1]
+
+
 def test_the_node_decides_what_is_final() -> None:
     def look_up(*_: object) -> None:
         raise KeyError("plan")

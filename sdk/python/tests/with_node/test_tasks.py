@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from rig import HANGS_AFTER_SECONDS, failure_of, result_of, until
+from rig import HANGS_AFTER_SECONDS, failure_of, log_of, result_of, until, until_waiting
 
 import orrery
 
@@ -35,6 +35,20 @@ async def exit_in_a_task() -> None:
         sys.exit(2)
 
     await asyncio.create_task(leave())
+
+
+@orrery.task(retry={"attempts": 2, "on": [OSError]})
+def ask_again(retry_after: str | None) -> None:
+    raise orrery.JobError("not yet", retry_after=retry_after)
+
+
+@orrery.handler
+def greet_before_a_wait(ctx: orrery.Context, in_step: bool) -> None:
+    if in_step:
+        ctx.step("greet", lambda: greet.delay("Ada").id)
+    else:
+        greet.delay("Ada")
+    ctx.wait_for("go")
 
 
 @orrery.handler
@@ -82,6 +96,19 @@ def test_a_group_is_submitted_whole_or_says_what_is_missing() -> None:
     with pytest.raises(orrery.GroupError, match=r"1 of 2 .* job 1 \(refused\).*priority") as raised:
         orrery.group([add.s(1), add.options(priority=99).s(2)]).apply_async()
     assert [one.kind for one in raised.value.outcomes] == ["accepted", "refused"]
+
+
+def test_a_task_that_asks_for_a_retry_gets_one() -> None:
+    assert [failure_of(ask_again.delay(after))[0] for after in ("1ms", None)] == [2, 1]
+
+
+@pytest.mark.parametrize("in_step", [False, True])
+def test_a_workflow_is_told_that_it_submits_again(in_step: bool) -> None:
+    job = orrery.default_client().submit(greet_before_a_wait, in_step)
+    until_waiting(job, "go")
+    job.signal("go")
+    result_of(job)
+    assert ("is submitted again each time" in log_of(job)) is not in_step
 
 
 def test_an_exit_ends_only_its_own_job() -> None:

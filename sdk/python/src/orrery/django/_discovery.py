@@ -10,6 +10,7 @@ from django.utils.module_loading import module_has_submodule
 from .._discovery import discover
 from .._handler import Handler
 from .._middleware import Middleware
+from .._task import declared_tasks
 from ._settings import setting
 
 T = TypeVar("T")
@@ -24,8 +25,8 @@ def import_tasks() -> list[Handler[Any, Any]]:
 
 
 def find_handlers() -> list[Handler[Any, Any]]:
-    """Those of `import_tasks` and of the apps' other imported modules, and `django.tasks`."""
-    found = [*import_tasks(), *loaded(Handler)]
+    """Those of `import_tasks` and of other imported modules, and `django.tasks`."""
+    found = [*import_tasks(), *loaded(Handler), *declared_tasks()]
     if _has_backend():
         from ._task_handlers import all_handlers
 

@@ -31,8 +31,11 @@ class TestNode(testing.TestNode):
     ) -> None:
         super().__init__(
             eager,
-            with_defaults([*import_tasks(), *handlers]),
+            [*import_tasks(), *handlers],
             [DefaultLocale(), *task_signals(), *project_middleware(), *middleware],
             now=now,
             raise_failures=raise_failures,
         )
+
+    def _prepare(self, handler: Handler[Any, Any]) -> None:
+        with_defaults([handler])

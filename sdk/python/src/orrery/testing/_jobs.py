@@ -8,7 +8,7 @@ import math
 import threading
 import time
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from .._handler import Handler
@@ -28,6 +28,7 @@ class Jobs:
         self.lock = threading.RLock()
         self.agenda = Agenda(real_ms() if now_ms is None else now_ms)
         self.handlers: dict[str, Handler[Any, Any]] = {}
+        self.prepare: Callable[[Handler[Any, Any]], None] = lambda _: None
         self.by_id: dict[str, StoredJob] = {}
         self.by_key: dict[tuple[str, str], StoredJob] = {}
         self.unfinished: dict[StoredJob, None] = {}
@@ -40,6 +41,7 @@ class Jobs:
             self.agenda.move_by(real_ms() - self.agenda.now_ms)
 
     def learn(self, handler: Handler[Any, Any]) -> None:
+        self.prepare(handler)
         is_new = handler.name not in self.handlers
         self.handlers[handler.name] = handler
         if is_new:

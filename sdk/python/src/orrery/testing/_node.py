@@ -53,6 +53,7 @@ class TestNode:
         raise_failures: bool = True,
     ) -> None:
         self._jobs = Jobs(None if now is None else _ms_of(now))
+        self._jobs.prepare = self._prepare
         self._driver = Driver(self._jobs, Hooks(middleware), eager, raise_failures)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
@@ -84,6 +85,9 @@ class TestNode:
                     raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
                 self._added.add(one.name)
                 self._jobs.learn(one)
+
+    def _prepare(self, handler: Handler[Any, Any]) -> None:
+        """Called whenever a handler is added, or a job is submitted with it."""
 
     def stand_in(self, job: Handler[Any, Any] | str, function: Callable[..., object]) -> None:
         """Runs `function` for these jobs, with a task's arguments or else with the payload."""

@@ -1,4 +1,5 @@
 import asyncio
+import contextlib
 import ctypes
 import multiprocessing
 import os
@@ -66,6 +67,19 @@ def use_pools() -> list[int | None]:
         sleeper.terminate()
         sleeper.join()
     return [sleeper.exitcode for sleeper in sleepers]
+
+
+class Sms:
+    @staticmethod
+    @orrery.task
+    def process_id() -> str:
+        return "sms"
+
+
+@orrery.task(retry=ONCE)
+def use_the_loop() -> int:
+    with contextlib.closing(asyncio.get_event_loop()) as loop:
+        return loop.run_until_complete(asyncio.sleep(0, 7))
 
 
 @orrery.task(retry=ONCE)
