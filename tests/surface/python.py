@@ -12,13 +12,14 @@ from inspect import Parameter
 from logging import Handler
 
 import orrery
+import orrery.testing
 
 Shape = str | dict[str, "Shape"]
 
 # Methods with underscores that users call through `with`, `for`, `await` and `()`.
 PROTOCOLS = re.compile(r"__(a?enter|a?exit|a?iter|await|call|len)__")
 # Only the library makes instances of its other classes.
-MADE_BY_USERS = (BaseException, Handler, orrery.AsyncClient, orrery.Client, orrery.Worker)
+MADE_BY_USERS = (BaseException, Handler, orrery.AsyncClient, orrery.Client, orrery.Worker, orrery.testing.TestNode)
 
 
 def optional(shape: Shape) -> Shape:
@@ -108,4 +109,7 @@ def read_export(value: object) -> Shape:
 
 
 exports = {name: read_export(getattr(orrery, name)) for name in orrery.__all__}
+exports["testing"] = {
+    name: read_export(getattr(orrery.testing, name)) for name in orrery.testing.__all__
+}
 print(json.dumps(exports, sort_keys=True))

@@ -1,22 +1,26 @@
 """A task's arguments and its result, which mostly have no annotations."""
 
+import functools
 import logging
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections import Counter, OrderedDict, defaultdict, deque
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
-from enum import Enum
+from enum import Enum, IntEnum
 from pathlib import Path
-from typing import Any
-from uuid import UUID
+from typing import Any, TypedDict
+from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 import pytest
+from pydantic import BaseModel, Field, PrivateAttr
 
 import orrery
 from orrery._json import to_text
 from orrery._options import payload_for
 from orrery._values.parsing import parse
+from orrery.testing import TestNode
 
 ID = UUID(int=7)
 DAY = date(2027, 1, 1)
@@ -31,6 +35,35 @@ class Line:
 
 class Colour(Enum):
     RED = "red"
+
+
+class Level(IntEnum):
+    LOW = 1
+
+
+class Due(TypedDict):
+    at: date
+
+
+@dataclass
+class Traced:
+    trace: UUID = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.trace = uuid4()
+
+
+class Patch(BaseModel, frozen=True):
+    name: str | None = None
+    active: bool = True
+    id: UUID = Field(default_factory=uuid4)
+
+
+class Batch(BaseModel):
+    patches: dict[UUID, list[Patch]] = {}
+    unique: frozenset[Patch] = frozenset()
+    note: str = ""
+    _token: str = PrivateAttr("")
 
 
 def task_of(annotation: object) -> orrery.Task[..., Any]:
@@ -76,6 +109,12 @@ def everything(
         (Decimal | int, 5),
         (list[Line], [Line(Decimal(1))]),
         (Colour, Colour.RED),
+        (Due, {"at": DAY}),
+        (Traced, Traced()),
+        (Any, [Counter("aab"), OrderedDict(b=DAY, a=1), Counter(), deque([1], maxlen=2)]),
+        (Any, [defaultdict(kind) for kind in (list, dict, set, int, float, str, None)]),
+        (dict[str, Any], {"a": defaultdict(list, {1: [DAY]})}),
+        (defaultdict[str, float], defaultdict(int, a=1.5)),
     ],
 )
 def test_arguments_and_results_arrive_as_they_were_sent(annotation: object, value: object) -> None:
@@ -135,6 +174,9 @@ def test_a_payload_that_does_not_fit_says_why(payload: object, message: str) -> 
         (Any, ([Line(Decimal(1))],), r"value\[0\] is of type Line, which only an annotation"),
         (Any, (Colour.RED,), "value is of type Colour"),
         (Any, ({"a": object()},), "value.a is of type object"),
+        (Any, ([defaultdict(lambda: 1)],), r"value\[0\] is a defaultdict whose factory"),
+        (defaultdict[str, int], (defaultdict(lambda: 1),), "is a defaultdict whose factory"),
+        (Line, (Line(Decimal(1), Counter("a")),), "value.more is of type Counter"),
         (Any, (iter([]),), "Send a list of its items"),
         (Any, (float("nan"),), "is NaN or infinite"),
         (Line, (Line(Decimal(1), DAY),), "value.more is of type date, but would arrive as str"),
@@ -155,3 +197,101 @@ def test_a_result_never_fails_its_job(caplog: pytest.LogCaptureFixture) -> None:
     assert [record.levelno for record in caplog.records] == [logging.WARNING]
     with pytest.raises(ValueError, match=r"has completed, but .* result is of type object"):
         task.read_result(stored)
+
+
+def test_a_result_beyond_the_limits_is_not_sent() -> None:
+    task = task_of(Any)
+    longest, deepest = "x" * (256 * 1024 - 2), parse("[" * 64 + "]" * 64)
+    assert [task._write_result(one) for one in (longest, deepest)] == [longest, deepest]
+    for result in (longest + "x", "😀" * 140_000, [deepest]):
+        stored = task._write_result(result)
+        assert len(to_text(stored, "the result")) < 300
+        with pytest.raises(ValueError, match=r"has completed, but .* (characters|levels deep)"):
+            task.read_result(stored)
+
+
+def test_models_keep_which_fields_were_set() -> None:
+    patches = [Patch(name="Anne"), Patch(active=True), Patch()]
+    batch = Batch(patches={ID: patches}, unique=frozenset(patches))
+    task = task_of(list[Batch])
+    (got,) = run(task, task.payload([batch]))
+    assert (got, got.model_fields_set) == (batch, {"patches", "unique"})
+    changes = [one.model_dump(exclude_unset=True) for one in got.patches[ID]]
+    assert changes == [{"name": "Anne"}, {"active": True}, {}]
+    assert {one.id: one.model_fields_set for one in got.unique} == {
+        one.id: one.model_fields_set for one in patches
+    }
+
+
+def test_a_private_attribute_is_refused_in_an_argument_but_not_in_a_result() -> None:
+    task, batch = task_of(list[Batch]), Batch()
+    batch._token = "s3cret"
+    with pytest.raises(TypeError, match=r"value\[0\]._token is a private attribute"):
+        task.payload([batch])
+    assert task.read_result(task._write_result([batch])) == [Batch()]
+
+
+def spied(function: Callable[..., Any]) -> orrery.Task[..., Any]:
+    """A task that returns what its decorator gets."""
+
+    @functools.wraps(function)
+    def wrapper(*args: Any, **kwargs: Any) -> Any:
+        return repr((args, kwargs))
+
+    task: orrery.Task[..., Any] = orrery.task("spied")(wrapper)
+    return task
+
+
+@spied
+def ship(
+    level: Level, id: UUID = ID, line: Line | None = None, *more: Patch, to: int = 0
+) -> Any: ...
+
+
+@pytest.mark.parametrize(
+    ("args", "kwargs"),
+    [
+        ((), {}),
+        ((Level.LOW, ID, Line(Decimal(1))), {"to": 1}),
+        ((), {"line": Line(Decimal(1)), "level": Level.LOW, "id": ID}),
+        ((Level.LOW,), {"force": DAY}),
+        ((1, str(ID), {"price": "1"}), {}),
+        ((ID, Line(Decimal(1)), Level.LOW), {}),
+        ((ID,), {"level": None}),
+        ((Level.LOW, ID, None, Patch(), Patch()), {}),
+    ],
+)
+def test_a_decorator_gets_the_call_as_it_was(args: Any, kwargs: Any) -> None:
+    assert run(ship, dict(ship.payload(*args, **kwargs))) == repr((args, kwargs))
+
+
+def test_a_decorator_gets_a_payload_by_name_as_keywords_if_it_takes_them() -> None:
+    @orrery.task
+    @functools.wraps(ship.function)
+    def renamed(first: Any, second: Any) -> Any:
+        return [first, second]
+
+    assert run(ship, {"id": str(ID), "force": 1}) == repr(((), {"id": ID, "force": 1}))
+    assert renamed.read_payload({"level": 1, "id": str(ID)}) == ((Level.LOW, ID), {})
+    with pytest.raises(TypeError, match="missing a required argument: 'second'"):
+        renamed.payload(1)
+    with pytest.raises(TypeError, match="is of type Traced"):
+        ship.payload(Traced())
+    with pytest.raises(ValueError, match="must be a list of the payload's fields"):
+        ship.read_payload({"$args": ["level"]})
+
+
+def test_a_decorator_may_add_an_argument() -> None:
+    def add(session: str, line: Line) -> Any:
+        return [session, line.price]
+
+    @orrery.task
+    @functools.wraps(add)
+    def task(*args: Any, **kwargs: Any) -> Any:
+        return add("session", *args, **kwargs)
+
+    untyped: Any = task
+    with TestNode(True) as node:
+        assert untyped.delay(Line(Decimal(1))).result() == ["session", Decimal(1)]
+        node.assert_submitted(untyped, Line(Decimal(1)))
+    assert run(task, {"line": {"price": "2"}}) == ["session", Decimal(2)]

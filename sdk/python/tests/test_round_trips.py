@@ -167,6 +167,35 @@ class Account(BaseModel, extra="forbid", alias_generator=to_camel):
         return len(self.api_keys)
 
 
+class Tidy(BaseModel):
+    """It changes its own fields on purpose."""
+
+    score: int | float = 0
+    email: str = ""
+    raw: object = Field(default=None, exclude=True)
+    more: dict[str, Any] = {}
+    do: Cancel | None = None
+    either: list[Cancel | Hold] = []
+
+    @pydantic.field_serializer("score")
+    def _round(self, score: float) -> float:
+        return round(score, 2)
+
+    @pydantic.field_validator("email")
+    @classmethod
+    def _lower(cls, email: str) -> str:
+        return email.lower()
+
+
+@dataclass
+class Traced:
+    order: int
+    trace: UUID = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.trace = uuid4()
+
+
 ALIASES = Aliases.model_validate(
     {"written": 1, "Read": 2, "Both": 3, "b": 4, "path": [0, {"to": 5}]}
 )
@@ -198,7 +227,7 @@ def received(annotation: object, text: str) -> Any:
         (Box[Cancel] | Box[Refund], Box(Refund(7, 500))),
         (Cancel | LateCancel | None, LateCancel(7, 2)),
         (CancelModel | RefundModel, RefundModel(order=7, cents=500)),
-        (Paid | Due, {"kind": "due", "value": DAY}),
+        (Paid | Due, {"kind": "due", "value": "2027-01-01"}),
         (Paid | str, "text"),
         (datetime | date, DAY),
         (Path | str, "text"),
@@ -237,7 +266,7 @@ def test_a_payload_arrives_as_it_was_sent(annotation: object, value: object) -> 
         (Box[Cancel], Box(LateCancel(7, 2)), "payload.item .* as its base class Cancel"),
         (Cancel, Refund(7, 500), "would arrive as Cancel, without cents"),
         (list[str | UUID], [ID], r"payload\[0\] is of type UUID, but would arrive as .*\(str\)"),
-        (Decimal | str, "12", "is of type str, but would arrive as another choice"),
+        (Decimal | str, "012", "is of type str, but would arrive as another choice"),
         (Cancel, {"order": "s3cret"}, "payload.order must be int, not str"),
         (Cancel, None, "payload must be dict, not None"),
         (dict[int | str, int], {1: 1, "1": 2}, "two keys with the same text"),
@@ -251,7 +280,11 @@ def test_a_payload_arrives_as_it_was_sent(annotation: object, value: object) -> 
         (Hashable, Cancel(7), "would arrive as dict"),
         (Doubling, Doubling(1), "payload.cents would arrive with another value"),
         (Unimported, Unimported(Decimal(1)), "payload.amount has an annotation that can't be"),
-        (Account, Account.model_validate({"pin": 1}), "payload.pin would arrive with another"),
+        (Tidy, Tidy(do=LateCancel(7, 2)), "payload.do .* as its base class"),
+        (Tidy, Tidy(either=[Hold(7)]), r"payload.either\[0\] is of type Hold"),
+        (Box[time], Box(time(1, tzinfo=ZoneInfo("Europe/Berlin"))), "payload.item would arrive"),
+        (Paid, {"value": b"s3cret"}, "payload.value is of type bytes"),
+        (dict[str, int] | Cancel, Cancel(7), "would arrive as another choice"),
         (Account, {"apiKeys": "s3cret"}, "payload.apiKeys is not valid"),
         (Card, {"_expires": DAY, "pin": "s3cret"}, "payload is not a valid Card"),
         (time, time(1, tzinfo=ZoneInfo("Europe/Berlin")), "would arrive with another value"),
@@ -286,6 +319,14 @@ def test_what_would_change_is_refused(annotation: object, value: object, message
         ("Hidden", Cancel(7), {"order": 7}),
         (Paid, {"value": [1], "unknown": 1}, {"value": [1], "unknown": 1}),
         (Box[None] | None, None, None),
+        (Due, {"kind": "due", "value": DAY}, {"kind": "due", "value": "2027-01-01"}),
+        (Box[list[Due]], Box([{"value": DAY}]), Box([{"value": "2027-01-01"}])),
+        (UUID | str, str(ID), ID),
+        (Decimal | float, 1.5, Decimal("1.5")),
+        (Account, Account.model_validate({"pin": 1}), Account()),
+        (list[Tidy], [Tidy(score=1.234, raw=object())], [Tidy(score=1.23)]),
+        (Tidy | None, Tidy().model_copy(update={"email": "A@b"}), Tidy(email="a@b")),
+        (Tidy, Tidy(more={"file": Path("a")}), Tidy(more={"file": "a"})),
     ],
 )
 def test_an_annotation_may_ask_for_another_type(
@@ -343,10 +384,35 @@ def test_an_omitted_payload_has_the_defaults() -> None:
     assert with_default.read_payload(payload_for(with_default, None)) == 30
 
 
-def test_a_result_is_refused_only_if_its_reader_would_not_notice_the_change() -> None:
+def test_a_class_may_give_itself_a_new_id() -> None:
+    assert sent(Box[Traced], Box(Traced(7))).item.order == 7
+
+
+@pytest.mark.parametrize(
+    ("annotation", "result", "warnings"),
+    [
+        (Cancel | Hold, Hold(7), 1),
+        (Cancel, LateCancel(7, 2), 1),
+        (Doubling, Doubling(1), 1),
+        (Tidy, Tidy(score=1.234, raw="text"), 0),
+        (Traced, Traced(7), 0),
+        (UUID | str, str(ID), 0),
+    ],
+)
+def test_an_annotation_never_fails_a_result(
+    annotation: object, result: object, warnings: int, caplog: pytest.LogCaptureFixture
+) -> None:
+    handler = handler_of(Any, annotation)
+    for _ in range(2):
+        assert to_text(handler._write_result(result), "") == to_text(result, "")
+    assert len(caplog.records) == warnings
+
+
+def test_a_result_is_read_by_its_annotation() -> None:
+    data = {"kind": "due", "value": "2027-01-01"}
+    assert handler_of(Any, Due).read_result(data) == data
+    assert orrery.from_json(Due, data)["value"] == DAY
     handler = handler_of(Any, Cancel | Hold)
-    with pytest.raises(orrery.UnsendableError, match="result is of type Hold"):
-        handler._write_result(Hold(7))
     assert handler._write_result("done") == "done"
     with pytest.raises(ValueError, match="result must be dict, not str"):
         handler.read_result("done")

@@ -15,7 +15,7 @@ from ._values.crossing import read, why_refused, write_exactly
 from ._values.problems import Problem
 from ._values.shapes import ANY, Entries, Items, Shape
 
-_NOTES = "$types"
+NOTES = "$types"
 
 
 class ArgumentError(UnsendableError, TypeError):
@@ -28,6 +28,14 @@ class _Payload(dict[str, Any]):
     title: str
 
 
+def notes_of(given: dict[str, Any]) -> dict[str, Any]:
+    """Takes them out of the payload's fields."""
+    notes = given.pop(NOTES, {})
+    if not isinstance(notes, dict):
+        raise ValueError(f"payload.{NOTES} must be an object")
+    return notes
+
+
 class Arguments:
     def __init__(self, function: Callable[..., Any], name: str) -> None:
         self._function = function
@@ -37,7 +45,12 @@ class Arguments:
         by_kind = {one.kind: one.name for one in parameters.values()}
         self._args = by_kind.get(Parameter.VAR_POSITIONAL)
         self._kwargs = by_kind.get(Parameter.VAR_KEYWORD)
-        self._has_places = self._args is not None or Parameter.POSITIONAL_ONLY in by_kind
+        self._positional = {
+            name
+            for name, one in parameters.items()
+            if one.kind in (one.POSITIONAL_ONLY, one.VAR_POSITIONAL)
+        }
+        self._takes_any_name = False
         self._required = [
             name
             for name, one in parameters.items()
@@ -50,33 +63,45 @@ class Arguments:
             given = self._signature.bind(*args, **kwargs).arguments
         except TypeError as error:
             raise ArgumentError(f"{self._title}: {error}") from None
-        return self._write(given)
+        return self._write(given, self._as_annotated)
+
+    def by_name(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
+        """With their defaults, for a test to compare."""
+        bound = self._signature.bind(*args, **kwargs)
+        bound.apply_defaults()
+        return dict(bound.arguments)
 
     def check(self, payload: object) -> object:
         """For a payload that was passed to `submit`, which may have been made by hand."""
         if isinstance(payload, _Payload) and payload.title == self._title:
             return payload
         try:
-            if isinstance(payload, dict) and _NOTES in payload:
+            if isinstance(payload, dict) and self._is_written(payload):
                 self.read(payload)
                 return payload
             given = self._by_parameter(payload)
         except ValueError as error:
             raise ArgumentError(f"{self._title}: {error}") from None
-        return self._write(given)
+        return self._write(given, self._as_annotated)
 
     def read(self, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:
         """The arguments of a parsed payload. Raises `ValueError` if they don't fit."""
+        return self._in_places(self._read_fields(payload))
+
+    def _is_written(self, payload: Mapping[str, Any]) -> bool:
+        return NOTES in payload
+
+    def _read_fields(self, payload: object) -> dict[str, Any]:
         given = self._by_parameter(payload)
-        notes = given.pop(_NOTES, {})
-        if not isinstance(notes, dict):
-            raise ValueError(f"payload.{_NOTES} must be an object")
+        notes = notes_of(given)
         for name, data in given.items():
-            if not self._is_default_none(name, data):
-                given[name] = read(data, self._shapes[name], f"payload.{name}", notes.get(name))
+            given[name] = read(data, self._shape(name, data), f"payload.{name}", notes.get(name))
+        return given
+
+    def _in_places(self, given: Mapping[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
         bound = self._signature.bind_partial()
         bound.arguments.update(given)
-        if self._has_places:
+        if not self._positional.isdisjoint(given):
             bound.apply_defaults()
         return bound.args, bound.kwargs
 
@@ -90,25 +115,29 @@ class Arguments:
             shapes[self._kwargs] = Entries(dict, lambda: [shape_of(str), entry])
         return shapes
 
-    def _is_default_none(self, name: str, value: object) -> bool:
-        return value is None and self._parameters[name].default is None
+    def _shape(self, name: str, value: object) -> Shape:
+        if name not in self._shapes or (value is None and self._parameters[name].default is None):
+            return ANY
+        return self._shapes[name]
 
-    def _write(self, given: Mapping[str, Any]) -> _Payload:
+    def _as_annotated(self, name: str, value: Any) -> tuple[Any, Any]:
+        return write_exactly(list(value) if name == self._args else value, self._shape(name, value))
+
+    def _write(
+        self, given: Mapping[str, Any], write: Callable[[str, Any], tuple[Any, Any]]
+    ) -> _Payload:
         payload, notes = _Payload(), {}
         payload.title = self._title
         for name, value in given.items():
-            shape = ANY if self._is_default_none(name, value) else self._shapes[name]
             try:
-                payload[name], note = write_exactly(
-                    list(value) if name == self._args else value, shape
-                )
+                payload[name], note = write(name, value)
             except Problem as problem:
                 reason = why_refused(problem, "an argument", name)
                 raise ArgumentError(f"{self._title}: {reason}") from None
             if note is not None:
                 notes[name] = note
         if notes:
-            payload[_NOTES] = notes
+            payload[NOTES] = notes
         return payload
 
     def _by_parameter(self, payload: object) -> dict[str, Any]:
@@ -123,8 +152,10 @@ class Arguments:
             raise ValueError(f"payload.{self._args} must be a list")
         if self._kwargs in given and not isinstance(given[self._kwargs], dict):
             raise ValueError(f"payload.{self._kwargs} must be an object")
-        if others := [name for name in given if name not in self._parameters and name != _NOTES]:
+        if others := [name for name in given if name not in self._parameters and name != NOTES]:
             if self._kwargs is None:
+                if self._takes_any_name:
+                    return given
                 raise ValueError(f"payload.{others[0]} is not a parameter of the task")
             moved = {name: given.pop(name) for name in others}
             given[self._kwargs] = given.get(self._kwargs, {}) | moved

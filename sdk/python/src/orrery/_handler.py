@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import inspect
+import logging
 import typing
 from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
@@ -15,14 +16,16 @@ from ._options import Retry, for_api
 from ._sets import in_stable_order
 from ._task_results import read_any_result
 from ._values.annotations import shape_in, signature_of
-from ._values.crossing import read, why_refused, write
-from ._values.problems import Misfit, Problem
+from ._values.crossing import for_handler, read, why_refused, write
+from ._values.problems import Change, Problem
 from ._values.records import Record
 from ._values.shapes import Shape
 
 if TYPE_CHECKING:
     from ._async_context import AsyncContext
     from ._sync_context import Context
+
+logger = logging.getLogger("orrery")
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -42,6 +45,7 @@ class Handler(Generic[P, R]):
         self.is_async = inspect.iscoroutinefunction(function)
         self.grace_seconds = milliseconds(declared.get("grace", "5s"), "grace") / 1000
         self.declaration = for_api({"name": self.name, **declared})
+        self._has_warned = False
         self._read_signature()
 
     def __repr__(self) -> str:
@@ -58,7 +62,7 @@ class Handler(Generic[P, R]):
     def read_payload(self, value: object) -> P:
         """Parsed JSON as the type of the function's second parameter."""
         try:
-            payload = read(value, self._payload_shape, "payload")
+            payload = for_handler(read, value, self._payload_shape, "payload")
         except ValueError:
             if value is not None:
                 raise
@@ -67,12 +71,12 @@ class Handler(Generic[P, R]):
 
     def read_result(self, value: object) -> R:
         """Parsed JSON as the function's return type."""
-        return typing.cast(R, read_any_result(value, self._result_shape))
+        return typing.cast(R, for_handler(read_any_result, value, self._result_shape))
 
     def _write_payload(self, payload: object, what: str) -> object:
         """Raises an `UnsendableError` unless `read_payload` would give it back."""
         try:
-            return write(payload, self._payload_shape)
+            return for_handler(write, payload, self._payload_shape)
         except Problem as problem:
             if payload is None:
                 with contextlib.suppress(ValueError):
@@ -81,12 +85,17 @@ class Handler(Generic[P, R]):
             raise UnsendableError(why_refused(problem, what, "payload")) from None
 
     def _write_result(self, result: object) -> object:
+        """The work is done, so an annotation never fails the job."""
         try:
-            return write(result, self._result_shape)
-        except Misfit:
-            return result  # The work is done. Whoever reads the result by its type gets the error.
-        except Problem as problem:
-            raise UnsendableError(why_refused(problem, "the result", "result")) from None
+            return for_handler(write, result, self._result_shape)
+        except Change as change:
+            if not self._has_warned:
+                self._has_warned = True
+                reason = why_refused(change, "its result", "result")
+                logger.warning("The handler %s has completed, but %s", self.name, reason)
+        except Exception:
+            pass  # Whoever reads the result by its type gets the error.
+        return result
 
     def _omitted_payload(self) -> object:
         """The parameter's default, or a class whose fields all have theirs."""

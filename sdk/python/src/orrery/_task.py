@@ -15,7 +15,6 @@ from collections.abc import Callable, Coroutine, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, ParamSpec, TypeVar, cast, overload
 
-from ._arguments import Arguments
 from ._async_client import AsyncJobHandle
 from ._attempt import current_attempt
 from ._client import JobHandle
@@ -25,8 +24,9 @@ from ._errors import JobError
 from ._handler import Handler
 from ._json import to_text
 from ._options import NewJob, Retry, SubmitOptions, job_request
-from ._task_results import write_task_result
+from ._task_results import read_any_result, write_task_result
 from ._transaction import submit_in, submit_in_async
+from ._wrapped_arguments import arguments_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -154,6 +154,9 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def read_payload(self, value: object) -> Any:
         return self._arguments.read(value)
 
+    def read_result(self, value: object) -> R:
+        return cast(R, read_any_result(value, self._result_shape))
+
     def run(self, ctx: object, payload: Any) -> Any:
         return self.function(*payload[0], **payload[1])
 
@@ -169,7 +172,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         return write_task_result(result, self._result_shape, self.name)
 
     def _read_signature(self) -> None:
-        self._arguments = Arguments(self.function, self.name)
+        self._arguments = arguments_of(self.function, self.name)
 
 
 class AsyncTask(Task[A, R]):

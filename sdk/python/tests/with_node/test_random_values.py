@@ -3,10 +3,13 @@
 The judge is `picture`, which shares no code with the library.
 """
 
+import collections
 import contextlib
 import dataclasses
 import enum
 import functools
+import itertools
+import json
 import operator
 import random
 import uuid
@@ -21,6 +24,7 @@ import pytest
 from rig import HANGS_AFTER_SECONDS, result_of
 
 import orrery
+from orrery._json import to_text
 
 T = TypeVar("T")
 SEED = 1
@@ -33,7 +37,7 @@ class Kind(NamedTuple):
     annotation: Any
     make: Callable[[], Any]
     may_refuse: bool = False
-    """It has a union, two of whose choices may have the same JSON."""
+    """It has a union, two of whose choices may have the same JSON, or a `TypedDict`."""
 
 
 class Colour(enum.Enum):
@@ -49,16 +53,43 @@ class Box(Generic[T]):
 def picture(value: Any) -> object:
     """Equal only for values that no program could tell apart, except by the order of a set."""
     if dataclasses.is_dataclass(value) or isinstance(value, pydantic.BaseModel):
-        return type(value), [(name, picture(item)) for name, item in vars(value).items()]
+        fields = [(name, picture(item)) for name, item in vars(value).items()]
+        return type(value), fields, sorted(getattr(value, "model_fields_set", ()))
     if isinstance(value, set | frozenset):
         return isinstance(value, set), sorted(repr(picture(item)) for item in value)
     if isinstance(value, dict):
-        return type(value), [(picture(key), picture(item)) for key, item in value.items()]
+        entries = [(picture(key), picture(item)) for key, item in value.items()]
+        return type(value), entries, getattr(value, "default_factory", None)
     if isinstance(value, list | tuple):
         return type(value), [picture(item) for item in value]
     if isinstance(value, pydantic.SecretStr):
         return type(value), value.get_secret_value()
     return type(value), value.isoformat() if isinstance(value, datetime) else repr(value)
+
+
+def is_for_handler(sent: Any, got: Any, is_loose: bool) -> bool:
+    """A model arrives with all fields set. If `is_loose`, parts may be exchanged for their JSON."""
+    if picture(sent) == picture(got):
+        return True
+    if type(sent) is type(got) and (
+        dataclasses.is_dataclass(sent) or isinstance(sent, pydantic.BaseModel)
+    ):
+        sent, got = vars(sent), vars(got)
+    if is_loose and any(picture(parsed(a)) == picture(b) for a, b in [(sent, got), (got, sent)]):
+        return True
+    if type(sent) is not type(got) or not isinstance(sent, dict | list | tuple):
+        return is_loose and type(sent) in (int, float) and Decimal(repr(sent)) == got
+    pairs = zip(
+        *(one.items() if isinstance(one, dict) else one for one in (sent, got)), strict=False
+    )
+    return len(sent) == len(got) and all(is_for_handler(a, b, is_loose) for a, b in pairs)
+
+
+def parsed(value: object) -> object:
+    """As a receiver without a type gets it."""
+    with contextlib.suppress(orrery.UnsendableError):
+        return json.loads(to_text(value, "the value"))
+    return value
 
 
 class Kinds:
@@ -104,6 +135,15 @@ class Kinds:
             Kind(set[k], lambda: set(some(key))),  # type: ignore[valid-type]
             Kind(dict[k, a], lambda: {name: one.make() for name in some(key)}),  # type: ignore[valid-type]
             Kind(a | None, lambda: pick.choice([None, one.make()])),
+            Kind(
+                collections.OrderedDict[k, a],  # type: ignore[valid-type]
+                lambda: collections.OrderedDict((name, one.make()) for name in some(key)),
+            ),
+            Kind(collections.Counter[k], lambda: collections.Counter(some(key))),  # type: ignore[valid-type]
+            Kind(
+                collections.defaultdict[k, list[a]],  # type: ignore[valid-type]
+                lambda: collections.defaultdict(list, {name: some(one) for name in some(key)}),
+            ),
             self._union(one, other),
         ]
         if has_classes:
@@ -126,16 +166,32 @@ class Kinds:
         makers: list[Any] = [dataclasses.make_dataclass, NamedTuple, TypedDict]
         maker = self._random.choice(makers)
         record = maker("Record", types if maker is TypedDict else list(types.items()))
-        return Kind(record, lambda: record(**{name: kind.make() for name, kind in fields.items()}))
+        return Kind(
+            record,
+            lambda: record(**{name: kind.make() for name, kind in fields.items()}),
+            may_refuse=maker is TypedDict,
+        )
 
     def _model(self) -> Kind:
         kind = self._random.choice([one for one in self._scalars if one.annotation is not bytes])
+        numbers = itertools.count()
         model = pydantic.create_model(
             "Model",
             a=(kind.annotation, pydantic.Field(serialization_alias="A")),
             secret=(pydantic.SecretStr, ...),
+            unset=(uuid.UUID, pydantic.Field(default_factory=lambda: uuid.UUID(int=next(numbers)))),
         )
         return Kind(model, lambda: model(a=kind.make(), secret="s3cret"))
+
+
+def shifted(echo: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    """With a decorator that adds a first argument, whose annotation would read any text."""
+
+    def function(first: Any = None, payload: Any = None) -> Any:
+        return echo(payload)
+
+    function.__annotations__ = {"first": Path, **echo.__annotations__}
+    return functools.wraps(function)(lambda *args: function(None, *args))
 
 
 class Case:
@@ -155,11 +211,13 @@ class Case:
         echo.__annotations__ = {"payload": annotation, "return": annotation}
         handle.__annotations__ = {"payload": kind.annotation, "return": kind.annotation}
         self.handler = orrery.handler(f"random-handler-{number}")(handle)
-        self.task = orrery.task(f"random-task-{number}")(echo)
+        self.task = orrery.task(f"random-task-{number}")(shifted(echo) if number % 5 == 0 else echo)
 
-    def assert_same(self, *values: object) -> None:
+    def assert_same(self, *values: object, as_task: bool = False) -> None:
         for value in values:
-            assert picture(value) == picture(self.value), f"{value} as {self.kind.annotation}"
+            is_same = picture(value) == picture(self.value)
+            is_near = not as_task and is_for_handler(self.value, value, self.kind.may_refuse)
+            assert is_same or is_near, f"{value} as {self.kind.annotation}"
 
 
 @pytest.fixture(scope="module")
@@ -202,7 +260,7 @@ def test_values_and_results(client: orrery.Client, cases: list[Case], as_task: b
     for case, job in jobs.items():
         result = result_of(job)
         (arrived,) = case.arrived
-        case.assert_same(arrived, result)
+        case.assert_same(arrived, result, as_task=as_task)
 
 
 def test_steps_children_and_signals(client: orrery.Client, cases: list[Case]) -> None:

@@ -22,9 +22,13 @@ from .texts import text_type_of
 if sys.version_info >= (3, 14):
     from annotationlib import Format, get_annotations
 
-    def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+    def signature_of(
+        function: Callable[..., Any], *, follow_wrapped: bool = True
+    ) -> inspect.Signature:
         """Works also if an annotation's name is imported only for type checkers."""
-        return inspect.signature(function, annotation_format=Format.FORWARDREF)
+        return inspect.signature(
+            function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF
+        )
 
     def _own_annotations(kind: type) -> Mapping[str, Any]:
         return get_annotations(kind, format=Format.FORWARDREF)

@@ -20,6 +20,12 @@ def is_model(kind: type) -> bool:
     return hasattr(kind, "model_validate_json")
 
 
+def plain_class(value: object) -> type:
+    """pydantic makes a subclass for `Box[int]`."""
+    origin = getattr(value.__class__, "__pydantic_generic_metadata__", {}).get("origin")
+    return origin or value.__class__
+
+
 @lru_cache(512)
 def fields_of(kind: Any) -> tuple[Field, ...] | None:
     """None for any other class."""

@@ -1,8 +1,10 @@
 """Reads JSON by a shape, and writes a value only if that reading gives it back."""
 
 import contextlib
-from typing import Any
+from collections.abc import Callable
+from typing import Any, TypeVar
 
+from .models import fields_set_note, restore_fields_set
 from .notes import restore, with_note
 from .parsing import parse
 from .problems import Change, Misfit, Problem, Unwritable
@@ -10,11 +12,29 @@ from .sameness import is_plain, require_same
 from .shapes import ANY, Flaws, Scalar, Shape, is_exact
 from .writing import encode, to_data, why_unwritable
 
+T = TypeVar("T")
+
+_FIELDS_SET = "fields_set"
+
+
+def for_handler(cross: Callable[..., T], *args: Any) -> T:
+    """Reads or writes by the rules for handlers, whose JSON has no notes."""
+    previous = is_exact.set(False)
+    try:
+        return cross(*args)
+    finally:
+        is_exact.reset(previous)
+
 
 def read(data: object, shape: Shape, root: str, note: object = None) -> Any:
-    """Raises a `ValueError` that names the field. A note takes the place of the shape."""
+    """Raises a `ValueError` that names the field. A note of a type replaces the shape."""
     try:
-        return shape.read(data, Flaws()) if note is None else restore(data, note)
+        if note is not None and (not isinstance(note, dict) or "type" in note):
+            return restore(data, note)
+        value = shape.read(data, Flaws())
+        if note and _FIELDS_SET in note:
+            restore_fields_set(value, note[_FIELDS_SET])
+        return value
     except Misfit as problem:
         raise ValueError(problem.describe(root)) from None
 
@@ -32,11 +52,10 @@ def write(value: object, shape: Shape) -> Any:
     return _there_and_back(value, shape, sorts=False)[0]
 
 
-def write_exactly(value: object, shape: Shape) -> tuple[Any, Any]:
+def write_exactly(value: object, shape: Shape, needs_private: bool = True) -> tuple[Any, Any]:
     """Like `write`, with a note for what the shape can't bring back. Later changes don't show."""
     if shape is ANY:
         return _noted(value)
-    previous = is_exact.set(True)
     try:
         data, got = _there_and_back(value, shape, sorts=True)
     except Change as change:
@@ -45,9 +64,9 @@ def write_exactly(value: object, shape: Shape) -> tuple[Any, Any]:
         except Problem:
             raise change from None
         return data, note or "json"
-    finally:
-        is_exact.reset(previous)
     if got is not value:
+        if fields_set := fields_set_note(value, got, needs_private):
+            return data, {_FIELDS_SET: fields_set}
         # Such as a tuple for a `Sequence`, or a time with the name of its zone.
         with contextlib.suppress(Problem):
             if (noted := with_note(value))[1] and with_note(got) != noted:

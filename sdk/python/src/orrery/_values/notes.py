@@ -1,12 +1,13 @@
 """Notes beside JSON that say which types it had, where no annotation does.
 
-A note is the name of a type, such as "UUID", or for a container an object with its `type`, the
-notes of its `items` by index or key, and those of its `keys`. "json" means that nothing changes.
+A note is the name of a type, such as "UUID" or "defaultdict list", or for a container an object
+with its `type`, the notes of its `items` by index or key, and those of its `keys`. "json" means
+that nothing changes.
 Only the types listed here can be named, so a payload can't make a worker import or run anything.
 """
 
 import contextlib
-from collections import deque
+from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Mapping
 from datetime import datetime
 from enum import Enum
@@ -15,11 +16,15 @@ from zoneinfo import ZoneInfo
 
 from .classes import fields_of
 from .parsing import parse, with_plain_floats
-from .problems import Change, Misfit, Problem, name_of
+from .problems import Change, Misfit, Problem, another_factory, name_of
 from .texts import TEXT_TYPES, text_type_of
 from .writing import encode, key_text, to_data
 
 _CONTAINERS = {kind.__name__: kind for kind in (list, tuple, set, frozenset, deque)}
+_MAPPINGS: dict[str, Any] = {
+    kind.__name__: kind for kind in (Counter, OrderedDict, defaultdict, dict)
+}
+_FACTORIES = {kind.__name__: kind for kind in (list, dict, set, int, float, str)}
 _TEXTS = {one.name: one for one in TEXT_TYPES}
 
 
@@ -40,7 +45,8 @@ def with_note(value: Any) -> tuple[Any, Any]:
         return _object(value)
     for name, container in _CONTAINERS.items():
         if isinstance(value, container):
-            return _list(value, name)
+            size = value.maxlen if isinstance(value, deque) else None
+            return _list(value, name if size is None else f"{name} {size}")
     return to_data(value), None
 
 
@@ -74,14 +80,23 @@ def _object(value: Mapping[Any, Any]) -> tuple[dict[str, Any], Any]:
         if note:
             notes["items"][text] = note
     notes = {name: found for name, found in notes.items() if found}
-    return data, {"type": "dict", **notes} if notes else None
+    name = _mapping_name(value)
+    return data, {"type": name, **notes} if notes else None if name == "dict" else name
+
+
+def _mapping_name(value: Mapping[Any, Any]) -> str:
+    if isinstance(value, defaultdict) and (factory := value.default_factory) is not None:
+        if factory not in _FACTORIES.values():
+            raise another_factory()
+        return f"defaultdict {factory.__name__}"
+    return next((name for name, kind in _MAPPINGS.items() if isinstance(value, kind)), "dict")
 
 
 def restore(data: Any, note: Any) -> Any:
     """Raises a `Misfit`."""
     try:
         return _restore(data, note)
-    except (ValueError, TypeError, KeyError, AttributeError):
+    except (ValueError, TypeError, KeyError, AttributeError, OverflowError):
         raise Misfit("doesn't fit its note in $types") from None
 
 
@@ -89,16 +104,20 @@ def _restore(data: Any, note: Any) -> Any:
     if note is None or note == "json":
         return with_plain_floats(data)
     notes: Any = {"type": note} if isinstance(note, str) else note
-    name, _, zone = notes["type"].partition(" ")
+    name, _, detail = notes["type"].partition(" ")
     items, keys = notes.get("items", {}), notes.get("keys", {})
-    if name == "dict":
-        return {
+    if name in _MAPPINGS:
+        entries = {
             _key(key, keys.get(key)): _restore(one, items.get(key)) for key, one in data.items()
         }
+        if name == "defaultdict":
+            return defaultdict(_FACTORIES[detail] if detail else None, entries)
+        return _MAPPINGS[name](entries)
     if name in _CONTAINERS and isinstance(data, list):
-        return _CONTAINERS[name](_restore(item, items.get(str(at))) for at, item in enumerate(data))
+        restored = (_restore(item, items.get(str(at))) for at, item in enumerate(data))
+        return deque(restored, int(detail)) if detail else _CONTAINERS[name](restored)
     value = _TEXTS[name].parse(data)
-    return _in_zone(value, zone) if zone else value
+    return _in_zone(value, detail) if detail else value
 
 
 def _key(text: str, note: Any) -> Any:

@@ -31,6 +31,10 @@ class Change(Problem):
     """The JSON fits, but is read as another value."""
 
 
+class MixUp(Change):
+    """It is read as a value of another class, which no class has asked for."""
+
+
 class Untyped(Misfit, Change):
     """The annotation says too little to build the value."""
 
@@ -44,6 +48,13 @@ def another_value() -> Change:
     return Change(
         "would arrive with another value. Its class must keep what it is given: look for an"
         " excluded field, or a validator or __post_init__ that changes it"
+    )
+
+
+def another_factory() -> Change:
+    return Change(
+        "is a defaultdict whose factory can't be sent. Use list, dict, set, int, float or str as"
+        " the factory, or send dict(…) of it"
     )
 
 

@@ -7,11 +7,12 @@ from collections.abc import Callable, Mapping
 from functools import cached_property
 from typing import Any
 
-from .classes import Field, fields_of, is_model, values_of
-from .problems import Change, Misfit, Problem, another_value, name_of
-from .sameness import is_plain
-from .shapes import ANY, Flaws, Shape, must_be
+from .classes import Field, fields_of, is_model, plain_class, values_of
+from .problems import Change, Misfit, MixUp, Problem, Unwritable, another_value, name_of
+from .sameness import is_plain, is_same
+from .shapes import ANY, Flaws, OneOf, Scalar, Shape, has_data, is_exact, must_be
 from .texts import text_type_of
+from .writing import to_data
 
 
 class _Fields(Shape):
@@ -33,7 +34,7 @@ class _Fields(Shape):
 
 
 class Keys(_Fields):
-    """A `TypedDict`. It isn't checked: what doesn't fit stays parsed JSON."""
+    """A `TypedDict`. A handler gets the parsed JSON. For a task, only what doesn't fit stays so."""
 
     def read(self, data: Any, flaws: Flaws) -> Any:
         if type(data) is not dict:
@@ -42,16 +43,22 @@ class Keys(_Fields):
         flaws.unchecked += len(self.kind.__required_keys__ - data.keys())
         flaws.dropped += len(data.keys() - self.shapes.keys())
         entries = {}
+        builds = is_exact.get()
         for name, item in data.items():
+            shape = self.shapes.get(name, ANY)
             try:
-                entries[name] = self.shapes.get(name, ANY).read(item, flaws)
+                # A tag or a plain field still tells a union which choice is meant.
+                is_read = builds or isinstance(shape, OneOf | Scalar)
+                entries[name] = shape.read(item, flaws) if is_read else item
             except Misfit:
                 flaws.unchecked += 1
                 entries[name] = ANY.read(item, flaws)
-        return entries
+        return entries if builds else ANY.read(data, flaws)
 
     def compare(self, sent: Any, got: Any) -> None:
         if not isinstance(sent, Mapping) or not isinstance(got, Mapping):
+            return ANY.compare(sent, got)
+        if not is_exact.get() and is_plain(got):
             return ANY.compare(sent, got)
         for name, item in sent.items():
             try:
@@ -92,9 +99,12 @@ class Record(_Fields):
                 (given if argument else later)[argument or name] = item
         flaws.dropped += len(data) - known
         record = self._build(self.kind, **given)
-        # What the class computes itself is left to it.
-        if later and not any(hasattr(record, hook) for hook in _AFTER_INIT):
-            for name, item in later.items():
+        computes = bool(later) and any(hasattr(record, hook) for hook in _AFTER_INIT)
+        for name, item in later.items():
+            # What the class computes itself is left to it, unless a task was sent something else.
+            if not computes or (
+                is_exact.get() and not has_data(getattr(record, name, None), data[name])
+            ):
                 object.__setattr__(record, name, item)
         return record
 
@@ -104,21 +114,51 @@ class Record(_Fields):
             return ANY.compare(sent, got)
         if values is None:
             return self._compare_loose(sent, arrived)
-        if _plain_class(sent) is not _plain_class(got):
+        if plain_class(sent) is not plain_class(got):
             if isinstance(sent, self.kind):
-                raise Change(
+                raise MixUp(
                     f"is of type {name_of(sent)}, but would arrive as its base class"
                     f" {name_of(got)}. Annotate it with its own class, or a union of the subclasses"
                 )
             if lost := [name for name in values if name not in arrived]:
-                raise Change(
+                raise MixUp(
                     f"is of type {name_of(sent)}, but would arrive as {name_of(got)}, without"
                     f" {', '.join(lost)}. Annotate it with its own class"
                 )
         ignored = [field.name for field in self.fields if not field.is_compared]
         for name, item in values.items():
-            if name not in ignored:
-                self._compare_field(name, item, arrived.get(name))
+            try:
+                if name not in ignored:
+                    self._compare_field(name, item, arrived.get(name))
+            except Problem as problem:
+                if is_exact.get() or not self._is_intended(name, sent, got, problem):
+                    raise
+
+    def _is_intended(self, name: str, sent: Any, got: Any, problem: Problem) -> bool:
+        """Whether the class itself changes the field, as a serializer or a timestamp does."""
+        if is_model(self.kind):
+            is_excluded = getattr(self.kind.model_fields.get(name), "exclude", False)
+            # The model has written what only a type could bring back, so it is parsed JSON now.
+            if is_excluded or isinstance(problem, Unwritable):
+                return True
+        if isinstance(problem, MixUp):
+            return False
+        item, arrived = getattr(sent, name), getattr(got, name, None)
+        shape = self.shapes.get(name, ANY)
+        try:
+            if item is not None:
+                shape.compare(item, shape.read(to_data(item, True), Flaws()))
+        except Change:
+            return False  # JSON changes it also outside of the class.
+        except Problem:
+            if item.__class__ is not arrived.__class__:
+                return False
+        # Doubling or hashing a field once more on each trip is damage. Rounding it isn't, and
+        # neither is a value that doesn't come from the JSON. This order allows for a coarse clock.
+        further, again = (
+            getattr(self.read(to_data(one, True), Flaws()), name, None) for one in (got, sent)
+        )
+        return is_same(arrived, further) or not is_same(arrived, again)
 
     def _compare_loose(self, sent: Any, arrived: Mapping[str, Any]) -> None:
         """The class may change what it is made from, so only what JSON loses counts."""
@@ -160,12 +200,6 @@ class Record(_Fields):
 
 _AFTER_INIT = ("__post_init__", "__attrs_post_init__")
 _ERRORS_MAX = 5
-
-
-def _plain_class(value: object) -> type:
-    """pydantic makes a subclass for `Box[int]`."""
-    origin = getattr(value, "__pydantic_generic_metadata__", {}).get("origin")
-    return origin or value.__class__
 
 
 def _path(steps: tuple[str | int, ...]) -> str:

@@ -1,13 +1,13 @@
 """Whether two values are the same. `==` won't do: it takes 1 for True, and some classes lack it."""
 
-from collections import deque
+from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Mapping
 from datetime import datetime, time
 from decimal import Decimal
 from typing import Any
 
 from .classes import values_of
-from .problems import Change, change
+from .problems import Change, another_factory, change
 from .texts import text_type_of
 from .writing import is_lazy_text
 
@@ -47,6 +47,8 @@ def require_same(sent: Any, got: Any) -> None:
         raise change(sent, got)
     if (fields := values_of(sent)) is not None:
         return _require_same_items(fields, values_of(got) or {})
+    if isinstance(sent, defaultdict) and sent.default_factory is not got.default_factory:
+        raise another_factory()
     if isinstance(sent, Mapping):
         return _require_same_items(sent, got)
     if isinstance(sent, list | tuple | deque | set | frozenset) and len(sent) != len(got):
@@ -87,7 +89,17 @@ def _family(value: object) -> object:
         return kind
     if (text_type := text_type_of(kind)) is not None:
         return text_type.kind
-    bases = (*_JSON_SCALARS, list, tuple, set, frozenset, Mapping)
+    bases = (
+        *_JSON_SCALARS,
+        list,
+        tuple,
+        set,
+        frozenset,
+        Counter,
+        OrderedDict,
+        defaultdict,
+        Mapping,
+    )
     return next((base for base in bases if issubclass(kind, base)), kind)
 
 

@@ -6,19 +6,30 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
+from decimal import Decimal
 from functools import cached_property
 from itertools import repeat
 from typing import Any
 
 from .classes import values_of
 from .parsing import Number, parse, with_plain_floats
-from .problems import Change, Misfit, Problem, Untyped, Unwritable, change, name_of
+from .problems import (
+    Change,
+    Misfit,
+    MixUp,
+    Problem,
+    Untyped,
+    Unwritable,
+    another_factory,
+    change,
+    name_of,
+)
 from .sameness import is_plain, is_same, require_same
 from .texts import TextType, text_type_of
 from .writing import key_text, to_data
 
-is_exact = ContextVar("orrery_is_exact", default=False)
-"""Whether a value without an annotation must stay the same, instead of becoming parsed JSON."""
+is_exact = ContextVar("orrery_is_exact", default=True)
+"""False for a handler, whose values may become parsed JSON, or what their classes make of them."""
 
 
 @dataclass(order=True, slots=True)
@@ -137,7 +148,7 @@ class Member(Shape):
         except (ValueError, TypeError):
             # Its values may be tuples or dates.
             for member in self.kind:
-                if _has_data(member, data):
+                if has_data(member, data):
                     return member
         raise Misfit(f"is not a valid {self.kind.__name__}")
 
@@ -146,7 +157,7 @@ class Member(Shape):
             raise change(sent, got)
 
 
-def _has_data(value: object, data: object) -> bool:
+def has_data(value: object, data: object) -> bool:
     try:
         return bool(to_data(value, True) == data)
     except Unwritable:
@@ -161,7 +172,7 @@ class OneOf(Shape):
         self._options = options
 
     def read(self, data: Any, flaws: Flaws) -> Any:
-        equal = [option for option in self._options if _has_data(option, data)]
+        equal = [option for option in self._options if has_data(option, data)]
         if not equal:
             raise Misfit(f"must be one of {', '.join(map(repr, self._options))}")
         return next((option for option in equal if type(option) is type(data)), equal[0])
@@ -266,6 +277,13 @@ class Entries(Shape):
             raise change(sent, got)
         if hasattr(sent, "getlist") and is_exact.get():
             return require_same(sent, got)
+        if (
+            isinstance(sent, defaultdict)
+            and isinstance(got, defaultdict)
+            and sent.default_factory is not got.default_factory
+            and is_exact.get()
+        ):
+            raise another_factory()
         keys, values = self.parts
         for (key, item), (got_key, got_item) in zip(sent.items(), got.items(), strict=True):
             try:
@@ -324,8 +342,10 @@ class Choice(Shape):
             return self._choices[0].compare(sent, got)
         if is_same(sent, got):
             return
-        if got is None:
+        if got is None or (type(sent) is type(got) and _is_single(sent)):
             raise change(sent, got)
+        if not is_exact.get() and _is_other_form(sent, got):
+            return
         data = to_data(sent, True)
         is_named = any(choice.kind is sent.__class__ for choice in self._choices)
         is_other_class = is_named and sent.__class__ is not got.__class__
@@ -392,8 +412,22 @@ def _gives(shape: Shape, data: Any, value: object) -> bool:
         return False
 
 
+def _is_single(value: Any) -> bool:
+    return isinstance(value, str | int | float) or text_type_of(value.__class__) is not None
+
+
+def _is_other_form(sent: object, got: object) -> bool:
+    """Plain JSON that is read as a type, such as the text of a `UUID`, and loses nothing by it."""
+    if isinstance(got, Decimal | float) and type(sent) in (int, float):
+        return Decimal(str(sent)) == Decimal(str(got))
+    try:
+        return is_plain(sent) and is_same(sent, to_data(got))
+    except Unwritable:
+        return False
+
+
 def _ambiguous(sent: object, got: object) -> Change:
-    return Change(
+    return MixUp(
         f"is of type {name_of(sent)}, but would arrive as another choice of its union"
         f" ({name_of(got)}), which has the same JSON. Annotate it with one type, or give each"
         ' class a field such as kind: Literal["refund"]'

@@ -1,5 +1,6 @@
 """Turns Python values into the types of JSON."""
 
+import contextlib
 import json
 import math
 from collections import deque
@@ -86,8 +87,12 @@ def is_lazy_text(value: object) -> bool:
 def dump_model(model: Any, sorts: bool = False, reveals: bool = True) -> Any:
     try:
         data = model.model_dump(mode="json", by_alias=True)
-        if sorts or (reveals and _MASK in repr(data)):
+        if reveals and _MASK in repr(data):
             return _mend(data, model.model_dump(by_alias=True), sorts)
+        if sorts:
+            # A set of models can't be dumped as Python values, and keeps its order.
+            with contextlib.suppress(TypeError):
+                return _mend(data, model.model_dump(by_alias=True), sorts)
     except (TypeError, ValueError) as error:
         # The message may show the value.
         raise Unwritable(

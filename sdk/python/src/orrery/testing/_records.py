@@ -15,7 +15,6 @@ from .._job import JobState
 from .._json import to_text
 from .._options import _DURATIONS, _DURATIONS_WITHIN, job_request
 from .._task import Submitter, Task
-from .._values.annotations import signature_of
 from .._values.parsing import parse
 from ._requests import is_time, moment_ms, snake_case
 from ._stored_job import StoredJob, time_of
@@ -129,9 +128,7 @@ def describe(name: str, handler: object, payload: Any, options: Mapping[str, Any
 
 
 def _arguments(task: Task[..., Any], args: Any, kwargs: Any) -> dict[str, Any]:
-    bound = signature_of(task.function).bind(*args, **kwargs)
-    bound.apply_defaults()
-    return dict(bound.arguments)
+    return task._arguments.by_name(args, kwargs)
 
 
 def _read_options(request: Mapping[str, Any], within: str = "") -> dict[str, Any]:
