@@ -283,7 +283,7 @@ def test_a_payload_arrives_as_it_was_sent(annotation: object, value: object) -> 
         (Tidy, Tidy(do=LateCancel(7, 2)), "payload.do .* as its base class"),
         (Tidy, Tidy(either=[Hold(7)]), r"payload.either\[0\] is of type Hold"),
         (Box[time], Box(time(1, tzinfo=ZoneInfo("Europe/Berlin"))), "payload.item would arrive"),
-        (Paid, {"value": b"s3cret"}, "payload.value is of type bytes"),
+        (Box[Paid], Box({"value": b"s3cret"}), "payload.item.value is of type bytes"),
         (dict[str, int] | Cancel, Cancel(7), "would arrive as another choice"),
         (Account, {"apiKeys": "s3cret"}, "payload.apiKeys is not valid"),
         (Card, {"_expires": DAY, "pin": "s3cret"}, "payload is not a valid Card"),

@@ -150,8 +150,8 @@ class Record(_Fields):
                 shape.compare(item, shape.read(to_data(item, True), Flaws()))
         except Change:
             return False  # JSON changes it also outside of the class.
-        except Problem:
-            if item.__class__ is not arrived.__class__:
+        except Problem:  # A model may know the type, such as `HttpUrl`.
+            if not is_model(self.kind) or item.__class__ is not arrived.__class__:
                 return False
         # Doubling or hashing a field once more on each trip is damage. Rounding it isn't, and
         # neither is a value that doesn't come from the JSON. This order allows for a coarse clock.
