@@ -19,7 +19,14 @@ Shape = str | dict[str, "Shape"]
 # Methods with underscores that users call through `with`, `for`, `await` and `()`.
 PROTOCOLS = re.compile(r"__(a?enter|a?exit|a?iter|await|call|len)__")
 # Only the library makes instances of its other classes.
-MADE_BY_USERS = (BaseException, Handler, orrery.AsyncClient, orrery.Client, orrery.Worker, orrery.testing.TestNode)
+MADE_BY_USERS = (
+    BaseException,
+    Handler,
+    orrery.AsyncClient,
+    orrery.Client,
+    orrery.Worker,
+    orrery.testing.TestNode,
+)
 
 
 def optional(shape: Shape) -> Shape:
