@@ -13,7 +13,7 @@
  * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
  * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
  * gets neither new jobs nor those that it is about to lose. worker.L6. The silence of a worker counts against a job
- * only if the worker was there to receive it, and had no other.
+ * only if the worker was there to receive it, and its process had no other.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -46,12 +46,13 @@ import { maxAttemptsOf } from "../job/retry_policy.ts";
 import type { AssignedWorker } from "../job/state.ts";
 import { covers } from "../ownership/ownership.ts";
 import { ANSWER_CHARS_MAX, GRACE_MS, heartbeatMsOf, STORE_WAIT_MS } from "./limits.ts";
-import type { Neighbours } from "./neighbours_driver.ts";
+import type { LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
   type HandedAttempt,
   handlerOf,
   type Heartbeat,
+  processOf,
   type Report,
   type StopOrder,
   type Verdict,
@@ -60,14 +61,15 @@ import {
   workerToken,
 } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
-import type { Occupancy } from "./reservations_driver.ts";
+import { earliest, type Occupancy } from "./reservations_driver.ts";
+import { StoredEnds } from "./stored_ends.ts";
 
 const LOOK_EVERY_MS = 100;
 const OK: Verdict = { verdict: "ok" };
 const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
 const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
 const FULL: Verdict = { verdict: "retry", message: "the answer has no room for this verdict" };
-const OVER: Verdict = { verdict: "stale", message: "the attempt has ended" };
+const OVER = { verdict: "stale", message: "the attempt has ended" } as const;
 const NOT_CANCELLED: Verdict = {
   verdict: "refused",
   message: "the job was not cancelled: report cancelled only after a stop order with that reason",
@@ -180,6 +182,7 @@ export class Leases {
   readonly #leases = new ChurnMap<string, Lease>();
   /** By the worker's id, and the token that it has. */
   readonly #byWorker = new Map<string, ChurnMap<string, Lease>>();
+  readonly #storedEnds = new StoredEnds();
   /** Null: no timer runs. */
   #lookedMs: number | null = null;
 
@@ -336,10 +339,21 @@ export class Leases {
     return withinAnswer(verdicts);
   }
 
-  /** The worker's attempts that have not ended. */
-  occupancyOf(workerId: string): Occupancy {
-    const leases = this.#byWorker.get(workerId)?.values().filter(({ end }) => !end) ?? [];
-    return { attempts: leases.length, hasAtMostOnce: leases.some(({ order }) => order.exclusive) };
+  /** The attempts in a process that have not ended. */
+  occupancyOf(process: string): Occupancy {
+    const leases = this.#openIn(process);
+    const nowMs = this.#options.clock.wallMs();
+    const starts = leases.filter(({ order }) => order.exclusive).map((one) =>
+      one.startedAtMs || nowMs
+    );
+    return { attempts: leases.length, atMostOnceSinceMs: earliest(starts) };
+  }
+
+  /** Tells whether an attempt that has not ended may have run beside the lost one. */
+  hasNeighbour({ workerId, silentAtMs }: LostAttempt): boolean {
+    // A worker may end without its process, as in a thread, and the others there go on taking jobs.
+    return this.#openIn(processOf(workerId))
+      .some(({ worker, startedAtMs }) => worker.id === workerId || startedAtMs < silentAtMs);
   }
 
   /** The attempts that are held, by the id of their worker. */
@@ -351,6 +365,12 @@ export class Leases {
       this.#byWorker,
       ([id, leases]) => [id, leases.values().filter(({ state }) => state === "held").map(jobOf)],
     ));
+  }
+
+  #openIn(process: string): Lease[] {
+    return this.#byWorker.entries()
+      .filter(([id]) => id.endsWith(process) && processOf(id) === process)
+      .flatMap(([, leases]) => leases.values().filter(({ end }) => !end)).toArray();
   }
 
   #add(
@@ -492,11 +512,14 @@ export class Leases {
 
   #apply(sender: Sender, report: Report): LocalVerdict | Promise<LocalVerdict> {
     const lease = this.#byWorker.get(sender.id)?.get(report.token);
-    if (lease === undefined || !covers(sender.key.namespaces, lease.queue)) return null;
+    if (lease === undefined) return this.#afterStoredEnd(sender, report);
+    if (!covers(sender.key.namespaces, lease.queue)) return null;
     if (lease.state === "started" || lease.state === "taking-over") return MOVING;
     if (lease.end !== undefined) {
       return lease.end.promise.then((verdict) =>
-        verdict === null || report.kind === "end" && lease.reportedEnd ? verdict : OVER
+        verdict === null || report.kind === "end" && lease.reportedEnd
+          ? verdict
+          : this.#afterStoredEnd(sender, report) ?? OVER
       );
     }
     this.#renew(lease);
@@ -533,6 +556,13 @@ export class Leases {
       case "end":
         return this.#endAsReported(lease, report, sender.key);
     }
+  }
+
+  /** Also for the reports that are sent again with the end: a worker forgets an attempt at its first `stale`. */
+  #afterStoredEnd({ id, key }: Sender, { token }: Report): LocalVerdict {
+    const end = this.#storedEnds.get(token);
+    if (end?.workerId !== id || !covers(key.namespaces, end.queue)) return null;
+    return { ...OVER, ...end.answer };
   }
 
   #write(lease: Lease, name: string, write: () => Promise<void>): Promise<LocalVerdict> {
@@ -616,8 +646,12 @@ export class Leases {
     const leastMs = Math.max(0, Math.round(heardMs - startedAtMs));
     const ran = { leastMs, mostMs: leastMs + heartbeatMsOf(leaseMs) };
     this.#close(lease, { mayRun: true });
+    const silentAtMs = heardMs + 2 * heartbeatMsOf(leaseMs);
     const isToBlame = handout !== undefined && (lease.isReceived || !handout.isOld) &&
-      await neighbours.wasAlone({ workerId, jobId: key.jobId, atMs: startedAtMs }, handout.nodes);
+      await neighbours.wasAlone(
+        { workerId, jobId: key.jobId, atMs: startedAtMs, silentAtMs },
+        handout.nodes,
+      );
     this.#reports.ended(key, { ...outcome, ran, ...(!isToBlame && { shared: true }) });
   }
 
@@ -643,7 +677,16 @@ export class Leases {
       if (lease === undefined) return;
       this.#remove(lease);
       const reply = settled.kind === "handled" ? settled.reply : undefined;
-      lease.end?.resolve(reply?.kind === "done" ? verdictOfEnd(lease, reply) : null);
+      if (reply?.kind !== "done") return lease.end?.resolve(null);
+      const answer = answerToEnd(lease, reply);
+      if (lease.reportedEnd !== undefined) {
+        this.#storedEnds.add(lease.token, {
+          workerId: lease.worker.id,
+          queue: lease.queue,
+          answer,
+        });
+      }
+      lease.end?.resolve({ verdict: "ok", ...answer });
     });
   };
 
@@ -725,10 +768,10 @@ function withinAnswer(verdicts: readonly LocalVerdict[]): LocalVerdict[] {
   });
 }
 
-function verdictOfEnd({ reportedEnd }: Lease, { state, error }: EndAnswer): Verdict {
-  if (state === undefined) return OK;
+function answerToEnd({ reportedEnd }: Lease, { state, error }: EndAnswer): EndAnswer {
+  if (state === undefined) return {};
   const isNews = error !== undefined && reportedEnd !== "error" && reportedEnd !== "timeout";
-  return isNews ? { verdict: "ok", state, error } : { verdict: "ok", state };
+  return isNews ? { state, error } : { state };
 }
 
 /** True once for each heartbeat's time, from the second missed one on, and when the lease has run out. */

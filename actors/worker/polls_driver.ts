@@ -15,7 +15,8 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import { ALONE_LEVEL } from "../job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
 import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
-import { type DueJobs, type HandedAttempt, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, type HandedAttempt, processOf, takes, type WorkerInfo } from "./protocol.ts";
+import type { Reservations } from "./reservations_driver.ts";
 import type { TakeRequest } from "./takes_driver.ts";
 
 /** An announcement that isn't repeated for this long is outdated, ms. */
@@ -30,8 +31,7 @@ export interface PollsOptions {
   readonly self: InstanceId;
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
-  /** The node that has reserved this worker for jobs that must run alone, if any. */
-  readonly holderOf: (workerId: string) => InstanceId | undefined;
+  readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
 }
 
 export interface PollRequest {
@@ -129,10 +129,10 @@ export class Polls {
     if (needsNewPoll) this.#renewPolls(key, announcement, 1);
   }
 
-  /** The worker is no longer reserved, so its polls follow the announcements that they have let pass. */
-  released(workerId: string): void {
+  /** The process is no longer held back, so its polls follow the announcements that they have let pass. */
+  released(process: string): void {
     for (const poll of [...this.#idle]) {
-      if (poll.worker.id === workerId && this.#idle.delete(poll)) this.#continue(poll);
+      if (processOf(poll.worker.id) === process && this.#idle.delete(poll)) this.#continue(poll);
     }
   }
 
@@ -155,9 +155,10 @@ export class Polls {
 
   #isFor({ worker }: Poll, announcement: Announcement): boolean {
     if (!takes(worker, announcement)) return false;
-    const holder = this.#options.holderOf(worker.id);
+    const { reservations } = this.#options;
     const { from, level = 0 } = announcement;
-    return holder === undefined || holder === from && level >= ALONE_LEVEL;
+    if (level < ALONE_LEVEL) return !reservations.withholds(worker.id, announcement);
+    return (reservations.holderOf(worker.id) ?? from) === from;
   }
 
   #abandon(poll: Poll): void {

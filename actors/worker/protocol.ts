@@ -116,7 +116,9 @@ export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "err
 
 export type Verdict =
   | { readonly verdict: "ok"; readonly id?: string } & Omit<WaitAnswer, "refusal"> & EndAnswer
-  | { readonly verdict: "retry" | "stale"; readonly message: string }
+  | { readonly verdict: "retry"; readonly message: string }
+  /** With a `state`, the attempt is over through the end that its worker has reported. */
+  | { readonly verdict: "stale"; readonly message: string } & EndAnswer
   | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
 
 export interface StopOrder {
@@ -137,6 +139,16 @@ export function parseWorkerToken(
   const token = text.slice(0, Math.max(0, slash));
   const startedOn = token.slice(0, token.lastIndexOf(".")) as InstanceId;
   return { token, jobId: text.slice(slash + 1), startedOn };
+}
+
+const PROCESS_MARK = /_in_[0-9a-f]{16}$/;
+
+/**
+ * Names the process of a worker: the end of its id, if that has the agreed form, or else the worker is taken to have a
+ * process of its own. `host` and `pid` don't tell: containers share them, with each other and across restarts.
+ */
+export function processOf(workerId: string): string {
+  return PROCESS_MARK.exec(workerId)?.[0] ?? workerId;
 }
 
 const handlersByName = new WeakMap<WorkerInfo, ReadonlyMap<string, WorkerHandler>>();
@@ -163,6 +175,11 @@ export interface DueJobs extends JobKind {
   readonly level?: number | undefined;
   /** They may fail by a loss, so they go only to a worker that has just shown that it is there (worker.P3). */
   readonly needsNewPoll?: true | undefined;
+}
+
+/** Suspects never are: a loss fails such a job. */
+export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
+  return needsNewPoll === true && !level;
 }
 
 /** Tells whether the worker takes such jobs. */

@@ -59,7 +59,7 @@ Deno.test("the waiting polls of one key leave room for other keys", async () => 
     self,
     take,
     abandon: () => {},
-    holderOf: () => undefined,
+    reservations: { holderOf: () => undefined, withholds: () => false },
   });
   const worker = workerOf("a", 0);
   const open = Array.from({ length: POLLS_MAX }, (_, number) => {

@@ -25,11 +25,17 @@ import {
   type LocalVerdict,
   type Sender,
 } from "./leases_driver.ts";
-import { Neighbours } from "./neighbours_driver.ts";
+import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import { type Channel, Nodes } from "./nodes_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Polls } from "./polls_driver.ts";
-import type { DueJobs, Heartbeat, Report, StopOrder } from "./protocol.ts";
+import {
+  type DueJobs,
+  type Heartbeat,
+  isAtMostOnce,
+  type Report,
+  type StopOrder,
+} from "./protocol.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
 import { type TakeRequest, Takes } from "./takes_driver.ts";
@@ -94,11 +100,11 @@ export class RemoteWorkers {
     const reservations = this.#reservations();
     const vacated = () => this.#takes.announceSuspects();
     const trials = this.#trials = new Trials({ clock, nodes, reservations, vacated });
-    const countOf = (id: string): number => this.leases.occupancyOf(id).attempts;
+    const hasNeighbour = (lost: LostAttempt): boolean => this.leases.hasNeighbour(lost);
     const leases = this.leases = new Leases({
       ...options,
       registry,
-      neighbours: new Neighbours({ clock, nodes, countOf }),
+      neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
       onEnd: (jobId) => trials.end(jobId),
       mayWork: () => system().mayWork,
       endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
@@ -139,7 +145,7 @@ export class RemoteWorkers {
       self: self.boot,
       take: take.ask,
       abandon: abandon.deliver,
-      holderOf: (id) => reservations.holderOf(id),
+      reservations,
     });
     this.reports = nodes.channel(
       "workers/report",
@@ -218,21 +224,24 @@ export class RemoteWorkers {
   }
 
   #reservations(): Reservations {
+    const { clock, log } = this.#options;
     return new Reservations({
-      clock: this.#options.clock,
+      clock,
+      log,
       nodes: this.nodes,
       registry: this.registry,
-      occupancyOf: (id) => {
-        const { attempts, hasAtMostOnce } = this.leases.occupancyOf(id);
-        const woken = this.#takes.wokenFor(id);
+      occupancyOf: (process) => {
+        const { attempts, atMostOnceSinceMs } = this.leases.occupancyOf(process);
+        const woken = this.#takes.wokenFor(process);
         return {
           attempts: attempts + woken.length,
-          hasAtMostOnce: hasAtMostOnce || woken.some((jobs) => jobs.needsNewPoll && !jobs.level),
+          atMostOnceSinceMs: atMostOnceSinceMs ??
+            (woken.some(isAtMostOnce) ? clock.wallMs() : null),
         };
       },
-      waitingFor: (worker) => this.#takes.aloneFor(worker),
+      waitingFor: (worker) => this.registry.get(worker.id) && this.#takes.aloneFor(worker),
       ready: () => this.#takes.announceSuspects(),
-      released: (id) => this.polls.released(id),
+      released: (process) => this.polls.released(process),
     });
   }
 

@@ -1,55 +1,63 @@
 /**
- * Reservations: empties a remote worker for jobs that must run alone, and keeps other jobs away during their trials.
+ * Reservations: empties a remote worker's process for jobs that must run alone, and keeps other jobs away during their trials.
  *
- * Intuition: the node that has such a job reserves a worker that asks for it. It tells all nodes again and again, and
- * they answer how many attempts they have there. A reservation that isn't repeated ends by itself.
+ * Intuition: the node that has such a job reserves the process of a worker that asks for it, with all of its workers.
+ * It tells all nodes again and again, and they answer how many attempts they have there. A reservation that isn't
+ * repeated ends by itself.
  *
  *     emptying ──no attempts, or out of patience──▶ ready ──a job is admitted──▶ in use ──its trial ends──▶ emptying
  *
- * Invariants: worker.RS1. A node reserves one worker at a time, and none while half of those that could run its job
- * are reserved. worker.RS2. Of two nodes that reserve the same worker, the one with the lower id keeps it.
+ * Invariants: worker.RS1. A node reserves one process at a time, and none while half of those that could run its job
+ * are reserved. worker.RS2. Of two nodes that reserve the same process, the one with the lower id keeps it.
  * worker.RS3. Long jobs hold up a suspect only for a time that doubles with its level. Then it runs beside them,
- * unless one is delivered at most once.
+ * unless one is delivered at most once: a process with a long one of those is let go (exemptions_driver.ts).
  * @module
  */
-import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { Timer } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { ALONE_LEVEL } from "../job/suspicion.ts";
+import { Exemptions, type ExemptionsOptions, logFields } from "./exemptions_driver.ts";
 import { PEER_WAIT } from "./limits.ts";
-import type { Channel, Nodes } from "./nodes_driver.ts";
-import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
+import type { Channel } from "./nodes_driver.ts";
+import { type DueJobs, isAtMostOnce, processOf, takes, type WorkerInfo } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 
 const REPEAT_EVERY_MS = 100;
 const VALID_MS = 1_500;
 /** How long a suspect of the lowest level that runs alone waits for a worker's other jobs, ms (worker.RS3). */
 export const PATIENCE_MS = 30_000;
+/** An at-most-once attempt that has run for this long isn't waited for, ms (worker.RS3). */
+const LONG_MS = 5_000;
 /** A worker that is ready and takes no job for this long has gone, ms. */
 const READY_MS = 2_000;
 
-/** The attempts that a node has at a worker, or is about to start there. */
+/** The attempts that a node has in a process, or is about to start there. */
 export interface Occupancy {
   readonly attempts: number;
-  readonly hasAtMostOnce: boolean;
+  /** When the oldest of those began that are delivered at most once (wall clock, ms); null: there is none. */
+  readonly atMostOnceSinceMs: number | null;
 }
 
-export interface ReservationsOptions {
-  readonly clock: Clock;
-  readonly nodes: Nodes;
+/** The earliest of these times; null if there is none. */
+export function earliest(times: readonly (number | null)[]): number | null {
+  return times.reduce((first, ms) => ms !== null && ms < (first ?? Infinity) ? ms : first, null);
+}
+
+export interface ReservationsOptions extends ExemptionsOptions {
   readonly registry: Pick<WorkerRegistry, "all">;
-  readonly occupancyOf: (workerId: string) => Occupancy;
-  /** This node's jobs of the highest level that wait to run alone, of those that the worker takes. */
-  readonly waitingFor: (worker: WorkerInfo) => DueJobs | undefined;
-  /** The reserved worker can take one of them. */
+  readonly occupancyOf: (process: string) => Occupancy;
+  /** The reserved process can take a job that must run alone. */
   readonly ready: () => void;
-  /** The worker may take any jobs again. */
-  readonly released: (workerId: string) => void;
 }
 
 interface Reservation {
   readonly worker: WorkerInfo;
-  /** Its attempts, when they were last counted. */
+  readonly process: string;
+  /** The worker's own attempts, by its poll. */
+  readonly polled: number;
+  /** The attempts in its process, when they were last counted. */
   attempts: number;
+  isLogged: boolean;
   /** Since when a suspect has waited for them (monotonic, ms). */
   sinceMs: number;
   /** Present: it may get a job of this level. */
@@ -61,43 +69,64 @@ interface Reservation {
 /** One per node. */
 export class Reservations {
   readonly #options: ReservationsOptions;
-  /** Those of all nodes, by worker. */
+  /** Those of all nodes, by process. */
   readonly #held = new Map<string, { readonly holder: InstanceId; readonly timer: Timer }>();
   #own: Reservation | undefined;
+  readonly #exemptions: Exemptions;
   readonly #claims: Channel<string, Occupancy | null>;
   readonly #releases: Channel<string, void>;
 
   constructor(options: ReservationsOptions) {
     const { nodes } = options;
     this.#options = options;
+    this.#exemptions = new Exemptions(options);
     this.#claims = nodes.channel("workers/reserve", (id: string, from) => this.#grant(id, from));
     this.#releases = nodes.channel("workers/release", (id: string, from) => this.#drop(id, from));
   }
 
-  /** The node that has reserved the worker, if any. */
+  /** The node that has reserved the worker's process, if any. */
   holderOf(workerId: string): InstanceId | undefined {
-    return this.#held.size === 0 ? undefined : this.#held.get(workerId)?.holder;
+    return this.#held.size === 0 ? undefined : this.#held.get(processOf(workerId))?.holder;
+  }
+
+  /** Tells whether these jobs, which need not run alone, are kept from the worker. */
+  withholds(workerId: string, jobs: DueJobs): boolean {
+    return this.holderOf(workerId) !== undefined ||
+      isAtMostOnce(jobs) && this.#exemptions.isBarred(workerId);
   }
 
   isReady(workerId: string, level: number): boolean {
-    return this.#own?.worker.id === workerId && this.#own.ready?.level === level;
+    return this.#own?.process === processOf(workerId) && this.#own.ready?.level === level;
   }
 
   /** The worker, which has `free` slots, asks for jobs while `jobs` wait: it is reserved if it is the best so far. */
   consider(worker: WorkerInfo, { free, jobs }: { free: number; jobs: DueJobs }): void {
-    if (this.#held.has(worker.id)) return;
+    const process = processOf(worker.id);
+    if (this.#held.has(process) || !this.#exemptions.mayTry(process)) return;
     const attempts = (worker.concurrency ?? free) - free;
     const own = this.#own;
-    if (own === undefined ? !this.#hasRoom(jobs) : !isEmptying(own) || attempts >= own.attempts) {
-      return;
-    }
+    // A poll doesn't show the other workers of its process, so two processes could displace each other for ever.
+    const isBest = own === undefined
+      ? this.#hasRoom(jobs)
+      : isEmptying(own) && attempts < Math.min(own.attempts, own.polled) &&
+        !this.#exemptions.has(process);
+    if (!isBest) return;
     const sinceMs = own?.sinceMs ?? this.#options.clock.monotonicMs();
     this.#release();
-    this.#own = { worker, attempts, sinceMs, ready: undefined, jobId: undefined };
+    this.#own = {
+      worker,
+      process,
+      polled: attempts,
+      attempts,
+      isLogged: false,
+      sinceMs,
+      ready: undefined,
+      jobId: undefined,
+    };
     void this.#keep(this.#own);
   }
 
-  /** The reserved worker gets this job. */
+  /** The reserved process gets this job. */
   enter(jobId: string): void {
     if (this.#own !== undefined) Object.assign(this.#own, { jobId, ready: undefined });
   }
@@ -109,9 +138,9 @@ export class Reservations {
 
   /** (worker.RS1) */
   #hasRoom(jobs: DueJobs): boolean {
-    const able = this.#options.registry.all().filter(({ worker }) => takes(worker, jobs));
-    const reserved = able.filter(({ worker }) => this.#held.has(worker.id)).length;
-    return reserved < Math.max(1, Math.floor(able.length / 2));
+    const workers = this.#options.registry.all().filter(({ worker }) => takes(worker, jobs));
+    const able = new Set(workers.map(({ worker }) => processOf(worker.id)));
+    return able.intersection(this.#held).size < Math.max(1, Math.floor(able.size / 2));
   }
 
   async #keep(own: Reservation): Promise<void> {
@@ -119,7 +148,7 @@ export class Reservations {
     if (this.#own !== own) return;
     const wasEmptying = isEmptying(own);
     const answers = await Promise.all(
-      nodes.all().map((node) => this.#claims.ask(node, own.worker.id, PEER_WAIT).catch(() => {})),
+      nodes.all().map((node) => this.#claims.ask(node, own.process, PEER_WAIT).catch(() => {})),
     );
     if (this.#own !== own) return;
     if (answers.includes(null)) return this.#release(); // (worker.RS2)
@@ -131,41 +160,56 @@ export class Reservations {
   }
 
   #counted(own: Reservation, counts: readonly Occupancy[]): void {
-    const { level } = this.#options.waitingFor(own.worker) ?? {};
-    if (level === undefined) return this.#release();
-    const nowMs = this.#options.clock.monotonicMs();
+    const { clock, log, waitingFor } = this.#options;
+    const jobs = waitingFor(own.worker);
+    if (jobs?.level === undefined) return this.#release();
+    const { level } = jobs;
+    const startedAtMs = earliest(counts.map(({ atMostOnceSinceMs }) => atMostOnceSinceMs));
+    if (startedAtMs !== null && clock.wallMs() - startedAtMs >= LONG_MS) {
+      this.#exemptions.add(own.worker, { jobs, startedAtMs }); // (worker.RS3)
+      return this.#release();
+    }
+    if (!own.isLogged) {
+      const message =
+        "a worker gets no new jobs until one that may end its process has run there alone";
+      log("warn", message, logFields(own.worker, jobs));
+      own.isLogged = true;
+    }
+    const nowMs = clock.monotonicMs();
     own.attempts = counts.reduce((sum, { attempts }) => sum + attempts, 0);
     if (own.attempts === 0) own.sinceMs = nowMs;
     else if (nowMs - own.sinceMs < PATIENCE_MS * 2 ** (level - ALONE_LEVEL)) return; // (worker.RS3)
-    if (!counts.some(({ hasAtMostOnce }) => hasAtMostOnce)) own.ready = { level, sinceMs: nowMs };
+    if (startedAtMs !== null) return;
+    own.ready = { level, sinceMs: nowMs };
+    this.#exemptions.end(own.process);
   }
 
   #release(): void {
-    const workerId = this.#own?.worker.id;
-    if (workerId === undefined) return;
+    const process = this.#own?.process;
+    if (process === undefined) return;
     this.#own = undefined;
-    for (const node of this.#options.nodes.all()) this.#releases.tell(node, workerId);
+    for (const node of this.#options.nodes.all()) this.#releases.tell(node, process);
   }
 
-  /** Null: another node keeps the worker (worker.RS2). */
-  #grant(workerId: string, holder: InstanceId): Occupancy | null {
+  /** Null: another node keeps the process (worker.RS2). */
+  #grant(process: string, holder: InstanceId): Occupancy | null {
     const { clock, nodes, occupancyOf } = this.#options;
-    const known = this.#held.get(workerId);
+    const known = this.#held.get(process);
     if (known !== undefined && known.holder < holder) return null;
     known?.timer.cancel();
-    const timer = clock.after(VALID_MS, () => this.#drop(workerId, holder));
-    this.#held.set(workerId, { holder, timer });
-    if (holder !== nodes.self && this.#own?.worker.id === workerId) this.#release();
-    return occupancyOf(workerId);
+    const timer = clock.after(VALID_MS, () => this.#drop(process, holder));
+    this.#held.set(process, { holder, timer });
+    if (holder !== nodes.self && this.#own?.process === process) this.#release();
+    return occupancyOf(process);
   }
 
-  #drop(workerId: string, holder: InstanceId): void {
-    const known = this.#held.get(workerId);
+  #drop(process: string, holder: InstanceId): void {
+    const known = this.#held.get(process);
     if (known?.holder !== holder) return;
     known.timer.cancel();
-    this.#held.delete(workerId);
+    this.#held.delete(process);
     // Not at once: a poll may take, which must not happen within another take.
-    queueMicrotask(() => this.#options.released(workerId));
+    queueMicrotask(() => this.#options.released(process));
   }
 }
 

@@ -22,7 +22,7 @@ import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../job/codec.ts";
 import type { AssignedWorker } from "../job/state.ts";
 import { ALONE_LEVEL } from "../job/suspicion.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
-import { type DueJobs, type HandedAttempt, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, type HandedAttempt, processOf, takes, type WorkerInfo } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Reservations } from "./reservations_driver.ts";
 import type { Trials } from "./trials_driver.ts";
@@ -181,9 +181,9 @@ export class Takes {
     }
   }
 
-  /** The kinds of the jobs that are being woken for this worker. */
-  wokenFor(workerId: string): DueJobs[] {
-    return this.#woken.values().filter(({ take }) => take.worker.id === workerId)
+  /** The kinds of the jobs that are being woken for the workers of this process. */
+  wokenFor(process: string): DueJobs[] {
+    return this.#woken.values().filter(({ take }) => processOf(take.worker.id) === process)
       .map(({ backlog }) => backlog);
   }
 
@@ -235,7 +235,7 @@ export class Takes {
         request,
         worker,
         free: request.free,
-        barred: backlogs.filter(({ level }) => !trials.allows(worker.id, level)),
+        barred: backlogs.filter((jobs) => !trials.allows(worker.id, jobs)),
         expectedChars: 0,
         chars: 0,
         pending: 0,
@@ -268,7 +268,7 @@ export class Takes {
   #takeFor({ wakeAtMs }: DueEntry, backlog: Backlog): Take | undefined {
     for (const take of this.#open) {
       if (!takes(take.worker, backlog)) continue;
-      if (!this.#options.trials.allows(take.worker.id, backlog.level)) continue;
+      if (!this.#options.trials.allows(take.worker.id, backlog)) continue;
       const isDue = wakeAtMs <= (take.firstDueMs ?? Infinity) + DUE_SPREAD_MS ||
         wakeAtMs <= this.#options.clock.wallMs();
       if (isDue && fits(take.expectedChars, backlog.chars)) return take;
@@ -328,7 +328,7 @@ export class Takes {
   #openLanes(take: Take): boolean {
     const { trials } = this.#options;
     const waiting = this.#waitingFor(take)
-      .filter(({ level }) => trials.allows(take.worker.id, level));
+      .filter((jobs) => trials.allows(take.worker.id, jobs));
     const [queues, long] = [new Set<string>(), new Set<string>()];
     for (const { queue, taken } of waiting) {
       if (taken <= LONG_AFTER) queues.add(queue);

@@ -1,8 +1,8 @@
 /**
  * Trials: keeps this node's suspects apart at their workers. See actors/job/suspicion.ts.
  *
- * Intuition: a worker has room for one group of each level, beside any other jobs, and each node fills its share of
- * it. A job that must be alone needs a reserved worker (reservations_driver.ts). All this only brings a guilty job
+ * Intuition: a worker's process has room for one group of each level, beside any other jobs, and each node fills its share of
+ * it. A job that must be alone needs a reserved process (reservations_driver.ts). All this only brings a guilty job
  * nearer to its end: whether it was alone is found out after the loss (neighbours_driver.ts).
  *
  * Invariant: worker.TR1. A suspect keeps its place until its attempt or its trial ends, whichever is first.
@@ -11,12 +11,13 @@
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { ALONE_LEVEL, groupSizeOf } from "../job/suspicion.ts";
 import type { Nodes } from "./nodes_driver.ts";
+import { type DueJobs, processOf } from "./protocol.ts";
 import type { Reservations } from "./reservations_driver.ts";
 
 export interface TrialsOptions {
   readonly clock: Clock;
   readonly nodes: Pick<Nodes, "all">;
-  readonly reservations: Pick<Reservations, "holderOf" | "isReady" | "enter" | "leave">;
+  readonly reservations: Pick<Reservations, "withholds" | "isReady" | "enter" | "leave">;
   /** A suspect has left its place in a group. */
   readonly vacated: () => void;
 }
@@ -37,15 +38,16 @@ export class Trials {
     this.#options = options;
   }
 
-  /** Tells whether the worker may get a job of this level now; 0: one that is no suspect. */
-  allows(workerId: string, level: number): boolean {
+  /** Tells whether the worker may get one of these jobs now. */
+  allows(workerId: string, jobs: DueJobs): boolean {
+    const { level = 0 } = jobs;
     const { reservations, nodes } = this.#options;
     if (level >= ALONE_LEVEL) return reservations.isReady(workerId, level);
-    if (reservations.holderOf(workerId) !== undefined) return false;
+    if (reservations.withholds(workerId, jobs)) return false;
     if (groupSizeOf(level) === Infinity) return true;
     let room = Math.ceil(groupSizeOf(level) / nodes.all().length);
     for (const one of this.#trials.values()) {
-      if (one.workerId === workerId && one.level === level) room--;
+      if (one.level === level && processOf(one.workerId) === processOf(workerId)) room--;
     }
     return room > 0;
   }

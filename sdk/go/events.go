@@ -27,7 +27,7 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 	if v.Error != nil {
 		err = Named(v.Error.Name, errors.New(v.Error.Message))
 	}
-	isCompleted := end.Kind == "completed" && v.Verdict == verdictOK && w.listeners.completed != nil
+	isCompleted := end.Kind == "completed" && v.isStored() && w.listeners.completed != nil
 	if err == nil && !isCompleted {
 		return
 	}
@@ -42,10 +42,16 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 	}()
 }
 
-// stateAfter returns what a failure has made of the job. If the node doesn't say, it counts as final in doubt.
+// isStored tells whether the end that has this verdict is known to be stored.
+func (v verdict) isStored() bool {
+	return v.Verdict == verdictOK || v.State != ""
+}
+
+// stateAfter returns what a failure has made of the job, or "" if it isn't known to be stored. A node
+// of 0.3.0 doesn't say: then it counts as final in doubt.
 func (a *attempt) stateAfter(end *reportBody, v verdict) State {
 	switch {
-	case v.State != "":
+	case v.State != "" || !v.isStored():
 		return v.State
 	case (end.Kind == "timeout" || end.allowsRetry()) && a.Attempt < a.MaxAttempts:
 		return StateRetrying
@@ -61,6 +67,8 @@ func (w *Worker) tellFailure(a *attempt, err error, state State) {
 		level, message, listener = slog.LevelError, "orrery: a job failed", w.listeners.failed
 	case StateCancelled:
 		message, listener = "orrery: an attempt failed, and its job was cancelled", nil
+	case "":
+		message, listener = "orrery: an attempt failed, and the node didn't confirm that, so what becomes of its job isn't known here", nil
 	}
 	fields := []any{"job", a.JobID, "handler", a.Name, "attempt", a.Attempt, "error", err}
 	if stack := stackOf(err); stack != "" {

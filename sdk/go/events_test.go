@@ -17,22 +17,21 @@ func (l logLines) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestAFailureIsLoggedWithoutTheNodesWord(t *testing.T) {
+func TestAFailureIsLoggedWhateverItsVerdict(t *testing.T) {
 	pathErr := fmt.Errorf("reading: %w", &fs.PathError{Op: "open", Path: "x", Err: fs.ErrNotExist})
 	for title, c := range map[string]struct {
 		assignment
 		err     error
-		verdict string
+		verdict verdict
 		level   string
 	}{
-		"an older node":        {assignment{Attempt: 1}, pathErr, verdictOK, "ERROR"},
-		"stale, attempts left": {assignment{Attempt: 1, MaxAttempts: 2, Revision: 2}, pathErr, verdictStale, "WARN"},
-		"stale, permanent":     {assignment{Attempt: 1, MaxAttempts: 2, Revision: 2}, Permanent(pathErr), verdictStale, "ERROR"},
-		"stale, the last one":  {assignment{Attempt: 2, MaxAttempts: 2, Revision: 2}, pathErr, verdictStale, "ERROR"},
+		"an older node":     {assignment{Attempt: 1}, pathErr, verdict{Verdict: verdictOK}, "ERROR"},
+		"stale":             {assignment{Attempt: 2, MaxAttempts: 2, Revision: 2}, pathErr, verdict{Verdict: verdictStale}, `WARN msg="orrery: an attempt failed, and the node didn't confirm`},
+		"stale, but stored": {assignment{Attempt: 1, MaxAttempts: 2, Revision: 2}, pathErr, verdict{Verdict: verdictStale, State: StateFailed}, "ERROR"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			node, lines := newFakeNode(t), make(logLines, 10)
-			node.judge = func(reportBody) verdict { return verdict{Verdict: c.verdict} }
+			node.judge = func(reportBody) verdict { return c.verdict }
 			c.Token, c.Name, c.Payload = "t", "test", "null"
 			node.attempts <- &c.assignment
 			node.start(WorkerOptions{

@@ -313,6 +313,9 @@ func (w *Worker) decide(r *report, v verdict) {
 			w.forget(a)
 		}
 	case v.Verdict == verdictStale || r.isEnd:
+		if a.endReport != nil {
+			a.endReport.verdict = v // A report that was sent again with the end tells of that, too.
+		}
 		w.forget(a)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -146,13 +147,22 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	return w, nil
 }
 
+// processMark ends the ids of this process's workers, and so tells nodes that they die together.
+var processMark = randomHex()
+
+func randomHex() string {
+	var bytes [8]byte
+	rand.Read(bytes[:])
+	return hex.EncodeToString(bytes[:])
+}
+
 func (w *Worker) declare(options WorkerOptions) object {
 	var handlers []object
 	for _, handler := range options.Handlers {
 		handlers = append(handlers, handler.declaration)
 	}
 	worker := object{
-		"id":          rand.Text(),
+		"id":          randomHex() + "_in_" + processMark,
 		"handlers":    handlers,
 		"leaseMs":     millis(w.lease),
 		"concurrency": w.free,

@@ -19,7 +19,7 @@ import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 const ONCE = { retry: { attempts: 1 } };
 
 /** A started worker with its log and its events, and a client. */
-async function connect({ node }: SuiteContext, options: Omit<WorkerOptions, "url">) {
+async function connect({ node }: SuiteContext, options: WorkerOptions) {
   const { url } = node();
   const lines: string[] = [];
   const logger = {
@@ -184,6 +184,51 @@ nodeSuite("the hooks of the worker library", {}, {
     await app.worker.stop();
     assert.deepEqual(seen, ["waits undefined", "deaf AbortError", "waits 7", "listened"]);
     assert.deepEqual([app.events.map(({ kind }) => kind), app.lines], [["completed"], []]);
+  },
+
+  "an end whose answer was lost has its event, and one that the node didn't store has none": async (
+    context,
+  ) => {
+    const calledStale = Promise.withResolvers<void>();
+    const seen = new Set<string>();
+    await using proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      async (request) => {
+        const work = await request.json();
+        const ends = (work.reports ?? []) as { token: string; error?: { message: string } }[];
+        const isFirst = ends.some(({ token }) => !seen.has(token));
+        for (const end of ends) {
+          seen.add(end.token);
+          if (end.error?.message === "late") end.token = "another";
+        }
+        const { method, signal } = request;
+        const headers = { "content-type": "application/json" };
+        const body = JSON.stringify(work);
+        const answer = await fetch(`${context.node().url}/work`, { method, headers, body, signal })
+          .then((response) => response.json()).catch(() => undefined);
+        if (answer?.stop?.length > 0) calledStale.resolve();
+        if (answer !== undefined && !isFirst) return Response.json(answer);
+        // The worker hears from a heartbeat that the attempt is over, before it sends the end again.
+        if (isFirst) await calledStale.promise;
+        return new Response(null, { status: 502 });
+      },
+    );
+    const pay = defineJob({
+      name: "pay",
+      retry: { attempts: 5, notOn: ["RangeError"] },
+      run(_ctx, message: string) {
+        if (message !== "") throw new RangeError(message);
+      },
+    });
+    await using app = await connect(context, {
+      url: `http://127.0.0.1:${proxy.addr.port}`,
+      handlers: [pay],
+    });
+    for (const message of ["declined", "", "late"]) await app.client.submit("pay", message);
+    await app.until(2);
+    const isUnconfirmed = (line: string) => /^warn .*didn't confirm.*\nRangeError: late/.test(line);
+    await eventually(() => app.lines.find(isUnconfirmed), { what: () => app.lines.join("\n") });
+    assert.deepEqual(app.events.map(({ kind }) => kind).sort(), ["completed", "failed"]);
   },
 
   "in Node.js, jobs share no context, and only a stray rejection outside of jobs ends the process":

@@ -15,6 +15,11 @@ async function setup() {
   /** A library's worker with a new id. */
   const library = (declared: Json = {}) =>
     node.workerOf(`w${++workers}`, { sdk: "orrery-test", concurrency: 100, ...declared });
+  /** Starts a process: the result makes a worker in it for one queue. */
+  const process = () => {
+    const mark = String(++workers).padStart(16, "0");
+    return (queue: string) => library({ id: `${queue}_in_${mark}`, queues: [queue] });
+  };
   type Worker = ReturnType<typeof library>;
   /** Polls and sends heartbeats until `held` has `count` attempts, or for `ms`. */
   const work = async (worker: Worker, held: Held[], { count = Infinity, ms = 2_000 } = {}) => {
@@ -42,7 +47,7 @@ async function setup() {
     }
     return id;
   };
-  return { ...node, library, work, kill, suspect };
+  return { ...node, library, process, work, kill, suspect };
 }
 
 Deno.test("an at-most-once job passes the open polls of workers that have gone (worker.P3)", async () => {
@@ -136,7 +141,66 @@ Deno.test("it runs beside an endless job in the end, but not beside an at-most-o
   await ask("PUT /queue/default", { paused: false });
   assert.equal((await work(worker, held, { ms: PATIENCE_MS + 5_000 })).length, 2);
   await worker.report(held.splice(held.findIndex(({ jobId }) => jobId === once.id), 1)[0]!, DONE);
-  assert.equal((await work(worker, held)).at(-1)?.jobId, id);
+  await work(worker, held, { count: 2, ms: PATIENCE_MS + 10_000 });
+  assert.equal(held.at(-1)?.jobId, id);
+});
+
+Deno.test("the workers of one process are blamed and emptied together (worker.N1)", async () => {
+  const { submit, job, pass, process, work } = await setup();
+  const [killer, innocent] = [await submit({ queue: "a" }), await submit({ queue: "b" })];
+  for (let deaths = 0; (await job(killer.id)).state !== "failed"; deaths++) {
+    assert.ok(deaths < 8);
+    const workerFor = process();
+    const [one, two] = [workerFor("a"), workerFor("b")];
+    const [harmless, deadly]: [Held[], Held[]] = [[], []];
+    while (deadly.length === 0) {
+      await work(two, harmless, { ms: 1, count: 1 });
+      await work(one, deadly, { ms: 1 });
+      if (deadly.length === 0 && harmless.length > 0) await two.report(harmless.pop()!, DONE);
+    }
+    await work(two, harmless, { ms: 1, count: 1 });
+    await pass(LEASE_MS + 200);
+  }
+  assert.equal((await job(innocent.id)).state, "completed");
+});
+
+Deno.test("jobs that its process takes after a worker has ended don't excuse that one's job", async () => {
+  const { submit, job, pass, process, work } = await setup();
+  const { id } = await submit({ queue: "a" });
+  for (let deaths = 0; deaths < 4; deaths++) {
+    const workerFor = process();
+    only(await work(workerFor("a"), [], { count: 1 }));
+    await pass(LEASE_MS - 500);
+    await submit({ queue: `b${deaths}` });
+    only(await work(workerFor(`b${deaths}`), [], { count: 1 }));
+    await pass(700);
+  }
+  assert.equal((await job(id)).state, "failed");
+});
+
+Deno.test("long at-most-once jobs keep only the suspect waiting, and not for ever (worker.EX1)", async () => {
+  const { submit, library, work, suspect, ask } = await setup();
+  const id = await suspect();
+  await ask("PUT /queue/default", { paused: true });
+  const [worker, held] = [library(), [] as Held[]];
+  const starts = async (job: Json) => {
+    const { id } = await submit({ queue: "other", ...job });
+    return (await work(worker, held, { count: held.length + 1 })).at(-1)?.jobId === id;
+  };
+  const endOldest = async () => {
+    await worker.report(held.shift()!, DONE);
+    await work(worker, held, { ms: 7_000 });
+  };
+  assert.ok(await starts(ONCE));
+  await ask("PUT /queue/default", { paused: false });
+  await work(worker, held, { ms: 7_000 });
+  assert.ok(await starts(ONCE));
+  await endOldest();
+  assert.deepEqual([await starts(ONCE), await starts({})], [false, true]);
+  await worker.report(held.pop()!, DONE);
+  await endOldest();
+  assert.equal((await work(worker, held, { count: 2, ms: 15_000 }))[0]?.jobId, id);
+  assert.equal(held.length, 2);
 });
 
 Deno.test("a job doesn't time out because its worker has died", async () => {

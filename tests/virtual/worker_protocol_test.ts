@@ -47,9 +47,14 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
   const end = { kind: "completed", result: "9007199254740993" };
   assert.deepEqual(await one.report(attempt, end), [okAs("completed")]);
   assert.equal((await job(id)).state, "completed");
-  assert.equal(only(await one.report(attempt, end)).verdict, "stale");
+  const again = await one.report(attempt, { kind: "log", lines: ["sent with it"] }, end);
+  assert.deepEqual(again.map(({ verdict, state }) => `${verdict} ${state}`), [
+    "stale completed",
+    "stale completed",
+  ]);
   await one.beat([], { state: "stopped" });
   assert.deepEqual((await ask<Workers>("GET /workers")).workers, []);
+  assert.equal(only(await workerOf("other").report(attempt, end)).state, undefined);
 });
 
 Deno.test("a waiting poll gets a job at once, a delayed one not early, and by priority", async () => {
@@ -167,7 +172,7 @@ Deno.test("an attempt is lost when its lease runs out, and its worker is told to
     const late = await one.report(attempt, { kind: "checkpoint", value: "1" }, {
       kind: "completed",
     });
-    assert.deepEqual(late.map(({ verdict }) => verdict), ["stale", "stale"]);
+    assert.deepEqual(late.map(({ verdict, state }) => state ?? verdict), ["stale", "stale"]);
   }
   await two.report(second, { kind: "completed" });
   const done = await job(id);

@@ -30,6 +30,7 @@ class Node(ThreadingHTTPServer):
         self.reports: list[dict[str, Any]] = []
         self.requests: list[dict[str, Any]] = []
         self.stop_orders: list[dict[str, str]] = []
+        self.verdict = {"verdict": "ok"}
         self.got_reports = threading.Event()
         self.takes_reports = threading.Event()
         self.takes_reports.set()
@@ -54,7 +55,7 @@ class Node(ThreadingHTTPServer):
             attempts, self.due = self.due[:free], self.due[free:]
         if free and not attempts:
             time.sleep(0.05)
-        verdicts = [{"verdict": "ok"}] * len(reports)
+        verdicts = [self.verdict] * len(reports)
         times = {"heartbeatMs": 2000, "waitedMs": 0}
         return {"attempts": attempts, "verdicts": verdicts, "stop": self.stop_orders, **times}
 
@@ -153,6 +154,30 @@ def test_a_heartbeat_that_overtakes_the_verdict_of_an_end_takes_no_event_away(no
         assert has_returned.wait(PATIENCE_SECONDS)
         node.takes_reports.set()
     assert results == [7]
+
+
+@pytest.mark.parametrize(
+    ("known", "events", "level"), [({}, [], "WARNING"), ({"state": "failed"}, ["failed"], "ERROR")]
+)
+def test_a_stale_end_has_an_event_only_if_it_was_stored(
+    node: Node, caplog: pytest.LogCaptureFixture, known: dict[str, str], events: list[str], level: str
+) -> None:
+    seen: list[str] = []
+
+    class Listener(orrery.Middleware):
+        def on_retry(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+            seen.append("retry")
+
+        def on_failed(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+            seen.append("failed")
+
+    node.verdict = {"verdict": "stale", **known}
+    node.add("broken", 1)
+    handlers: list[Any] = [orrery.handler("broken")(lambda *_: 1 / 0)]
+    with orrery.Worker(handlers, url=node.url, lease=LEASE, middleware=[Listener()]):
+        assert eventually(lambda: any(record.exc_info for record in caplog.records))
+    assert [record.levelname for record in caplog.records if record.exc_info] == [level]
+    assert seen == events
 
 
 def test_all_slots_are_used_again_after_more_ends_than_one_poll_replaces(node: Node) -> None:

@@ -139,7 +139,8 @@ export class Attempts {
     const attempt = this.#held.get(token);
     if (attempt === undefined) return;
     if (reason === "cancelled") this.#runner.abort(token, "cancelled");
-    else if (reason === "stale") this.#lose(attempt);
+    // An attempt is also stale once its end is stored, and the verdict of that tells more.
+    else if (reason === "stale" && !attempt.ended) this.#lose(attempt);
   }
 
   /** Signals all handlers; each attempt ends as interrupted, at the latest after its grace period. */

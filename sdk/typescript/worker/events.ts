@@ -3,7 +3,8 @@
  *
  * Intuition: only the node knows whether a failure is retried, so this happens when an end has its verdict.
  *
- * Invariant: worker.EV1. Every failure is logged, whatever the verdict. No listener's error reaches the worker.
+ * Invariant: worker.EV1. Every failure is logged, whatever the verdict, but listeners and Sentry hear only of ends
+ * that are known to be stored. No listener's error reaches the worker.
  * @module
  */
 import type { ErrorReport } from "../../../actors/executor/port.ts";
@@ -46,8 +47,9 @@ export class Events {
     const report = verdict.error ?? failureIn(end, attempt);
     if (begun === undefined) return;
     const { ctx, payload, context } = begun;
+    const isStored = verdict.verdict === "ok" || verdict.state !== undefined;
     if (report === undefined) {
-      const isCompleted = end.kind === "completed" && verdict.verdict === "ok" &&
+      const isCompleted = end.kind === "completed" && isStored &&
         (verdict.state ?? "completed") === "completed";
       if (!isCompleted || this.#listeners.completed.length === 0) return;
       const event = { ctx, payload, result: ending?.result };
@@ -56,7 +58,8 @@ export class Events {
     const isThrown = end.kind === "failed" && verdict.error === undefined && ending !== undefined &&
       "thrown" in ending && reportOf(ending.thrown).name === report.name;
     const error = isThrown ? asError(ending.thrown, report) : errorOf(report);
-    const state = verdict.state ?? (mayRetry(end, attempt) ? "retrying" : "failed");
+    const guess = mayRetry(end, attempt) ? "retrying" : "failed";
+    const state = isStored ? verdict.state ?? guess : undefined;
     context.runInAsyncScope(() => this.#failed(attempt, state, { ctx, payload, error }));
   }
 
@@ -85,7 +88,8 @@ export class Events {
     });
   }
 
-  #failed(attempt: Attempt, state: string, event: WorkerEvents["failed"]): void {
+  /** Without a `state`, the end isn't known to be stored. */
+  #failed(attempt: Attempt, state: string | undefined, event: WorkerEvents["failed"]): void {
     const { maxAttempts } = attempt;
     const which = `attempt ${attempt.attempt}${
       maxAttempts === undefined ? "" : ` of ${maxAttempts}`
@@ -95,6 +99,12 @@ export class Events {
         level,
         `${jobOf(attempt)} failed in ${which}, and ${fate}\n${stackText(event.error)}`,
       );
+    if (state === undefined) {
+      return log(
+        "warn",
+        "the node didn't confirm that, so what becomes of the job isn't known here",
+      );
+    }
     if (state === "cancelled") return log("warn", "was cancelled");
     if (state !== "failed") {
       log("warn", "will be retried");
@@ -134,7 +144,7 @@ function failureIn(end: End, { timeoutMs }: Attempt): ErrorReport | undefined {
   return { name: "TimeoutError", message: `the attempt exceeded its timeout of ${timeoutMs} ms` };
 }
 
-/** For a verdict that doesn't tell. */
+/** For a node of 0.3.0, whose verdict doesn't tell. */
 function mayRetry(end: End, { attempt, maxAttempts = attempt }: Attempt): boolean {
   return attempt < maxAttempts && (end.kind !== "failed" || end.retryable);
 }

@@ -9,8 +9,9 @@
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
-import { randomUUID } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { hostname } from "node:os";
+import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
 import type { Timer } from "../../../runtime/clock.ts";
@@ -308,7 +309,7 @@ export class Session {
 /** The `worker` field of the session's requests. */
 function introductionOf({ handlers, queues, leaseMs, concurrency, name }: Settings): object {
   return {
-    id: randomUUID(),
+    id: `${randomBytes(8).toString("hex")}_in_${processMark()}`,
     handlers: Array.from(handlers.values(), declarationOf),
     queues,
     leaseMs,
@@ -320,7 +321,13 @@ function introductionOf({ handlers, queues, leaseMs, concurrency, name }: Settin
   };
 }
 
-/** Deno asks for a permission to read the host's name, which is only shown to people. */
+/** Tells nodes which workers die together. It isn't random, so that threads and copies of this library agree. */
+function processMark(): string {
+  const facts = `${hostIfAllowed()} ${process.pid} ${performance.timeOrigin}`;
+  return createHash("sha256").update(facts).digest("hex").slice(0, 16);
+}
+
+/** Deno asks for a permission to read the host's name, which a worker can do without. */
 function hostIfAllowed(): string | undefined {
   const { Deno } = globalThis as {
     Deno?: { permissions: { querySync(permission: object): { state: string } } };

@@ -12,6 +12,8 @@ from ._outbox import Verdict
 
 logger = logging.getLogger("orrery")
 
+_UNCONFIRMED = "and the node didn't confirm that, so what becomes of the job isn't known here"
+
 Await = Callable[[Awaitable[object]], object]
 """Blocks until an `async def` listener has run."""
 
@@ -36,21 +38,25 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
     kind, hooks = attempt.end_report["kind"], attempt.hooks
     state = verdict.get("state")
     job = {"orrery_job_id": ctx.job_id, "orrery_job_name": ctx.name}
+    is_stored = verdict["verdict"] == "ok" or state is not None
     value: object
     if kind == "stale":
         message = "Job %s (%s) was stopped, because this worker no longer holds it"
         return logger.warning(message, ctx.job_id, ctx.name, extra=job)
     if kind == "completed" and "error" not in verdict:
-        is_stored = verdict["verdict"] == "ok" and state in (None, "completed")
-        listeners, value = hooks.on_completed if is_stored else [], attempt.result
+        is_completed = is_stored and state in (None, "completed")
+        listeners, value = hooks.on_completed if is_completed else [], attempt.result
     else:
         value = error = _error_of(attempt, verdict)
-        if state is None:
+        if not is_stored:
+            state = "unknown"
+        elif state is None:  # A node of 0.3.0 doesn't tell.
             is_final = ctx.is_last_attempt or attempt.end_report.get("retryable") is False
             state = "failed" if is_final else "retrying"
         level, message, listeners = {
             "failed": (logging.ERROR, "and the job has failed for good", hooks.on_failed),
             "cancelled": (logging.WARNING, "and the job was cancelled", []),
+            "unknown": (logging.WARNING, _UNCONFIRMED, []),
         }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
         facts = (ctx.job_id, ctx.name, ctx.attempt)
         message = f"Job %s (%s) failed in attempt %d, {message}"

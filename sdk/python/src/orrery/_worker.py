@@ -6,10 +6,10 @@ import asyncio
 import logging
 import os
 import queue
+import secrets
 import socket
 import ssl
 import threading
-import uuid
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -19,6 +19,7 @@ from ._errors import OrreryError
 from ._handler import Handler
 from ._http import Transport
 from ._middleware import Hooks, Middleware
+from ._per_process import PerProcess
 from ._processes import Processes
 from ._runners import Runners, Threads
 from ._sentry import sentry_middleware
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 logger = logging.getLogger("orrery")
 
 _PROCESSES_MAX = 256
+_process_mark = PerProcess(lambda: secrets.token_hex(8))
+"""Ends the ids of this process's workers, and so tells nodes that they die together."""
 
 
 class Worker:
@@ -138,7 +141,8 @@ class Worker:
         with self._lock:
             if self._session is not None:
                 raise OrreryError("the worker is already running")
-            worker = {"id": str(uuid.uuid4()), "pid": os.getpid(), **self._description}
+            worker_id = f"{secrets.token_hex(8)}_in_{_process_mark()}"
+            worker = {"id": worker_id, "pid": os.getpid(), **self._description}
             hooks = Hooks([*sentry_middleware(), *self._middleware])
             # By default, `logging.config` switches off the loggers that it isn't told about.
             logger.disabled = False
