@@ -19,7 +19,10 @@ import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 const ONCE = { retry: { attempts: 1 } };
 
 /** A started worker with its log and its events, and a client. */
-async function connect({ node }: SuiteContext, options: WorkerOptions) {
+async function connect(
+  { node }: SuiteContext,
+  options: Omit<WorkerOptions, "url"> & { url?: string },
+) {
   const { url } = node();
   const lines: string[] = [];
   const logger = {

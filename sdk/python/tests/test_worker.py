@@ -160,7 +160,11 @@ def test_a_heartbeat_that_overtakes_the_verdict_of_an_end_takes_no_event_away(no
     ("known", "events", "level"), [({}, [], "WARNING"), ({"state": "failed"}, ["failed"], "ERROR")]
 )
 def test_a_stale_end_has_an_event_only_if_it_was_stored(
-    node: Node, caplog: pytest.LogCaptureFixture, known: dict[str, str], events: list[str], level: str
+    node: Node,
+    caplog: pytest.LogCaptureFixture,
+    known: dict[str, str],
+    events: list[str],
+    level: str,
 ) -> None:
     seen: list[str] = []
 
