@@ -161,7 +161,8 @@ export class InlineRunner {
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
       const value = attempt.ending.result = await run(ctx, payload, text, job);
-      const encode = () => value instanceof JsonPart ? value.text : encodeResult(value);
+      const encode = (lost: (line: string) => void) =>
+        value instanceof JsonPart ? value.text : encodeResult(value, lost);
       const ending = courseOf(ctx).returned(value, encode);
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {

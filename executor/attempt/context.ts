@@ -16,7 +16,7 @@ import {
   type KeptStep,
 } from "../../actors/executor/port.ts";
 import { Course } from "./course.ts";
-import { encodeJson } from "./json.ts";
+import { encodeJson, lostIfRepeated } from "./json.ts";
 import { createPostpone } from "../continuation/postpone.ts";
 import { type BigIntChoice, parseForeignJson } from "./bigint_json.ts";
 import { Date, Object } from "./primordials.ts";
@@ -141,6 +141,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         charsMax: CHECKPOINT_CHARS_MAX,
         what: "the checkpoint",
         digits: bigint === true,
+        lost: lostIfRepeated(course.isRepeated),
       });
       await course.checkpoints.write(text, course);
     },
@@ -169,7 +170,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
 }
 
 /** To be told when the handler that has this `ctx` has returned or thrown. */
-export function courseOf(ctx: HandlerContext): Pick<Course, "returned" | "threw"> {
+export function courseOf(ctx: HandlerContext): Pick<Course, "returned" | "threw" | "continues"> {
   return (ctx as HandlerContext & PlainContext)[COURSE];
 }
 

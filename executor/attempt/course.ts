@@ -34,6 +34,8 @@ class ContinueRefusedError extends Error {
   readonly retryable = false;
 }
 
+/** Gives the result's JSON text, or throws. `lost` gets a line for the job's log. */
+type Encode = (lost: (line: string) => void) => string;
 type Failure = AttemptOutcome & { readonly kind: "error" };
 
 export class Course implements StepHost {
@@ -63,6 +65,7 @@ export class Course implements StepHost {
       nextTurn,
       host: this,
       log: this.log,
+      lost: this.#write,
       fail: (error) => this.endWith(failureOf(error)),
       keep: sink.step,
       submit: sink.submit,
@@ -73,6 +76,11 @@ export class Course implements StepHost {
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
     return this.steps.timeline.isReplaying && !this.isInStep;
+  }
+
+  /** `ctx.continueAsNew` was called. */
+  get continues(): boolean {
+    return this.#next !== undefined;
   }
 
   get isInStep(): boolean {
@@ -161,8 +169,8 @@ export class Course implements StepHost {
     }
   }
 
-  /** The handler has returned `value`. `encode` gives the result's JSON text, or throws. */
-  returned(value: unknown, encode: () => string): AttemptOutcome | Promise<AttemptOutcome> {
+  /** The handler has returned `value`. */
+  returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
     const undoable = this.steps.settled("undoable"); // (executor.CO1)
     if (undoable !== undefined) {
       this.steps.timeline.isClosed = true;
@@ -181,11 +189,11 @@ export class Course implements StepHost {
     return outcome;
   }
 
-  #success(value: unknown, encode: () => string): AttemptOutcome {
+  #success(value: unknown, encode: Encode): AttemptOutcome {
     const unread = this.steps.timeline.signals?.unread() ?? [];
     if (this.#next === undefined) {
       if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);
-      const result = encode();
+      const result = encode(this.#write);
       if (unread.length > 0) {
         const names = [...new Set(unread.map(({ name }) => JSON.stringify(name)))].join(", ");
         this.#write(

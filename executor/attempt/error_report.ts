@@ -8,6 +8,7 @@
  */
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { ERROR_BASES_MAX, ERROR_CHARS_MAX, type ErrorReport } from "../../actors/executor/port.ts";
+import { PLUMBING, publicFieldsOf } from "./plain_value.ts";
 import { JSON, Object } from "./primordials.ts";
 import { readableMessage } from "./validation_message.ts";
 
@@ -34,10 +35,6 @@ const DETAILS: readonly string[] = [
 ];
 /** Fields in which libraries keep a wrapped error. */
 const CAUSES: readonly string[] = ["cause", "originalError", "original", "driverError"];
-/** Fields of HTTP clients' errors and responses with keys, cookies and sockets. */
-export const PLUMBING: ReadonlySet<string> = new Set([
-  ...["config", "request", "response", "headers", "options", "agent", "socket", "client"],
-]);
 
 /** Characters of a stack that are read. */
 const STACK_READ_MAX = 4 * ERROR_CHARS_MAX;
@@ -96,6 +93,22 @@ export function stackText(error: unknown): string {
     texts.push(report.stack ?? `${report.name}: ${report.message}`);
   }
   return texts.join("\nCaused by: ");
+}
+
+/** What is stored of an error that is part of a handler's value. */
+export function errorValue(error: Error): object {
+  return { ...publicFieldsOf(error), ...withoutStack(reportOf(error)) };
+}
+
+function withoutStack(
+  { stack: _, bases: _bases, details, cause, errors, ...rest }: ErrorReport,
+): object {
+  return {
+    ...details,
+    ...rest,
+    ...(cause && { cause: withoutStack(cause) }),
+    ...(errors && { errors: errors.map(withoutStack) }),
+  };
 }
 
 /** Tells whether what a worker sent is a bounded {@link ErrorReport}. */

@@ -10,7 +10,7 @@ Deno.test("encodeJson() writes JSON values as JSON.stringify does, and nothing a
     assert.equal(encode(value), JSON.stringify(value));
   }
   assert.equal(encode(undefined), "null");
-  assert.equal(encode({ a: undefined, b: [undefined, -0] }), '{"b":[null,-0]}');
+  assert.equal(encode({ a: undefined, b: [undefined, -0] }), '{"b":[null,0]}');
   assert.equal(encode({ toJSON: () => undefined }), "null");
 });
 
@@ -87,7 +87,7 @@ Deno.test("encodeJson() writes maps, sets and errors with their contents, at any
   assert.throws(() => encode(new Set(Array(1_000).keys())), /longer than 100 characters/);
 });
 
-Deno.test("encodeJson() says what it refuses and where, and only reports it for a value that is shown", () => {
+Deno.test("encodeJson() says what it refuses and where, or with `lost` what it has written", () => {
   class Money {
     #cents = 5;
     currency = "EUR";
@@ -95,25 +95,39 @@ Deno.test("encodeJson() says what it refuses and where, and only reports it for 
       return this.#cents;
     }
   }
-  const cases: [unknown, string, string][] = [
-    [NaN, "null", "the result is NaN"],
-    [{ a: [1 / 0] }, '{"a":[null]}', "the result contains Infinity at `a[0]`"],
-    [{ total: Promise.resolve(1) }, '{"total":null}', "the result contains a promise at `total`"],
-    [
-      new (class Euro extends Money {})(),
-      "null",
-      "the result is an instance of Euro with private fields",
-    ],
+  const cases: [unknown, string][] = [
+    [NaN, "the result is NaN"],
+    [{ a: [1 / 0] }, "the result contains Infinity at `a[0]`"],
+    [{ total: Promise.resolve(1) }, "the result contains a promise at `total`"],
+    [new (class Euro extends Money {})(), "the result is an instance of Euro with private fields"],
+    [{ age: { [Symbol.for("gt")]: 18 } }, "the result contains the key Symbol(gt) at `age`"],
+    [{ [Symbol.for("or")]: [], a: 1 }, "the result has the key Symbol(or)"],
+    [{ kind: Symbol() }, "the result contains a symbol at `kind`"],
+    [[() => {}], "the result contains a function at `[0]`"],
   ];
-  for (const [value, text, line] of cases) {
+  for (const [value, start] of cases) {
     const lines: string[] = [];
-    const lost = (line: string) => void lines.push(line);
-    assert.equal(encodeJson(value, { charsMax: 100, what: "the result", lost }), text);
-    assert.deepEqual(lines, [line]);
-    assert.throws(
-      () => encode(value),
-      ({ message }: Error) => message.startsWith(`${line}, which`),
-    );
+    assert.equal(encodeResult(value, (line) => lines.push(line)), JSON.stringify(value));
+    assert.deepEqual(lines.map((line) => line.split(", ")[0]), [start]);
+    assert.throws(() => encode(value), ({ message }: Error) => message.startsWith(`${start}, `));
+  }
+});
+
+Deno.test("encodeResult() tells of many losses in one line, and of methods in none", () => {
+  const lines: string[] = [];
+  encodeResult(Array(8).fill(NaN), (line) => lines.push(line));
+  assert.match(lines.join("\n"), /^.*`\[0\]`.*`\[4\]`, which is written as null; and 3 more$/);
+  const handle = { id: 1, cancel() {}, [Symbol.dispose]() {} };
+  assert.equal(encodeResult(handle, assert.fail), '{"id":1}');
+  assert.throws(() => encodeResult(() => {}, assert.fail), /the result is a function/);
+});
+
+Deno.test("encodeJson() calls the toJSON that an application gives to BigInts", () => {
+  try {
+    Object.assign(BigInt.prototype, { toJSON: () => "seven" });
+    assert.equal(encode({ id: 7n }), '{"id":"seven"}');
+  } finally {
+    Reflect.deleteProperty(BigInt.prototype, "toJSON");
   }
 });
 
@@ -126,7 +140,7 @@ Deno.test("encodeJson() keeps what libraries return: objects with functions, and
   assert.equal(encode(new Result()), '{"rows":[{"id":1}],"parsers":[null],"types":{}}');
   assert.equal(encode(new (class Empty {})()), "{}");
   const response = new Response(null, { status: 204 });
-  assert.equal(encodeResult([response]), '[{"ok":true,"status":204,"statusText":""}]');
+  assert.equal(encodeResult([response], assert.fail), '[{"ok":true,"status":204,"statusText":""}]');
   assert.throws(() => encode(response), /is an instance of Response/);
 });
 
@@ -136,12 +150,12 @@ Deno.test("encodeJson() knows the values of another realm, as under Jest", () =>
   assert.throws(() => encode(runInNewContext("({ f() {} })")), /a function at `f`/);
 });
 
-Deno.test("encodeJson() leaves out the request in an HTTP client's error", () => {
+Deno.test("encodeJson() leaves out the stack and the request in an HTTP client's error", () => {
   const headers = { Authorization: "Bearer hush-hush" };
   const error = Object.assign(new Error("m"), {
     toJSON: () => ({ message: "m", stack: "s", config: { headers }, status: 401 }),
   });
-  assert.equal(encode({ error }), '{"error":{"message":"m","stack":"s","status":401}}');
+  assert.equal(encode({ error }), '{"error":{"message":"m","status":401}}');
   const deployment = { config: { size: 1 }, stack: "production" };
   assert.equal(encode(deployment), JSON.stringify(deployment));
 });

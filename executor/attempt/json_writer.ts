@@ -11,10 +11,12 @@
  */
 import {
   entryCount,
+  isError,
   isErrorWithRequest,
   isOrdinary,
   ownJson,
   plainValue,
+  symbolKeyOf,
   tagOf,
   Unfit,
   withoutRequest,
@@ -22,6 +24,8 @@ import {
 import { JSON, Object } from "./primordials.ts";
 
 export const CIRCULAR = new Unfit("a circular reference");
+/** A function under a key of a plain object. */
+export const METHOD = new Unfit("a function", undefined, "nothing");
 const NOT_FINITE = "use null or text";
 
 /** Node.js 20 lacks it. */
@@ -34,8 +38,10 @@ export interface WriterRules {
   readonly isReturned?: boolean | undefined;
   /** Called at each BigInt, which is written as its digits unless this throws. */
   bigint(keys: readonly string[]): void;
-  /** Called with what JSON does not keep, and the keys that lead to it. It is written as `null` unless this throws. */
+  /** Called with what JSON does not keep, and the keys that lead to it. Unless this throws, `unfit.kept` is written. */
   unfit(unfit: Unfit, keys: readonly string[]): void;
+  /** What is written of an error without a `toJSON`. */
+  errorValue(error: Error): object;
 }
 
 /** `value` as JSON text; undefined becomes `null`. */
@@ -58,9 +64,13 @@ export function whyUnfit({ advice }: Unfit): string {
   return `which JSON cannot represent${advice === undefined ? "" : `: ${advice}`}`;
 }
 
+function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
+  return typeof (value as { toJSON?: unknown }).toJSON === "function";
+}
+
 /** An object that is being written, and the key of its part that is. */
 interface Level {
-  readonly value: object;
+  readonly value: unknown;
   readonly outer: Level | undefined;
   key: string | number | undefined;
 }
@@ -78,15 +88,17 @@ class Writer {
 
   /** Undefined: `value` is left out. `inInstance`: it lies within an object of a class, whose functions are no data. */
   write(value: unknown, key: string | number, inInstance: boolean): string | undefined {
-    if (typeof value !== "object" || value === null) return this.#plain(value, inInstance);
+    if (typeof value !== "object" || value === null) {
+      // Applications give BigInts a `toJSON`.
+      const mayHaveOwn = typeof value === "bigint" || typeof value === "function";
+      if (!mayHaveOwn || !hasToJson(value)) return this.#plain(value, inInstance);
+    }
     const outer = this.#level;
     for (let level = outer; level !== undefined; level = level.outer) {
       if (level.value === value) return this.#unfit(CIRCULAR);
     }
     this.#level = { value, outer, key: undefined };
-    const own = "toJSON" in value && typeof value.toJSON === "function"
-      ? ownJson(value as { toJSON(): unknown }, `${key}`)
-      : value;
+    const own = hasToJson(value) ? ownJson(value, `${key}`) : value;
     const text = typeof own !== "object" || own === null || isOrdinary(own)
       ? this.#plain(own, inInstance || own !== value)
       : this.#instance(own, inInstance);
@@ -101,9 +113,9 @@ class Writer {
       return this.#object({ ok, status, statusText }, false);
     }
     if (entryCount(value) > this.#budget) this.#rules.bound?.exceeded();
-    const plain = plainValue(value);
-    if (plain instanceof Unfit) return this.#unfit(plain);
-    return this.#plain(plain, inInstance || plain === value);
+    const plain = isError(value) ? this.#rules.errorValue(value) : plainValue(value);
+    if (!(plain instanceof Unfit)) return this.#plain(plain, inInstance || plain === value);
+    return this.#unfit(plain) ?? this.#object(value, true);
   }
 
   #plain(value: unknown, inInstance: boolean): string | undefined {
@@ -111,8 +123,8 @@ class Writer {
       case "string":
         return this.#text(value);
       case "number":
-        if (value - value !== 0) return this.#unfit(new Unfit(`${value}`, NOT_FINITE));
-        return this.#spend(Object.is(value, -0) ? "-0" : `${value}`);
+        if (value - value !== 0) return this.#unfit(new Unfit(`${value}`, NOT_FINITE, "null"));
+        return this.#spend(`${value}`);
       case "boolean":
         return this.#spend(`${value}`);
       case "bigint":
@@ -121,14 +133,18 @@ class Writer {
       case "undefined":
         return undefined;
       case "function":
-        return inInstance ? undefined : this.#unfit(new Unfit("a function"));
+        return inInstance ? undefined : this.#leftOut("a function");
       case "symbol":
-        return this.#unfit(new Unfit("a symbol"));
+        return this.#leftOut("a symbol");
     }
     if (value === null) return this.#spend("null");
     if (Array.isArray(value)) return this.#array(value, inInstance);
     if (isRawJSON?.(value)) return this.#spend(value.rawJSON);
     const object = value as object;
+    const symbol = inInstance ? undefined : symbolKeyOf(object);
+    if (symbol !== undefined) {
+      this.#unfit(new Unfit(`the key ${String(symbol)}`, "use text as the key", "nothing"));
+    }
     return this.#object(isErrorWithRequest(object) ? withoutRequest(object) : object, inInstance);
   }
 
@@ -164,9 +180,19 @@ class Writer {
     return this.#spend(JSON.stringify(text));
   }
 
-  #unfit(unfit: Unfit): string {
+  #leftOut(thing: string): string | undefined {
+    const level = this.#level;
+    if (level === undefined) return this.#unfit(new Unfit(thing));
+    // A level has no key while its `toJSON` is written.
+    if (typeof (level.key ?? level.outer?.key) !== "string") {
+      return this.#unfit(new Unfit(thing, undefined, "null"));
+    }
+    return this.#unfit(thing === METHOD.thing ? METHOD : new Unfit(thing, undefined, "nothing"));
+  }
+
+  #unfit(unfit: Unfit): string | undefined {
     this.#rules.unfit(unfit, this.#place());
-    return this.#spend("null");
+    return unfit.kept === "null" ? this.#spend("null") : undefined;
   }
 
   #place(): string[] {

@@ -23,7 +23,7 @@ Deno.test("logLine() shows any value without throwing", () => {
   assert.equal(logLine([ring]), '{"id":7,"ring":"[circular]"}');
   assert.equal(
     logLine([new Map([["a", NaN]])]),
-    '{"a":null} (it contains NaN at `a`)',
+    '{"a":null} (it contains NaN at `a`, which is written as null)',
   );
   assert.equal(logLine(["x".repeat(1_000_000), "y"]).length, LOG_LINE_CHARS_MAX);
   assert.equal(logLine([{ text: "x".repeat(1_000_000) }]).length, LOG_LINE_CHARS_MAX);

@@ -5,17 +5,24 @@
  * signal, never returns. So when the attempt ends first, the innermost `next()` is settled in the handler's place.
  *
  * Invariant: executor.MW1. Every `next()` settles, and resolves only if the attempt has not failed or been stopped.
+ * executor.MW2. No job completes whose handler has failed unseen, or never ran, unless middleware gave it a result.
  * @module
  */
 import { isPostponed, POSTPONED_NAME } from "../../actors/continuation/postponement.ts";
 import type { HandlerContext } from "../../actors/executor/define.ts";
 import type { Middleware } from "../../actors/executor/middleware.ts";
 import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import { courseOf } from "./context.ts";
 import { errorOf, read } from "./error_report.ts";
+import { Followed } from "./followed.ts";
 
 type Run = (ctx: HandlerContext, payload: unknown) => unknown;
 
 const CANCELLED = { name: "AbortError", message: "the attempt was aborted: cancelled" };
+const NOT_CALLED = "middleware has returned without calling next(), so the handler didn't run: " +
+  "write `return next()`, or return a result in the handler's place";
+const NO_ARGUMENT = "next() takes no argument: throw an error to fail the attempt, " +
+  "and give a function that calls back with a value `() => next()`";
 
 /** A call of `next()` that has not settled. */
 interface Open {
@@ -36,6 +43,8 @@ export class MiddlewareChain {
   readonly #open = new Set<Open>();
   /** What `ctx.postpone` threw: middleware doesn't see it, and the runner does. */
   #postponement: unknown;
+  /** What was returned after `ctx.continueAsNew`: it is no result, so middleware doesn't see it either. */
+  #continuation: { readonly value: unknown } | undefined;
   #whole: Promise<unknown> | undefined;
   #isOver = false;
 
@@ -50,8 +59,8 @@ export class MiddlewareChain {
     return new Promise((resolve, reject) => {
       whole.then((result) => {
         if (this.#isOver) return;
-        if (this.#postponement === undefined) resolve(result);
-        else reject(this.#postponement);
+        if (this.#postponement !== undefined) reject(this.#postponement);
+        else resolve(this.#continuation === undefined ? result : this.#continuation.value);
       }, (error) => this.#isOver || reject(error));
     });
   }
@@ -76,16 +85,30 @@ export class MiddlewareChain {
   async #enter(at: number, ctx: HandlerContext, payload: unknown): Promise<unknown> {
     const middleware = this.#middleware[at];
     if (middleware === undefined) return await this.#handler(ctx, payload);
-    let inner: Promise<unknown> | undefined;
-    let settled: { readonly result: unknown } | undefined;
-    const own = await middleware(ctx, () => {
+    let inner: Followed | undefined;
+    let misuse: Error | undefined;
+    let hasReturned = false;
+    const next = (argument?: unknown) => {
       if (inner !== undefined) throw new Error("middleware must call next() only once");
-      inner = this.#next(at + 1, ctx, payload);
-      inner.then((result) => settled = { result }, () => settled = { result: undefined });
-      return inner;
-    }, payload);
-    // Middleware that doesn't await `next()` must not end the attempt early, or hide its failure.
-    const result = settled === undefined ? await inner : settled.result;
+      if (hasReturned) misuse = new Error("next() was called after its middleware had returned");
+      else if (argument !== undefined) {
+        misuse = new TypeError(NO_ARGUMENT, argument instanceof Error ? { cause: argument } : {});
+      }
+      inner = new Followed(misuse ? Promise.reject(misuse) : this.#next(at + 1, ctx, payload));
+      return inner.promise;
+    };
+    let own: unknown;
+    try {
+      own = await middleware(ctx, next, payload);
+    } finally {
+      hasReturned = true;
+    }
+    if (misuse !== undefined) throw misuse;
+    if (inner === undefined && own === undefined && !courseOf(ctx).continues) {
+      throw new Error(NOT_CALLED); // (executor.MW2)
+    }
+    // Middleware that doesn't await `next()` must not end the attempt early, or hide its failure (executor.MW2).
+    const result = await inner?.result();
     return own === undefined ? result : own;
   }
 
@@ -99,7 +122,12 @@ export class MiddlewareChain {
       };
       this.#open.add(open);
       this.#enter(at, ctx, payload).then(
-        (result) => ctx.signal.aborted ? open.reject(ctx.signal.reason) : open.resolve(result),
+        (result) => {
+          if (ctx.signal.aborted) return open.reject(ctx.signal.reason);
+          if (!courseOf(ctx).continues) return open.resolve(result);
+          this.#continuation ??= { value: result };
+          open.resolve(undefined);
+        },
         (error) => {
           if (read(error, "name") !== POSTPONED_NAME) return open.reject(error);
           this.#postponement = error;

@@ -14,33 +14,43 @@ import {
 import type { HandlerContext } from "../../actors/executor/define.ts";
 import type { Course } from "../attempt/course.ts";
 import { reportOf } from "../attempt/error_report.ts";
-import { encodeJson } from "../attempt/json.ts";
+import { encodeJson, lostIfRepeated } from "../attempt/json.ts";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  course: Pick<Course, "warnOfUnit">,
+  course: Pick<Course, "warnOfUnit" | "isRepeated">,
 ): HandlerContext["submit"] {
   return (name, payload, options) => {
     course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
-    const submitted = submit(callOf(name, payload, options));
+    const submitted = submit(callOf({ name, payload, options, isRepeated: course.isRepeated }));
     submitted.catch(() => {}); // (executor.SU1)
     return submitted;
   };
 }
 
-function callOf(name: string, payload: unknown, options: unknown): SubmitCall {
+function callOf(
+  { name, payload, options, isRepeated }: {
+    readonly name: string;
+    readonly payload: unknown;
+    readonly options: unknown;
+    readonly isRepeated: boolean;
+  },
+): SubmitCall {
+  const lost = lostIfRepeated(isRepeated);
   try {
     return {
       kind: "submit",
       payload: encodeJson(payload, {
         charsMax: PAYLOAD_BYTES_MAX,
         what: "the payload",
+        lost,
         digits: true,
       }),
       request: encodeJson({ ...options as object, name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
+        lost,
         digits: true,
       }),
     };

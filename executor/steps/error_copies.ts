@@ -8,7 +8,8 @@
 import type { ErrorReport } from "../../actors/executor/port.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
-import { DETAILS_MAX, PLUMBING, read, reportOf } from "../attempt/error_report.ts";
+import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
+import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
 import { errorOf } from "../waits/errors.ts";
 

@@ -76,6 +76,8 @@ export interface StepParts {
   /** Sends the node a call of `ctx.submit`; resolves with the future job's id. */
   readonly submit: (call: SubmitCall) => Promise<string>;
   readonly log: (...parts: readonly unknown[]) => void;
+  /** Logs what a step's result has lost, also during a replay. */
+  readonly lost: (line: string) => void;
   /** Makes the attempt fail with this error, however its code ends. */
   readonly fail: (error: Error) => void;
   readonly host: StepHost;
@@ -402,7 +404,7 @@ export class Steps {
 
   /** Calls the step's function, and stores what undoes it (executor.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { bigint } = this.#parts;
+    const { bigint, lost } = this.#parts;
     const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
     scope.open = false;
     const what = `the result of step ${JSON.stringify(scope.name)}`;
@@ -413,6 +415,7 @@ export class Steps {
         what,
         digits: bigint === true,
         isReturned: true,
+        lost,
       });
     } finally {
       // A step whose result can't be stored has had its effect all the same.

@@ -18,6 +18,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     spans,
     host: { checkpoints: { before: () => undefined }, hasRevision: false } as unknown as StepHost,
     log: (...parts) => logged.push(parts.join(" ")),
+    lost: (...parts) => logged.push(parts.join(" ")),
     fail: (error) => failed.push(error),
     async keep(...step) {
       await durable();

@@ -23,11 +23,12 @@ import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
-import { encodeJson } from "../attempt/json.ts";
+import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
 import type { Backoff } from "../steps/steps.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, sendItems } from "./fan_out.ts";
+import { formerText } from "./former_text.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
 import { Watched } from "./watched.ts";
 
@@ -90,14 +91,19 @@ export class WaitFunctions {
     return this.#use("ctx.call", () => {
       const { name, detached = false, ...job } = optionsOf(options);
       if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
-      const request = requestOf(handler, job);
+      const lost = lostIfRepeated(this.#waits.hasBegun("call", name ?? handler));
+      const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnit("the timeout of ctx.call", job.timeout);
-      const payload = this.#encode(value, "the payload");
+      const payload = this.#encode(value, "the payload", lost);
       return {
         kind: "call",
         name: name ?? handler,
         // Without a name, only its payload tells a call from another one that new code has put before it.
         check: name === undefined ? hashOf(payload) : hashOf(handler),
+        formerCheck() {
+          const text = name === undefined ? formerText(value) : undefined;
+          return text && hashOf(text);
+        },
         terms: () => ({ kind: "call", request, payload, detached }),
         valueOf: (outcome) => {
           if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
@@ -115,7 +121,8 @@ export class WaitFunctions {
         throw new TypeError(`concurrency must be a whole number from 1 to ${max}`);
       }
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
-      const request = requestOf(handler, job);
+      const lost = lostIfRepeated(this.#waits.hasBegun("each", name ?? handler));
+      const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
       const { timeline, steps, hasRevision } = this.#parts;
       const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
@@ -175,8 +182,8 @@ export class WaitFunctions {
     return parseForeignJson({ text, what, bigint, log });
   }
 
-  #encode(value: unknown, what: string): string {
-    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true });
+  #encode(value: unknown, what: string, lost?: EncodeOptions["lost"]): string {
+    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true, lost });
   }
 }
 
@@ -212,10 +219,10 @@ function timeOf(when: unknown, what: string): WaitTime {
   );
 }
 
-function requestOf(name: unknown, options: object): string {
+function requestOf(name: unknown, options: object, lost: EncodeOptions["lost"]): string {
   if (typeof name !== "string") throw new TypeError("the handler's name must be a string");
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
-  return encodeJson({ ...options, name }, bounds);
+  return encodeJson({ ...options, name }, { ...bounds, lost });
 }
 
 function hashOf(text: string): string {

@@ -60,6 +60,8 @@ export interface WaitParts {
 export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
   /** What a stored wait must have to be this one. */
   readonly check?: string;
+  /** Another check that fits. Called only if the stored one differs. */
+  readonly formerCheck?: () => string | undefined;
   /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
   readonly backoff?: { readonly turn: number; readonly listeners: Listeners };
   /** Called only if the wait is new. Null: it ends at once, without a result, and is not stored. */
@@ -119,7 +121,9 @@ export class Waits {
     const isNew = stored === undefined && !this.#open.has(id);
     if (backoff === undefined) this.#announce(key, { isStored: !isNew });
     if (timeline.isClosed) return never();
-    const fits = isNew || (stored === undefined ? this.#open.get(id) : stored.check) === check;
+    const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
+    const fits = isNew || storedCheck === check ||
+      storedCheck !== undefined && storedCheck === call.formerCheck?.();
     if (!fits) this.#parts.fail(failureOf(mismatchOf(key))); // (executor.WT1)
     const listeners = backoff?.listeners ?? new Listeners(timeline);
     const stretch = stretchOf(timeline);
@@ -146,6 +150,12 @@ export class Waits {
     }
     timeline.schedule();
     return backoff === undefined ? Watched.of(value, listeners) : value;
+  }
+
+  /** Tells whether an earlier attempt has begun the next use of this name. */
+  hasBegun(kind: WaitKey["kind"], name: string): boolean {
+    const id = waitId({ kind, name, turn: (this.#turns.get(`${kind}:${name}`) ?? 0) + 1 });
+    return this.#ended.has(id) || this.#open.has(id);
   }
 
   #nextTurn(use: string): number {

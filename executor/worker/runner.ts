@@ -194,7 +194,7 @@ export class Runner {
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await handler.run(ctx, payload);
-      const ending = courseOf(ctx).returned(value, () => encodeResult(value));
+      const ending = courseOf(ctx).returned(value, (lost) => encodeResult(value, lost));
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       const { ctx } = attempt;

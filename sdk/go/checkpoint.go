@@ -17,7 +17,7 @@ func Checkpoint(ctx context.Context, value any) error {
 		return err
 	}
 	text, err := storable("the checkpoint", value)
-	if err != nil {
+	if err := unlessRepeated(err, a.isRepeating(ctx)); err != nil {
 		return err
 	}
 	if a.suspension.Load() != nil {

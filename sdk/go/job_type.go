@@ -56,7 +56,7 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 			if err != nil {
 				return "", err
 			}
-			return storable("the result", result)
+			return storableResult(ctx, "the result", result)
 		},
 	}
 }
@@ -77,15 +77,6 @@ func readPayload[P any](text string) (P, error) {
 		return payload, v.Validate()
 	}
 	return payload, nil
-}
-
-// storable returns a handler's value as JSON text. Another attempt wouldn't mend an error.
-func storable(what string, value any) (string, error) {
-	text, err := encodeValue(value)
-	if err != nil {
-		return "", Permanent(fmt.Errorf("%s can't be stored as JSON: %w", what, err))
-	}
-	return string(text), nil
 }
 
 // Request describes a job for [Client.SubmitMany] or [Client.SubmitFlow]. options may be nil.

@@ -88,6 +88,16 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	return w, nil
 }
 
+// hasBegun tells whether an earlier attempt has begun the next use of this name.
+func (a *attempt) hasBegun(terms newWait) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	l := a.openWaitLedger()
+	terms.Turn = l.turns[terms.Kind+":"+terms.Name] + 1
+	w, _ := l.find(&terms)
+	return w.unsent == nil
+}
+
 // find returns the wait of these terms, and whether they are those that it was stored with.
 func (l *waitLedger) find(terms *newWait) (w *wait, fits bool) {
 	w = &wait{id: fmt.Sprintf("%s:%d:%s", terms.Kind, terms.Turn, terms.Name), hasChildren: terms.Request != ""}

@@ -44,7 +44,7 @@ func StepWith[T any](ctx context.Context, name string, run func(ctx context.Cont
 		if returned, err = run(ctx); err != nil {
 			return "", err
 		}
-		return storable(fmt.Sprintf("the result of step %q", name), returned)
+		return storableResult(ctx, fmt.Sprintf("the result of step %q", name), returned)
 	}}
 	if options != nil {
 		plan.retry, plan.undo = options.Retry, options.Undo.of(&returned)
@@ -192,7 +192,7 @@ func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string
 	isStored := false
 	defer func() { a.endStep(step, isStored) }()
 	if result, err = a.tryStep(ctx, step); err == nil && step.undo != nil {
-		err = a.storeUndo(step)
+		err = a.storeUndo(step, result)
 	}
 	if err == nil {
 		err = a.storeTry(step, reportBody{Result: result})

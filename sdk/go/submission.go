@@ -44,7 +44,7 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if err := errors.Join(requestErr, payloadErr); err != nil {
+	if err := unlessRepeated(errors.Join(requestErr, payloadErr), step == nil && a.isReplaying()); err != nil {
 		return nil, a.doom(Named("SubmissionRefused", err))
 	}
 	s := &submission{call: &call{Request: request, Payload: payload}}

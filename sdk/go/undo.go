@@ -65,9 +65,12 @@ func (p *undoPlan) check() error {
 }
 
 // storeUndo comes before the step's result, so that no stored step lacks its undo job.
-func (a *attempt) storeUndo(step *runningStep) error {
+func (a *attempt) storeUndo(step *runningStep, result string) error {
 	request, requestErr := requestText(step.undo.job)
 	payload, payloadErr := childPayload("its payload", step.undo.payload())
+	if payload == result && asError[*loss](payloadErr) != nil { // the log has what the result has lost
+		payloadErr = nil
+	}
 	if err := errors.Join(requestErr, payloadErr); err != nil {
 		return a.refuseWait(fmt.Errorf("the step %q has run, but its undo job is invalid: %w", step.name, err), false)
 	}

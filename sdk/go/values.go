@@ -1,36 +1,74 @@
 package orrery
 
 import (
-	"encoding"
-	"encoding/json"
-	"errors"
+	"context"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
 )
 
-// This file refuses the values that encoding/json would change without an error.
+// This file finds the values that encoding/json would change without an error. One that is passed to a
+// call is refused. One that is returned comes after the work, so it is stored, with a line in the log.
 
-// encodeValue is encode for a user's value.
+const (
+	lossesNamedMax = 5
+	searchDepthMax = 10_000 // encoding/json reads nothing deeper
+	notUTF8        = "has text that is not UTF-8: use []byte for binary data, or strings.ToValidUTF8"
+)
+
+// encodeValue is encode for a user's value. If the error is a loss, it returns the text too.
 func encodeValue(value any) ([]byte, error) {
-	text, err := encode(value) // also refuses cycles, on which findLoss would never end
-	if err != nil {
-		return nil, err
+	search := lossSearch{wanted: 1}
+	text, err := search.encode(value)
+	if len(search.found) > 0 {
+		return text, search.found[0]
 	}
-	if found := findLoss(reflect.ValueOf(value)); found != nil {
-		return nil, found
-	}
-	if !utf8.Valid(text) { // from a json.RawMessage or a method MarshalJSON
-		return nil, errors.New("the value " + notUTF8)
-	}
-	return text, nil
+	return text, err
 }
 
-const notUTF8 = "has text that is not UTF-8: use []byte for binary data, or strings.ToValidUTF8"
+// storable returns a value that a handler passes on as JSON text, also with an error that is a loss.
+func storable(what string, value any) (string, error) {
+	text, err := encodeValue(value)
+	return string(text), unstorable(what, err)
+}
+
+// storableResult returns what a handler or a step has returned as JSON text, and logs its losses.
+func storableResult(ctx context.Context, what string, value any) (string, error) {
+	a, _ := ctx.Value(attemptKey{}).(*attempt)
+	if a == nil { // middleware has replaced the context, so there is no log
+		return storable(what, value)
+	}
+	search := lossSearch{wanted: lossesNamedMax, logged: &a.worker.lossyTypes}
+	text, err := search.encode(value)
+	if len(search.found) > 0 {
+		losses := make([]string, len(search.found))
+		for i, found := range search.found {
+			losses[i] = found.Error()
+		}
+		a.worker.queueLogLine(a, what+" is stored without some of its data: "+strings.Join(losses, "; "))
+	}
+	return string(text), unstorable(what, err)
+}
+
+// unstorable is permanent, because another attempt wouldn't mend the value.
+func unstorable(what string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return Permanent(fmt.Errorf("%s can't be stored as JSON: %w", what, err))
+}
+
+// unlessRepeated drops a loss in a call that an earlier attempt has made, perhaps under version 0.3.0,
+// which refused none.
+func unlessRepeated(err error, isRepeated bool) error {
+	if isRepeated && asError[*loss](err) != nil {
+		return nil
+	}
+	return err
+}
 
 // loss is a part of a value that wouldn't arrive as it is.
 type loss struct{ path, why string }
@@ -42,71 +80,126 @@ func (l *loss) Error() string {
 	return strings.TrimPrefix(l.path, ".") + " " + l.why
 }
 
-func (l *loss) within(path string) *loss { return &loss{path + l.path, l.why} }
+// lossSearch visits what encoding/json writes of one value.
+type lossSearch struct {
+	wanted int
+	logged *sync.Map // if set: the types without exported fields that were found beside other data
+	found  []*loss
+}
 
-// findLoss visits what encoding/json writes of v.
-func findLoss(v reflect.Value) *loss {
+// place is where in the value a search is.
+type place struct {
+	depth        int
+	isBesideData bool
+}
+
+func (p place) among(parts int) place { return place{p.depth + 1, p.isBesideData || parts > 1} }
+
+func (s *lossSearch) encode(value any) ([]byte, error) {
+	text, err := encode(value) // also refuses cycles
+	if err != nil {
+		return nil, err
+	}
+	s.visit(reflect.ValueOf(value), place{})
+	if !utf8.Valid(text) { // from a json.RawMessage or a method MarshalJSON
+		s.add("", notUTF8)
+	}
+	return text, nil
+}
+
+func (s *lossSearch) isOver() bool { return len(s.found) >= s.wanted }
+
+func (s *lossSearch) add(path, why string) { s.found = append(s.found, &loss{path, why}) }
+
+// visitPart returns the losses in v, for the caller to complete their paths.
+func (s *lossSearch) visitPart(v reflect.Value, at place) []*loss {
+	before := len(s.found)
+	s.visit(v, at)
+	return s.found[before:]
+}
+
+func (s *lossSearch) visit(v reflect.Value, at place) {
+	if at.depth > searchDepthMax {
+		s.wanted = 0
+	}
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()
 	}
+	if s.isOver() || !v.IsValid() || isScalar(v.Kind()) {
+		return
+	}
 	if v.Kind() == reflect.Pointer {
-		return findLoss(v.Elem())
+		s.visit(v.Elem(), at.among(1))
+		return
 	}
-	if !v.IsValid() || isScalar(v.Kind()) {
-		return nil
-	}
-	shape := shapeOf(v.Type())
-	switch {
+	switch shape := shapeOf(v.Type()); {
 	case v.Type() == timeType && v.CanInterface():
 		if _, offset := v.Interface().(time.Time).Zone(); offset%60 != 0 {
-			return &loss{why: "is a time whose zone has an offset with seconds, which JSON drops: send its UTC()"}
+			s.add("", "is a time whose zone has an offset with seconds, which JSON drops: send its UTC()")
 		}
-		return nil
 	case shape.writesItself || shape.pointerWritesItself && v.CanAddr():
-		return nil
-	case shape.isOpaque && !v.IsZero():
-		return &loss{why: fmt.Sprintf("would arrive as {}, because %s has no exported fields: %s", v.Type(), shape.advice)}
+		s.visitFields(v, shape.promotion, at)
+	case shape.isOpaque:
+		if !v.IsZero() && !(at.isBesideData && s.wasLogged(v.Type())) {
+			s.add("", fmt.Sprintf("would arrive as {}, because %s has no exported fields: %s", v.Type(), shape.advice))
+		}
+	case v.Kind() == reflect.Struct:
+		s.visitFields(v, shape.fields, at)
+	default:
+		s.visitContents(v, at)
 	}
-	return findLossInParts(v, shape)
 }
 
-func findLossInParts(v reflect.Value, shape *shape) *loss {
+// wasLogged is false only once for each type: libraries put such structs into all that they return.
+func (s *lossSearch) wasLogged(t reflect.Type) bool {
+	if s.logged == nil {
+		return false
+	}
+	_, was := s.logged.LoadOrStore(t, true)
+	return was
+}
+
+func (s *lossSearch) visitFields(v reflect.Value, fields []jsonField, at place) {
+	for _, field := range fields {
+		part, err := v.FieldByIndexErr(field.Index)
+		switch {
+		case s.isOver() || err != nil || field.omitsZero && saysItIsZero(part): // err: it is in a nil embedded pointer
+		case field.whyDropped == "":
+			for _, found := range s.visitPart(part, at.among(len(fields))) {
+				found.path = "." + field.Name + found.path
+			}
+		case !part.IsZero():
+			s.add("."+field.Name, field.whyDropped)
+		}
+	}
+}
+
+func (s *lossSearch) visitContents(v reflect.Value, at place) {
 	switch v.Kind() {
 	case reflect.String:
 		if !utf8.ValidString(v.String()) {
-			return &loss{why: notUTF8}
-		}
-	case reflect.Struct:
-		for _, field := range shape.fields {
-			part, err := v.FieldByIndexErr(field.Index)
-			if err != nil || field.omitsZero && saysItIsZero(part) { // err: it is in a nil embedded pointer
-				continue
-			}
-			if found := findLoss(part); found != nil {
-				return found.within("." + field.Name)
-			}
+			s.add("", notUTF8)
 		}
 	case reflect.Map:
-		for entry := v.MapRange(); entry.Next(); {
+		for entry := v.MapRange(); !s.isOver() && entry.Next(); {
 			key := entry.Key()
-			if found := findLoss(key); found != nil {
-				return &loss{why: "has a key that " + found.why}
+			for _, found := range s.visitPart(key, at.among(1)) {
+				found.path, found.why = "", "has a key that "+found.why
 			}
-			if found := findLoss(entry.Value()); found != nil {
-				return found.within("." + cut(fmt.Sprint(key), 40))
+			for _, found := range s.visitPart(entry.Value(), at.among(v.Len())) {
+				found.path = "." + cut(fmt.Sprint(key), 40) + found.path
 			}
 		}
 	case reflect.Slice, reflect.Array:
 		if isScalar(v.Type().Elem().Kind()) {
-			return nil
+			return
 		}
-		for i := range v.Len() {
-			if found := findLoss(v.Index(i)); found != nil {
-				return found.within(fmt.Sprintf("[%d]", i))
+		for i := 0; !s.isOver() && i < v.Len(); i++ {
+			for _, found := range s.visitPart(v.Index(i), at.among(1)) {
+				found.path = fmt.Sprintf("[%d]%s", i, found.path)
 			}
 		}
 	}
-	return nil
 }
 
 func isScalar(kind reflect.Kind) bool { return kind >= reflect.Bool && kind <= reflect.Float64 }
@@ -117,75 +210,4 @@ func saysItIsZero(v reflect.Value) bool {
 	}
 	zeroer, ok := v.Interface().(interface{ IsZero() bool })
 	return ok && zeroer.IsZero()
-}
-
-// shape is how encoding/json treats a type.
-type shape struct {
-	writesItself        bool
-	pointerWritesItself bool
-	isOpaque            bool // a struct whose fields are all unexported
-	advice              string
-	fields              []writtenField
-}
-
-type writtenField struct {
-	reflect.StructField
-	omitsZero bool
-}
-
-var (
-	shapes   sync.Map // by reflect.Type
-	timeType = reflect.TypeFor[time.Time]()
-)
-
-func shapeOf(t reflect.Type) *shape {
-	if known, ok := shapes.Load(t); ok {
-		return known.(*shape)
-	}
-	s := &shape{writesItself: writesItself(t), pointerWritesItself: writesItself(reflect.PointerTo(t))}
-	if t.Kind() == reflect.Struct {
-		s.fields, s.isOpaque = writtenFieldsOf(t)
-	}
-	switch {
-	case s.pointerWritesItself:
-		s.advice = "send a pointer to it, which has a method that writes it"
-	case reflect.PointerTo(t).Implements(reflect.TypeFor[error]()):
-		s.advice = "send the text of an error, which its method Error returns"
-	default:
-		s.advice = "export them, or add the methods MarshalJSON and UnmarshalJSON"
-	}
-	shapes.Store(t, s)
-	return s
-}
-
-func writesItself(t reflect.Type) bool {
-	return t.Implements(reflect.TypeFor[json.Marshaler]()) || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
-}
-
-// writtenFieldsOf includes the fields of embedded structs, which JSON has in their place.
-func writtenFieldsOf(t reflect.Type) (fields []writtenField, isOpaque bool) {
-	isOpaque = t.NumField() > 0 && t.PkgPath() != "sync" // a lock that is held is no data
-	var whole []int                                      // the index of the last field that isn't replaced by its own fields
-	for _, field := range reflect.VisibleFields(t) {
-		if whole != nil && len(field.Index) > len(whole) && slices.Equal(field.Index[:len(whole)], whole) {
-			continue
-		}
-		tag, inner := field.Tag.Get("json"), field.Type
-		if inner.Kind() == reflect.Pointer {
-			inner = inner.Elem()
-		}
-		name, options, _ := strings.Cut(tag, ",")
-		isEmbedded := field.Anonymous && inner.Kind() == reflect.Struct
-		if isEmbedded && name == "" {
-			continue
-		}
-		whole = field.Index
-		if field.IsExported() || isEmbedded {
-			isOpaque = false
-			if tag != "-" {
-				fields = append(fields, writtenField{field, strings.Contains(options, "omitzero")})
-			}
-		}
-	}
-	return fields, isOpaque
 }

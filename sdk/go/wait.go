@@ -199,6 +199,9 @@ func first(ctx context.Context, function string, futures ...AnyFuture) (int, err
 }
 
 func startWait(ctx context.Context, function string, terms newWait, invalid error) started {
+	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok && invalid != nil {
+		invalid = unlessRepeated(invalid, a.hasBegun(terms))
+	}
 	if n := chars(terms.Name); invalid == nil && (n == 0 || n > waitNameMax) {
 		invalid = fmt.Errorf("its name must have 1 to %d characters", waitNameMax)
 	}

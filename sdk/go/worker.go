@@ -72,6 +72,7 @@ type Worker struct {
 	allEnded      signal
 	stopOnce      sync.Once
 	stopErr       error
+	lossyTypes    sync.Map // see lossSearch.logged
 
 	mu        sync.Mutex
 	state     workerState

@@ -7,7 +7,7 @@ const workflow: JobDefinition<{ readonly items: number }> = {
     ctx.log("begun");
     const declined = await ctx.step("charge", () => Promise.reject(new Error(`try ${ctx.fence}`)))
       .catch(({ message }) => message);
-    const napped = ctx.sleep(20);
+    const napped = ctx.sleep("20ms");
     // It ends only if the sleep does while it runs.
     await ctx.step("beside", () => napped);
     await Promise.race([ctx.waitFor("approval"), ctx.call("echo")]);

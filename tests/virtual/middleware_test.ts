@@ -65,3 +65,45 @@ Deno.test("middleware can replace the result, the error or the handler, but not 
     assert.deepEqual(await outcomeOf(run, middleware), outcome, String(middleware));
   }
 });
+
+Deno.test("a job doesn't complete when its handler has failed unseen, or never ran (executor.MW2)", async () => {
+  let calls = 0;
+  const counts = () => ++calls;
+  // The handler has long failed by then.
+  const later = async () => {
+    for (let turn = 0; turn < 100; turn++) await Promise.resolve();
+  };
+  const cases: [() => unknown, Middleware, unknown][] = [
+    [fails, (_ctx, next) => (next(), later()), "RangeError"],
+    [fails, (_ctx, next) => (next().then(() => {}).finally(() => {}), later()), "RangeError"],
+    [fails, (_ctx, next) => (next(), later().then(() => "own")), "RangeError"],
+    [fails, (_ctx, next) => next().catch(() => {}), null],
+    [fails, async (_ctx, next) => {
+      const running = next();
+      await later();
+      try {
+        await running;
+      } catch {
+        return "saved";
+      }
+    }, "saved"],
+    [counts, () => {}, "Error"],
+    [counts, (_ctx, next) => void later().then(() => void next()), "Error"],
+    [counts, (_ctx, next) => Reflect.apply(next, null, [new Error()]).catch(() => 1), "TypeError"],
+  ];
+  for (const [run, middleware, outcome] of cases) {
+    const outer: Middleware = (_ctx, next) => next().finally(later);
+    assert.deepEqual(await outcomeOf(run, outer, middleware), outcome, String(middleware));
+  }
+  assert.equal(calls, 0);
+});
+
+Deno.test("middleware that wraps results lets a job continue as new", async () => {
+  let runs = 0;
+  const run = (ctx: HandlerContext) => {
+    if (++runs === 1) return ctx.continueAsNew(1);
+    return runs === 2 ? void ctx.continueAsNew(2) : runs;
+  };
+  const wrap: Middleware = async (_ctx, next) => ({ wrapped: await next() });
+  assert.deepEqual(await outcomeOf(run, wrap, wrap), { wrapped: { wrapped: 3 } });
+});

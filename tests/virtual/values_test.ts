@@ -1,6 +1,6 @@
 /**
  * A value arrives as it was sent, in its documented form, or is refused at the call: on every way that values take
- * through the client, a node and a handler.
+ * through the client, a node and a handler. One that is returned may also be stored in part, and named in the job's log.
  * @module
  */
 import assert from "node:assert/strict";
@@ -37,7 +37,7 @@ const ODD_TEXTS = ["__proto__", "constructor", "toJSON", "stack", "\ud800", "a\u
 const texts = fc.oneof(fc.string({ unit: "binary", maxLength: 5 }), fc.constantFrom(...ODD_TEXTS));
 const same = (sent: unknown): Case => ({ sent, arrives: sent });
 const CONVERTED: readonly Case[] = [
-  same(-0),
+  { sent: -0, arrives: 0 },
   { sent: undefined, arrives: null },
   { sent: 7n, arrives: 7 },
   { sent: new Date(0), arrives: "1970-01-01T00:00:00.000Z" },
@@ -60,6 +60,7 @@ const UNFIT: readonly Case[] = [
   ...[NaN, Infinity, -Infinity, Object(NaN), new Date(NaN), /a/, Promise.resolve(1), () => 1],
   ...[Symbol(), new Uint8Array(1), new ArrayBuffer(1), new DataView(new ArrayBuffer(1))],
   ...[new Blob(["a"]), new Money(), new WeakMap(), [1].values(), new FormData(), ring],
+  { [Symbol.for("gt")]: 18 },
 ].map((sent) => ({ sent, arrives: REFUSED }));
 
 function gathered(parts: readonly Case[], sent: unknown, arrives: unknown): Case {
@@ -83,7 +84,7 @@ const { value: cases } = fc.letrec<{ value: Case }>((tie) => {
         fc.constantFrom(true, false, null).map(same),
         // Longer whole numbers arrive as BigInts here.
         fc.double({ noNaN: true, noDefaultInfinity: true })
-          .filter((n) => Math.abs(n) < 2 ** 53 || Math.abs(n) >= 1e21).map(same),
+          .filter((n) => Math.abs(n) < 2 ** 53 || Math.abs(n) >= 1e21).map((n) => same(n + 0)),
         fc.bigInt({ min: 2n ** 53n, max: 10n ** 40n }).map(same),
         fc.constantFrom(...CONVERTED),
         fc.constantFrom(...UNFIT),
@@ -105,7 +106,16 @@ const { value: cases } = fc.letrec<{ value: Case }>((tie) => {
   };
 });
 
-Deno.test("a value arrives as it was sent, or is refused at the call", async () => {
+function hasMethod(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  const isCollection = value instanceof Map || value instanceof Set;
+  const parts = isCollection ? [...value.values()] : Object.values(value);
+  return parts.some((part) =>
+    typeof part === "function" && !Array.isArray(value) || hasMethod(part)
+  );
+}
+
+Deno.test("a value arrives as it was sent, is refused at the call, or is named in the log", async () => {
   // In a list, so that no promise is awaited on the way.
   let sent: unknown[] = [];
   let seen: unknown[] = [];
@@ -127,8 +137,21 @@ Deno.test("a value arrives as it was sent, or is refused at the call", async () 
     }),
   ];
   const { client, pass } = createTestNode({ handlers });
-  const run = async (name: string, payload?: unknown) =>
-    await (await client.submit(name, payload)).result();
+  let logged: string[] = [];
+  const run = async (name: string, payload?: unknown) => {
+    const job = await client.submit(name, payload);
+    const result = await job.result();
+    logged = (await job.logs()).lines.map(({ text }) => text);
+    return result;
+  };
+  const checkReturned = async (send: () => Promise<unknown>) => {
+    const refusal = await send().then(() => undefined, (error: Error) => error.message);
+    if (refusal !== undefined) return assert.match(refusal, /binary data|circular reference/);
+    assert.equal(seen.length, 1);
+    if (logged.length === 0) assert.ok(hasMethod(sent), "nothing is lost silently but a method");
+    else assert.match(logged.join("\n"), /^.* the result .*contains .* at `\[0\].*$/su);
+    assert.ok(logged.length <= 1);
+  };
   const ways: Record<string, () => Promise<unknown>> = {
     payload: () => run("see", sent),
     bulk: () => client.submitMany([{ name: "see", payload: sent }]).then(() => pass("1s")),
@@ -157,6 +180,10 @@ Deno.test("a value arrives as it was sent, or is refused at the call", async () 
     sent = [one.sent];
     for (const [way, send] of Object.entries(ways)) {
       seen = [];
+      if (one.arrives === REFUSED && (way === "result" || way === "step")) {
+        await checkReturned(send);
+        continue;
+      }
       if (one.arrives === REFUSED) await assert.rejects(send, /JSON cannot represent/, way);
       else await send();
       assert.deepEqual({ way, seen }, {
@@ -173,4 +200,44 @@ Deno.test("a value arrives as it was sent, or is refused at the call", async () 
     numRuns: 100,
     examples: examples.map((one): [Case] => [one]),
   });
+});
+
+Deno.test("a replay knows the calls that 0.3.0 accepted, and refuses only new ones", async () => {
+  const failure = { message: "m", stack: "s" };
+  // What 0.3.0 wrote, and the value that it wrote it for.
+  const payloads: [unknown, unknown][] = [
+    [{ avg: null, delta: 0 }, { avg: NaN, delta: -0, cancel() {} }],
+    [{ currency: "EUR" }, new Money()],
+    [{ stack: "production" }, { stack: "production", config: { size: 1 } }],
+    [failure, Object.assign(new Error("m"), { toJSON: () => ({ ...failure, config: {} }) })],
+  ];
+  let isUpgraded = false;
+  const seen: unknown[] = [];
+  const handlers = [
+    defineJob({ name: "see", run: (_ctx, payload) => void seen.push(payload) }),
+    defineJob({
+      name: "flow",
+      async run(ctx) {
+        for (const [written, value] of payloads) {
+          const payload = isUpgraded ? value : written;
+          await ctx.call("see", payload);
+          await ctx.call("see", payload, { name: "named" });
+          await ctx.callEach("see", [payload]);
+          await ctx.submit("see", payload);
+          await ctx.checkpoint(payload);
+        }
+        if (await ctx.waitFor("go") === "call") await ctx.call("see", NaN);
+      },
+    }),
+  ];
+  const { client, pass } = createTestNode({ handlers });
+  const [ending, calling] = [await client.submit("flow", null), await client.submit("flow", null)];
+  await pass("1m");
+  isUpgraded = true;
+  await ending.signal("go", "end");
+  await calling.signal("go", "call");
+  await ending.result();
+  await assert.rejects(calling.result(), /ctx.call: the payload is NaN/);
+  await pass("1m");
+  assert.equal(seen.length, payloads.length * (2 * 3 + 1));
 });

@@ -8,6 +8,7 @@
  * @module
  */
 import { CIRCULAR, pathOf, whyUnfit, writeValue } from "../../../executor/attempt/json_writer.ts";
+import { isError, publicFieldsOf, symbolKeyOf } from "../../../executor/attempt/plain_value.ts";
 import { UnsendableError } from "./failures.ts";
 import { newKey } from "./random_key.ts";
 
@@ -17,6 +18,9 @@ const TEXTS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** Deeper than this a value is looked at closely: it may hold itself. */
 const DEPTH_PLAIN = 20;
+
+/** How many causes of an error are written. */
+const CAUSES_MAX = 5;
 
 /** `value`, which is called `name`, as JSON text; nothing becomes `null` (client.J1). */
 export function writeJson(value: unknown, name = ""): string {
@@ -36,9 +40,13 @@ export function writeJob(job: unknown, name = ""): WrittenJob {
   let bigint = false;
   const text = writeValue(job, {
     bigint: () => void (bigint = true),
+    errorValue: (error) => ({
+      ...publicFieldsOf(error),
+      ...summaryOf(error, CAUSES_MAX) as object,
+    }),
     unfit(unfit, keys) {
       const place = pathOf(name, keys) || "the request";
-      const verb = unfit === CIRCULAR ? "contains" : "is";
+      const verb = unfit === CIRCULAR || unfit.thing.startsWith("the key") ? "contains" : "is";
       throw new UnsendableError(`${place} ${verb} ${unfit.thing}, ${whyUnfit(unfit)}`);
     },
   });
@@ -64,11 +72,25 @@ export function readJson(text: string, bigint: boolean): unknown {
   );
 }
 
+/** Handlers write more of an error, by the rules for failures, which would make the client a tenth larger. */
+function summaryOf(error: unknown, depth: number): unknown {
+  if (typeof error !== "object" || error === null || !isError(error)) return error;
+  const { name, message, code, cause, errors } = error as AggregateError & { code?: unknown };
+  const nested = (one: unknown) => summaryOf(one, depth - 1);
+  return {
+    name,
+    message,
+    code,
+    cause: depth > 0 ? nested(cause) : undefined,
+    ...(Array.isArray(errors) && { errors: depth > 0 ? errors.map(nested) : undefined }),
+  };
+}
+
 /** True for nearly all values: `JSON.stringify`, which is much faster, writes them as the rules do. */
 function isPlain(value: unknown, depth: number): boolean {
   switch (typeof value) {
     case "number":
-      return Number.isFinite(value) && !Object.is(value, -0);
+      return Number.isFinite(value);
     case "bigint":
     case "function":
     case "symbol":
@@ -78,6 +100,7 @@ function isPlain(value: unknown, depth: number): boolean {
       if (depth === 0 || "toJSON" in value || "stack" in value) return false;
       const isArray = Array.isArray(value);
       if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return false;
+      if (!isArray && symbolKeyOf(value) !== undefined) return false;
       const parts: readonly unknown[] = isArray ? value : Object.values(value);
       for (let at = 0; at < parts.length; at++) {
         if (typeof parts[at] !== "string" && !isPlain(parts[at], depth - 1)) return false;

@@ -13,6 +13,24 @@ Deno.test("writeJson() writes BigInts as digits, sets as lists, maps as objects,
   assert.equal(writeJson(new Map<unknown, number>([[1, 2], ["1", 3]])), '[[1,2],["1",3]]');
 });
 
+Deno.test("writeJson() writes an error's causes up to a bound, and never its stack or request", () => {
+  const cause = Object.assign(new Error("c"), { code: "E1", request: { key: "hush-hush" } });
+  const error = Object.assign(new AggregateError([cause], "m", { cause }), {
+    config: {},
+    order: 7,
+  });
+  const nested = { name: "Error", message: "c", code: "E1" };
+  assert.deepEqual(JSON.parse(writeJson(error)), {
+    name: "AggregateError",
+    message: "m",
+    order: 7,
+    cause: nested,
+    errors: [nested],
+  });
+  cause.cause = cause;
+  assert.equal(writeJson(cause).match(/"cause"/g)?.length, 5);
+});
+
 Deno.test("writeJson() names the place of what JSON cannot hold", () => {
   const ring: Record<string, unknown> = { list: [0, {}] };
   (ring["list"] as unknown[])[1] = { "up there": ring };
@@ -22,6 +40,10 @@ Deno.test("writeJson() names the place of what JSON cannot hold", () => {
     [{ payload: ring }, /^payload\.list\[1\]\["up there"\] contains a circular reference/],
     [{ payload: inSet }, /^payload\[0\]\[0\] contains a circular reference/],
     [{ payload: { on: () => 1 } }, /^payload\.on is a function/],
+    [
+      { payload: { age: { [Symbol.for("gt")]: 18 } } },
+      /^payload\.age contains the key Symbol\(gt\)/,
+    ],
     [{ payload: Symbol() }, /^payload is a symbol/],
   ];
   for (const [value, message] of cases) {

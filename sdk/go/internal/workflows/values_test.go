@@ -140,7 +140,7 @@ func isSame(one, other record) bool {
 	return reflect.DeepEqual(one, other)
 }
 
-func TestAValueArrivesAsItWasSentOrIsRefusedAtTheCall(t *testing.T) {
+func TestAValueArrivesAsItWasSentOrIsRefusedOrIsNamedInTheLog(t *testing.T) {
 	const seeds = 80
 	s := newScene(t)
 	valueOf := func(seed int) (value record, isSendable bool) {
@@ -161,8 +161,8 @@ func TestAValueArrivesAsItWasSentOrIsRefusedAtTheCall(t *testing.T) {
 		main.Handle(func(ctx context.Context, seed int) (record, error) {
 			value, isSendable := valueOf(seed)
 			got, err := orrery.Step(ctx, "step", func(context.Context) (record, error) { return value, nil })
-			judge(seed, "step", got, err)
 			if isSendable {
+				judge(seed, "step", got, err)
 				got, err = echo.Call(ctx, value, nil)
 				judge(seed, "child", got, err)
 				got, err = orrery.WaitFor[record](ctx, "go", nil)
@@ -195,11 +195,19 @@ func TestAValueArrivesAsItWasSentOrIsRefusedAtTheCall(t *testing.T) {
 				equal(t, strings.Contains(fmt.Sprint(err), "can't be sent as JSON"), true)
 			}
 			got, err = job.Result(ctx)
-			judge(seed, "result", got, err)
+			if isSendable || err != nil {
+				judge(seed, "result", got, err)
+			} else if log := strings.Join(must(job.Logs(ctx)), "\n"); strings.Contains(log, `step "step" is stored without`) {
+				s.note("logged")
+			} else {
+				// Only a struct without exported fields may go unnamed, once it is in another job's log.
+				contains(t, fmt.Sprint(job.Signal(ctx, "go", value, nil)), "has no exported fields")
+			}
 		}()
 	}
 	all.Wait()
 	equal(t, min(s.count("true"), s.count("false")) > seeds/5, true)
+	equal(t, s.count("logged") > 0, true)
 }
 
 func TestARefusalNamesTheFieldAndWhatToDo(t *testing.T) {
