@@ -222,13 +222,16 @@ Deno.test("Runner adds printed text to the log of its attempt, line by line, wit
   assert.equal(reports.at(-1)?.kind, "ended");
 });
 
-Deno.test("Runner refuses a result that JSON would change, and logs how retryAfter was taken", async () => {
+Deno.test("Runner logs what a result loses, and how retryAfter was taken", async () => {
   const { start, collect } = setup((_ctx, payload) => {
     if (payload === "fail") throw Object.assign(new Error("busy"), { retryAfter: 4 });
     return { rate: NaN };
   });
   start(0);
-  assert.match(JSON.stringify(await collect()), /the result contains NaN at `rate`/);
+  assert.match(
+    JSON.stringify(await collect()),
+    /the result contains NaN at `rate`, which is written as null/,
+  );
   start(1, { payload: '"fail"' });
   assert.match(JSON.stringify(await collect()), /read as 4 ms/);
 });

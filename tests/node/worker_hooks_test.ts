@@ -137,7 +137,7 @@ nodeSuite("the hooks of the worker library", {}, {
   ) => {
     const handlers = [
       defineJob({ name: "hangs", timeout: "20ms", grace: 0, run: () => new Promise(() => {}) }),
-      defineJob({ name: "nan", run: () => ({ rate: NaN }) }),
+      defineJob({ name: "raw", run: () => new Uint8Array(1) }),
       defineJob({ name: "text", run: () => Promise.reject("\ud800 no") }),
       defineJob({ name: "refused", run: (ctx) => void ctx.submit("echo", 1, { priority: 99 }) }),
       defineJob({ name: "fine", run: () => 1 }),
@@ -150,7 +150,7 @@ nodeSuite("the hooks of the worker library", {}, {
       [
         "fine completed undefined",
         "hangs failed TimeoutError",
-        "nan failed UnserializableError",
+        "raw failed UnserializableError",
         "refused failed SubmissionRefused",
         "text failed NonError",
       ],

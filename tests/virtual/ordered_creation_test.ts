@@ -60,7 +60,7 @@ Deno.test("calls in several commits, and submissions after them, keep the order 
   const ran = await ranAfter(MAIN, async (ctx) => {
     for (const n of upTo(3)) {
       void ctx.call("note", n, { ...KEY, detached: true });
-      await ctx.sleep(10);
+      await ctx.sleep("10ms");
     }
     await ctx.submit("note", 3, KEY);
   });

@@ -83,7 +83,11 @@ export const LAYERS: readonly Layer[] = [
       "version.ts",
     ],
   },
-  { name: "client", files: ["sdk/**"], mayImport: ["sdk/**", "executor/attempt/json_writer.ts"] },
+  {
+    name: "client",
+    files: ["sdk/**"],
+    mayImport: ["sdk/**", "executor/attempt/json_writer.ts", "executor/attempt/plain_value.ts"],
+  },
   {
     name: "imported files",
     files: ["services/import/**"],
