@@ -21,8 +21,7 @@ type Run = (ctx: HandlerContext, payload: unknown) => unknown;
 const CANCELLED = { name: "AbortError", message: "the attempt was aborted: cancelled" };
 const NOT_CALLED = "middleware has returned without calling next(), so the handler didn't run: " +
   "write `return next()`, or return a result in the handler's place";
-const NO_ARGUMENT = "next() takes no argument: throw an error to fail the attempt, " +
-  "and give a function that calls back with a value `() => next()`";
+const NO_ERROR = "next() takes no error: throw it to fail the attempt";
 
 /** A call of `next()` that has not settled. */
 interface Open {
@@ -91,9 +90,8 @@ export class MiddlewareChain {
     const next = (argument?: unknown) => {
       if (inner !== undefined) throw new Error("middleware must call next() only once");
       if (hasReturned) misuse = new Error("next() was called after its middleware had returned");
-      else if (argument !== undefined) {
-        misuse = new TypeError(NO_ARGUMENT, argument instanceof Error ? { cause: argument } : {});
-      }
+      // Other arguments come from callers such as `startSpan(options, next)`.
+      else if (argument instanceof Error) misuse = new TypeError(NO_ERROR, { cause: argument });
       inner = new Followed(misuse ? Promise.reject(misuse) : this.#next(at + 1, ctx, payload));
       return inner.promise;
     };
