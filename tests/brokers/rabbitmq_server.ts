@@ -11,6 +11,7 @@ import { LossyProxy } from "./lossy_proxy.ts";
 import { type Place, ServerProcess, type TestBroker } from "./test_broker.ts";
 
 const PASSWORD = "rabbit-test-password";
+const FIRST_START_MS_MAX = 150_000;
 
 export class RabbitMqServer implements TestBroker {
   readonly type = "amqp";
@@ -28,7 +29,7 @@ export class RabbitMqServer implements TestBroker {
     const server = new RabbitMqServer(await Authority.create());
     await server.#configure();
     server.#epmd = server.#launch("epmd");
-    await server.restart();
+    await server.#startEmpty();
     return server;
   }
 
@@ -99,6 +100,22 @@ export class RabbitMqServer implements TestBroker {
     await this.#epmd?.kill();
     this.lossy[Symbol.dispose]();
     await this.authority[Symbol.asyncDispose]();
+  }
+
+  /** On an overloaded machine, RabbitMQ's first start can hang while it sets up its database. */
+  async #startEmpty(): Promise<void> {
+    let hangs = false;
+    const timer = setTimeout(() => {
+      hangs = true;
+      void this.kill();
+    }, FIRST_START_MS_MAX);
+    try {
+      await this.restart().finally(() => clearTimeout(timer));
+    } catch (error) {
+      if (!hangs) throw error;
+      await Deno.remove(`${this.authority.dir}/data`, { recursive: true }).catch(() => {});
+      await this.restart();
+    }
   }
 
   #launch(...command: string[]): ServerProcess {

@@ -50,6 +50,9 @@ class Arguments:
             for name, one in parameters.items()
             if one.kind in (one.POSITIONAL_ONLY, one.VAR_POSITIONAL)
         }
+        self._ordinary = [
+            name for name, one in parameters.items() if one.kind is one.POSITIONAL_OR_KEYWORD
+        ]
         self._takes_any_name = False
         self._required = [
             name
@@ -99,6 +102,8 @@ class Arguments:
         return given
 
     def _in_places(self, given: Mapping[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        if [*given] == self._ordinary and len(given) == len(self._parameters):
+            return tuple(given.values()), {}
         bound = self._signature.bind_partial()
         bound.arguments.update(given)
         if not self._positional.isdisjoint(given):

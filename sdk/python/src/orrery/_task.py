@@ -169,7 +169,13 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         return self._arguments.check(payload)
 
     def _write_result(self, result: object) -> object:
+        if result is None:
+            return self._no_result
         return write_task_result(result, self._result_shape, self.name)
+
+    @functools.cached_property
+    def _no_result(self) -> object:
+        return write_task_result(None, self._result_shape, self.name)
 
     def _read_signature(self) -> None:
         self._arguments = arguments_of(self.function, self.name)
