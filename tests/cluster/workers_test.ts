@@ -142,6 +142,8 @@ Deno.test(
     for (const id of ids.slice(1)) await client.submit({ id, name: "report", queue: QUEUE });
 
     await test.step("a key works only on its queues, and every node lists the worker", async () => {
+      // A job is counted only when its node has stored that nobody has the handler.
+      await eventually(async () => (await listed()).unserved[0], { what: "the unserved job" });
       for (const _node of rig.nodes) {
         const { workers, unserved } = await listed();
         assert.deepEqual(workers.map(({ id, jobs }) => [id, jobs[0]?.id]), [["one", long.jobId]]);
