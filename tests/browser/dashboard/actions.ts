@@ -4,7 +4,7 @@ import { picture, setLook, violations } from "../../support/browser.ts";
 import type { Step, Visit } from "../../support/dashboard_look.ts";
 import { HOSTILE, LONG_NUMBER, send, TRACE_ID } from "../../support/dashboard_node.ts";
 
-async function acts({ page, url, client }: Visit): Promise<void> {
+async function acts({ page, complaints, url, client }: Visit): Promise<void> {
   await page.goto(`${url}/#/jobs/later`);
   await page.getByRole("button", { name: "Run now" }).click();
   await page.waitForSelector(".page-head .badge.completed");
@@ -54,6 +54,8 @@ async function acts({ page, url, client }: Visit): Promise<void> {
   await page.waitForSelector(".page-head .badge.scheduled");
   await page.getByRole("button", { name: "Run now" }).click();
   await client.reach("blocked", "completed");
+  // The deleted job's page may have refreshed itself before the answer to the deletion came.
+  assert.deepEqual(complaints.splice(0).filter((text) => !/ 404 .*\/job\/later\b/.test(text)), []);
 }
 
 async function signals({ page, url, client }: Visit): Promise<void> {
