@@ -2,13 +2,15 @@
 
 import importlib
 import pkgutil
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from types import ModuleType
-from typing import Any
+from typing import Any, TypeVar
 
 from ._handler import Handler
 from ._middleware import Middleware
 from ._task import declared_tasks
+
+T = TypeVar("T")
 
 _SKIPPED = frozenset({"__main__", "conftest", "migrations", "test", "tests"})
 
@@ -23,15 +25,20 @@ def discover(*module_names: str) -> list[Handler[Any, Any]]:
         for name in module_names
         for module in _with_submodules(importlib.import_module(name))
     }
-    found = [
-        value
-        for module in modules.values()
-        for value in list(vars(module).values())
-        # `isinstance` would evaluate lazy objects, such as Django's settings and Flask's request.
-        if issubclass(type(value), Handler)
-    ]
+    found = instances_in(modules.values(), Handler)
     found += (task for task in declared_tasks() if task.function.__module__ in modules)
     return list(dict.fromkeys(found))
+
+
+def instances_in(modules: Iterable[ModuleType], kind: type[T]) -> list[T]:
+    """Those at the top level of the modules."""
+    return [
+        value
+        for module in modules
+        for value in list(vars(module).values())
+        # `isinstance` would evaluate lazy objects, such as Django's settings and Flask's request.
+        if issubclass(type(value), kind)
+    ]
 
 
 def load_middleware(path: str) -> Middleware:

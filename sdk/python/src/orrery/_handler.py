@@ -121,6 +121,11 @@ class Handler(Generic[P, R]):
         return shape_in(self.function, "return")
 
 
+def declared_of(**arguments: object) -> dict[str, Any]:
+    """The arguments that a decorator was given."""
+    return {key: value for key, value in arguments.items() if value is not None}
+
+
 class _Decorator:
     def __init__(self, name: str | None, declared: Mapping[str, Any]) -> None:
         self._name = name
@@ -171,6 +176,7 @@ def handler(
     """
     if callable(name):
         return Handler(name, None, {})
-    given = {"queue": queue, "retry": retry, "timeout": timeout, "grace": grace}
-    declared = {**given, "schedule": schedule}
-    return _Decorator(name, {key: value for key, value in declared.items() if value is not None})
+    declared = declared_of(
+        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule
+    )
+    return _Decorator(name, declared)

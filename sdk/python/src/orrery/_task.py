@@ -21,7 +21,7 @@ from ._client import JobHandle
 from ._default_client import default_async_client, default_client
 from ._durations import Duration
 from ._errors import JobError
-from ._handler import Handler
+from ._handler import Handler, declared_of
 from ._json import to_text
 from ._options import NewJob, Retry, SubmitOptions, job_request
 from ._task_results import read_any_result, write_task_result
@@ -266,6 +266,7 @@ def task(
     """
     if callable(name):
         return cast("Task[..., Any]", _Decorator(None, {})(name))
-    given = {"queue": queue, "retry": retry, "timeout": timeout, "grace": grace}
-    declared = {**given, "schedule": schedule}
-    return _Decorator(name, {key: value for key, value in declared.items() if value is not None})
+    declared = declared_of(
+        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule
+    )
+    return _Decorator(name, declared)

@@ -7,7 +7,7 @@ import django
 from django.apps import apps
 from django.utils.module_loading import module_has_submodule
 
-from .._discovery import discover
+from .._discovery import discover, instances_in
 from .._handler import Handler
 from .._middleware import Middleware
 from .._task import declared_tasks
@@ -47,14 +47,12 @@ def loaded(kind: type[T]) -> list[T]:
     """The instances at the top level of the project's modules, as far as these are imported."""
     roots = [*(app.name for app in apps.get_app_configs()), *(setting("IMPORTS") or ())]
     prefixes = tuple(f"{root}." for root in roots)
-    return [
-        value
+    modules = [
+        module
         for name, module in list(sys.modules.items())
         if f"{name}.".startswith(prefixes) and module is not None
-        for value in list(vars(module).values())
-        # `isinstance` would evaluate lazy objects.
-        if issubclass(type(value), kind)
     ]
+    return instances_in(modules, kind)
 
 
 def _has_backend() -> bool:
