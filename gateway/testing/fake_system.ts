@@ -94,6 +94,10 @@ export class FakeSystem implements ActorSystem {
     this.#snapshots.delete(id);
   }
 
+  createAll(drafts: readonly Omit<Draft, "shard">[]): Promise<readonly (CreateOutcome | Error)[]> {
+    return Promise.all(drafts.map((draft) => this.create(draft).catch((error: Error) => error)));
+  }
+
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {
     this.beforeCreate(draft);
     if (this.#snapshots.has(draft.id)) return Promise.resolve({ kind: "exists" });

@@ -40,6 +40,8 @@ export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "jo
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing">;
   /** Inserts an actor; once that is durable, it is woken at its time. */
   create(draft: NewActor): Promise<CreateOutcome>;
+  /** The same for a batch, in its order. It never rejects: an actor that can't be inserted has its error instead. */
+  createAll(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]>;
   /** A handle on an actor of `kind`; nothing is loaded yet. */
   ref<Message, Reply>(kind: string, id: ActorId): ActorRef<Message, Reply>;
   /** The committed snapshot of `id`. */

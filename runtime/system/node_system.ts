@@ -238,6 +238,10 @@ export class NodeSystem implements ActorSystem {
     return this.#inserter.insert(draft, shard);
   }
 
+  createAll(drafts: readonly Omit<Draft, "shard">[]): Promise<readonly (CreateOutcome | Error)[]> {
+    return Promise.all(drafts.map((draft) => this.create(draft).catch((error: Error) => error)));
+  }
+
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {
     return this.#unreadable.repair(id, content);
   }
