@@ -11,14 +11,14 @@ import type { Executor } from "./actors/executor/port.ts";
 import type { HistoryDriver } from "./actors/history/history_driver.ts";
 import type { PermitsDriver } from "./actors/limiter/local/permits_driver.ts";
 import type { RetryPolicy } from "./actors/job/spec.ts";
-import type { Dispatcher } from "./actors/dispatch/dispatcher_driver.ts";
+import type { Attempts } from "./actors/dispatch/attempts_driver.ts";
 import type { Slots } from "./actors/dispatch/slots.ts";
 import { Recurrences } from "./actors/schedule/recurrence/recurrences.ts";
 import type { RemoteWorkers } from "./actors/worker/remote_workers_driver.ts";
 import { OPEN_GATE } from "./actors/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
 import type { Config } from "./config/schema.ts";
-import { jobChangeOf } from "./services/events/buffered_feed.ts";
+import { feeding } from "./services/events/buffered_feed.ts";
 import { createGateway, type Gateway, type GatewayServices } from "./gateway/gateway.ts";
 import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
@@ -220,7 +220,7 @@ interface Parts {
   readonly slots: Slots;
   readonly memory: MemoryBudget;
   readonly permits: PermitsDriver;
-  readonly dispatcher: Dispatcher;
+  readonly attempts: Attempts;
   readonly workers: RemoteWorkers;
   readonly executor: Executor;
   /** Retry rules of the loaded handlers, by name. */
@@ -267,7 +267,7 @@ function assemble(
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, lanes, permits, workers, events } = hostActors({
+  const { system, dispatcher, attempts, permits, workers, events } = hostActors({
     clock,
     store,
     log,
@@ -277,11 +277,10 @@ function assemble(
     quotas,
     queues,
     traces,
-    feed,
     cluster: others,
     claimant: { node: config.node.id as NodeName, boot },
     shards: config.shards,
-    subscribers: [metrics?.jobs ?? {}, { changed: (event) => feed.publish(jobChangeOf(event)) }],
+    subscribers: [metrics?.jobs ?? {}, feeding(feed)],
     alerts: told.watch,
     webhooks: told.webhooks,
     history: told.history,
@@ -289,13 +288,11 @@ function assemble(
   others?.cluster.join(system);
   const guard = openSecurity({ config, clock, log, loadKeys, gateways: others?.gateways, system });
   others?.serve({
-    dispatcher,
     permits,
     queues,
     calendars: calendars.cache,
     keys: guard.keys,
     drain: () => onDrain?.(),
-    mayWork: () => system.mayWork,
   });
   const retries = new Map();
   const declarations = new NodeDeclarations({
@@ -338,7 +335,7 @@ function assemble(
     submissions,
     own: new Map([...told.watch.handlers, ...sqlJobs.handlers]),
     replaceable: brokers?.handlers,
-    lanes,
+    attempts,
     retries,
     declarations,
   });
@@ -367,7 +364,7 @@ function assemble(
     refusalOf,
     quotas,
     calendars: calendars.cache,
-    lanes,
+    dispatcher,
   });
   metrics?.join({
     config,
@@ -377,8 +374,7 @@ function assemble(
     memory,
     permits,
     dispatcher,
-    lanes,
-    workers,
+    attempts,
     connections: brokers?.status,
     listWorkers: () => made.workers.list(),
     queues,
@@ -395,7 +391,7 @@ function assemble(
     slots,
     memory,
     permits,
-    dispatcher,
+    attempts,
     retries,
     calendars,
     services,
@@ -465,7 +461,7 @@ async function stop(
   parts: Parts & { served: ServedGateway; store: Store; gateway: Gateway },
   { config, log, traces }: NodeOptions,
 ): Promise<void> {
-  const { clock, system, slots, permits, dispatcher, executor, served, store, gateway, others } =
+  const { clock, system, slots, permits, attempts, executor, served, store, gateway, others } =
     parts;
   log("info", "node is draining", { event: "node.draining", running: slots.running });
   parts.watch.close();
@@ -477,12 +473,11 @@ async function stop(
   const rest = async (withinMs: number): Promise<void> => {
     const deadlineMs = clock.monotonicMs() + withinMs;
     // The job's next owner would count an end that was not handled as a loss.
-    const busy = () =>
-      slots.taken + dispatcher.unacknowledged + parts.workers.leases.unacknowledged > 0;
+    const busy = () => slots.taken + attempts.unacknowledged > 0;
     while (busy() && clock.monotonicMs() < deadlineMs) await delay(LOOK_EVERY_MS, { clock });
   };
   await rest(config.timings.drainTimeoutMs);
-  dispatcher.interrupt();
+  attempts.interrupt();
   // Signals first: a handler that obeys its signal ends by itself.
   await rest(INTERRUPT_GRACE_MS);
   await served.stop();

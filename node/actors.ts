@@ -4,8 +4,8 @@
  */
 import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline/behaviour.ts";
 import { declarationBehaviour } from "../actors/declaration/behaviour.ts";
-import { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
-import { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
+import { Attempts, type AttemptsOptions } from "../actors/dispatch/attempts_driver.ts";
+import { Dispatcher, type DispatcherOptions } from "../actors/dispatch/dispatcher_driver.ts";
 import { HistoryGate } from "../actors/dispatch/history_gate_driver.ts";
 import type { Slots } from "../actors/dispatch/slots.ts";
 import { flowBehaviourWith } from "../actors/flow/behaviour.ts";
@@ -42,13 +42,9 @@ import {
   type UniqueKeyEffect,
 } from "../actors/unique/behaviour.ts";
 import { performUniqueKeys } from "../actors/unique/unique_key_driver.ts";
-import {
-  RemoteWorkers,
-  type RemoteWorkersOptions,
-} from "../actors/worker/remote_workers_driver.ts";
+import { RemoteWorkers } from "../actors/worker/remote_workers_driver.ts";
 import { STORED_KINDS } from "../actors/stored_kinds.ts";
 import type { Quotas } from "../actors/quota/quotas_driver.ts";
-import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import { historyBehaviour } from "../actors/history/behaviour.ts";
@@ -101,15 +97,13 @@ export interface ActorsOptions {
   readonly history: HistoryDriver;
   /** Absent: tracing is off. */
   readonly traces?: NodeTraces | undefined;
-  /** Where clients follow jobs, whose starts are committed first; absent: every start is. */
-  readonly feed?: Pick<WritableJobFeed, "isFollowed">;
 }
 
 /** The runtime, not started yet, the dispatcher of its jobs, and this node's permits of cluster-wide limits. */
 export function hostActors(options: ActorsOptions): {
   readonly system: NodeSystem;
   readonly dispatcher: Dispatcher;
-  readonly lanes: HandlerLanes;
+  readonly attempts: Attempts;
   readonly permits: PermitsDriver;
   readonly workers: RemoteWorkers;
   readonly events: JobEvents;
@@ -126,33 +120,24 @@ export function hostActors(options: ActorsOptions): {
   const childNews = childNewsOn(() => system, { clock, quotas });
   const isOrdered = (queue: string) =>
     options.queues.isOrdered(queue) && cluster?.versions.allows("ordered-keys") !== false;
-  const histories: HistoryGate = new HistoryGate(
-    options.memory,
-    (lane) => system.capacityFreed(lane),
-  );
-  const dispatcher: Dispatcher = dispatcherOf(options, { events, histories, system: () => system });
-  const workers: RemoteWorkers = remoteWorkersOf({
+  const { dispatcher, attempts, workers } = dispatchOf({
     clock,
     log,
+    quotas,
+    events,
+    chance: Math.random,
     self: claimant,
     slots: options.slots,
+    histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     link: cluster?.link,
-    quotas,
-    mayEndWithLog: mayEndWithLog(cluster),
-    whyNoWaits: whyNoWaitsIn(cluster),
-    hasRevision: hasRevision(cluster),
+    traceDispatch: traces?.dispatch.bind(traces),
+    mayEndWithLog: () => cluster?.versions.allows("end-with-log") ?? true,
+    whyNoWaits: () => cluster?.versions.refusal("waits")?.message ?? null,
+    hasRevision: () => cluster?.versions.allows("workflows-2") ?? true,
+    signal: (id, message, settle) =>
+      system.signal({ kind: JOB_KIND, id }, message, settle as never),
     system: () => system,
     permits: () => permits,
-  });
-  const lanes: HandlerLanes = new HandlerLanes({
-    clock,
-    chance: Math.random,
-    slots: options.slots,
-    dispatcher,
-    histories,
-    system: () => system,
-    link: cluster?.link,
-    remoteWorkers: workers,
   });
   const deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => system.capacityFreed());
   const system: NodeSystem = new NodeSystem({
@@ -163,7 +148,7 @@ export function hostActors(options: ActorsOptions): {
     log,
     chance: Math.random,
     admission: new AdmissionByKind({
-      [JOB_KIND]: lanes,
+      [JOB_KIND]: dispatcher,
       [DEADLINES.kind]: deadlines,
       [SCHEDULE_KIND]: new BoundedAdmission(SCHEDULES_AWAKE_MAX),
       [UNIQUE_KEY_KIND]: new BoundedAdmission(GATEKEEPERS_AWAKE_MAX),
@@ -178,11 +163,17 @@ export function hostActors(options: ActorsOptions): {
     actorQuarantined: (id, error) => alerts.actorQuarantined(id, error),
     storeHealth: (fault) => alerts.storeHealth(fault),
   });
+  const jobs = jobBehaviour({
+    startOf: (id) => dispatcher.startOf(id),
+    claimWorker: (job) => dispatcher.here.workers.claim(job),
+    hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
+    events,
+    beginTrace: traces?.beginTrace,
+  });
   system.register(
-    withTurns(jobsOf(options, { dispatcher, lanes, events, workers }), isOrdered),
-    (effect, snapshot) => {
-      if (!workers.perform(effect, snapshot)) dispatcher.perform(effect, snapshot);
-    },
+    withTurns(jobs, isOrdered),
+    (effect, snapshot) => dispatcher.perform(effect, snapshot),
+    () => dispatcher.publish(),
   );
   system.register(queueBehaviour, () => {});
   system.register(calendarBehaviour, () => {});
@@ -218,50 +209,48 @@ export function hostActors(options: ActorsOptions): {
     call: (to, call) => cluster?.callForClaims(to, call),
     workers,
   });
-  return { system, dispatcher, lanes, permits, workers, events };
+  return { system, dispatcher, attempts, permits, workers, events };
 }
 
-/** A node's part in the work of remote workers; `slots` are the node's own. */
-export function remoteWorkersOf(
-  { slots, system, permits, ...options }:
-    & Pick<RemoteWorkersOptions, "clock" | "log" | "self" | "slots" | "link">
-    & Pick<RemoteWorkersOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "quotas">
-    & { readonly system: () => NodeSystem; readonly permits: () => PermitsDriver },
-): RemoteWorkers {
-  return new RemoteWorkers({
+/** The parts of a node that run jobs; `slots` are the node's own. */
+export function dispatchOf(
+  options:
+    & Omit<AttemptsOptions, "system" | "capacityFreed" | "isInCluster">
+    & Pick<
+      DispatcherOptions,
+      "chance" | "slots" | "histories" | "events" | "link" | "traceDispatch"
+    >
+    & {
+      readonly self: Claimant;
+      readonly system: () => NodeSystem;
+      readonly permits: () => PermitsDriver;
+    },
+): {
+  readonly dispatcher: Dispatcher;
+  readonly attempts: Attempts;
+  readonly workers: RemoteWorkers;
+} {
+  const { self, slots, system, permits } = options;
+  const capacityFreed = (lane: string) => capacityFreedFor(system(), lane);
+  const attempts = new Attempts({
     ...options,
-    system,
+    capacityFreed,
+    isInCluster: options.link !== undefined,
+    system: {
+      append: (entry) => system().append(entry),
+      journal: (query) => system().journal(query),
+    },
+  });
+  const parts = { ...options, attempts, capacityFreed };
+  const workers = new RemoteWorkers({
+    ...parts,
     slots: slots.forWorkers(),
-    signal: (id, message, settle) =>
-      system().signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
-    capacityFreed: (lane) => capacityFreedFor(system(), lane),
     recount: async (lane) => {
       await Promise.all(slots.sharedOf(lane).map((name) => permits().recount(name)));
     },
   });
-}
-
-/** The behaviour of this node's jobs. */
-function jobsOf(
-  { feed, traces }: ActorsOptions,
-  { dispatcher, lanes, events, workers }: {
-    readonly workers: RemoteWorkers;
-    readonly dispatcher: Dispatcher;
-    readonly lanes: HandlerLanes;
-    readonly events: JobEvents;
-  },
-): ReturnType<typeof jobBehaviour> {
-  return jobBehaviour({
-    executorOf: (id) => lanes.executorOf(id),
-    workerOf: (id) => workers.workerOf(id),
-    claimWorker: (job) => lanes.workers.claim(job),
-    hasHandler: (name, executor) => lanes.hasHandler(name, executor),
-    mayStartProvisionally: (id, lane) =>
-      feed?.isFollowed(id) === false &&
-      dispatcher.mayStartProvisionally(lane),
-    events,
-    beginTrace: traces?.beginTrace,
-  });
+  const dispatcher = new Dispatcher({ ...parts, boot: self.boot, remoteWorkers: workers });
+  return { dispatcher, attempts, workers };
 }
 
 /** This node's permits of cluster-wide limits, and the limiters that it hosts; `call`: asks another node to claim again. */
@@ -292,47 +281,6 @@ export function permitsOf(
     for (const { boot: to, gates } of calls) callAny(to, { queue, gates });
   });
   return permits;
-}
-
-function dispatcherOf(
-  { clock, slots, log, cluster, quotas }: ActorsOptions,
-  { events, histories, system }: {
-    readonly events: JobEvents;
-    readonly histories: HistoryGate;
-    readonly system: () => NodeSystem;
-  },
-): Dispatcher {
-  return new Dispatcher({
-    clock,
-    quotas,
-    slots,
-    log,
-    events,
-    histories,
-    system: {
-      append: (entry) => system().append(entry),
-      journal: (query) => system().journal(query),
-    },
-    signal: (id, message, settle) =>
-      system().signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
-    capacityFreed: (lane) => capacityFreedFor(system(), lane),
-    remote: cluster?.away,
-    whyNoWaits: whyNoWaitsIn(cluster),
-    mayEndWithLog: mayEndWithLog(cluster),
-    hasRevision: hasRevision(cluster),
-  });
-}
-
-function hasRevision(cluster: NodeCluster | undefined): () => boolean {
-  return () => cluster?.versions.allows("workflows-2") ?? true;
-}
-
-function mayEndWithLog(cluster: NodeCluster | undefined): () => boolean {
-  return () => cluster?.versions.allows("end-with-log") ?? true;
-}
-
-function whyNoWaitsIn(cluster: NodeCluster | undefined): () => string | null {
-  return () => cluster?.versions.refusal("waits")?.message ?? null;
 }
 
 /**

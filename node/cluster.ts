@@ -1,17 +1,9 @@
 /**
- * The node's part in a cluster: transport, membership and shards, and the messages between nodes about attempts,
+ * The node's part in a cluster: transport, membership and shards, and the messages between nodes about permits,
  * queues, calendars, keys and drains.
  * @module
  */
-import type { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import { linkOf, type PeerLink } from "../actors/dispatch/peer_handlers_driver.ts";
-import { PeerSelector } from "../actors/dispatch/peer_selector.ts";
-import type {
-  AttemptAbort,
-  AttemptDispatch,
-  RemoteExecutors,
-} from "../actors/dispatch/remote_executors.ts";
-import type { AttemptKey } from "../actors/executor/port.ts";
 import { laneOf } from "../actors/job/codec.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { VersionGate } from "../actors/versions/version_gate.ts";
@@ -24,7 +16,6 @@ import type { Peers } from "../services/events/peers.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import type { NodeView, QueueSettings } from "../services/jobs/service.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
-import { Fault } from "../runtime/fault.ts";
 import { type InstanceId, type NodeName, versionOfInstance } from "../runtime/ids.ts";
 import type { MemberView } from "../runtime/membership/swim_events.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
@@ -48,9 +39,6 @@ export interface NodeClusterOptions {
   readonly traces?: NodeTraces | undefined;
 }
 
-const RUN = "attempt/run";
-const ABORT = "attempt/abort";
-const CONFIRM = "attempt/confirm";
 const QUEUE = "queue/settings";
 const CALENDAR = "calendar/news";
 const KEY = "key/news";
@@ -71,9 +59,7 @@ interface SettingsMessage {
 
 export class NodeCluster {
   readonly cluster: Cluster;
-  /** Attempts that run on other nodes. */
-  readonly away: RemoteExecutors;
-  /** For jobs whose handler only some nodes have. */
+  /** For the dispatcher, and for remote workers. */
   readonly link: PeerLink;
   /** Event feeds of other nodes. */
   readonly peers: Peers;
@@ -82,14 +68,12 @@ export class NodeCluster {
   /** Which features all nodes can read. */
   readonly versions: VersionGate = new VersionGate(() => this.cluster.versions());
   readonly #transport: Transport;
-  readonly #peers: PeerSelector;
   readonly #options: NodeClusterOptions;
 
   private constructor(transport: Transport, options: NodeClusterOptions) {
     const { config, boot, url, running, log } = options;
     this.#options = options;
     this.#transport = transport;
-    this.#peers = new PeerSelector(systemClock, Math.random);
     const { node } = config;
     this.cluster = new Cluster({
       clock: systemClock,
@@ -117,15 +101,6 @@ export class NodeCluster {
       load: () => ({ running: running(), waiting: 0 }),
       log,
     });
-    this.away = {
-      boot,
-      // A node without a session is not chosen: its attempts would soon count as lost.
-      pick: () => this.#peers.pick(this.#others().filter(({ boot }) => this.cluster.isAlive(boot))),
-      run: (at, dispatch, refused) => void this.#run(at, { dispatch, refused }),
-      abort: (at, key) => this.cluster.calls.tell(at, ABORT, key),
-      // Finds out whether a start was lost there.
-      confirm: (at, key) => void this.cluster.calls.askUntilHandled(at, CONFIRM, key),
-    };
     const link = linkOf(this.cluster);
     // Nodes before 0.3.0 would log a warning about messages that they don't know.
     const others = () => link.others().filter(({ boot }) => versionOfInstance(boot) !== null);
@@ -158,26 +133,17 @@ export class NodeCluster {
     return new NodeCluster(transport, options);
   }
 
-  /** Answers other nodes' requests about this node's attempts, queues, calendars, keys and drain. */
+  /** Answers other nodes' requests about this node's permits, queues, calendars, keys and drain. */
   serve(
-    { dispatcher, permits, queues, calendars, keys, drain, mayWork }: {
-      readonly dispatcher: Dispatcher;
+    { permits, queues, calendars, keys, drain }: {
       readonly permits: PermitsDriver;
       readonly queues: QueueSettingsCache;
       readonly calendars: CalendarCache;
       readonly keys: KeyCache;
       readonly drain: () => void;
-      /** True while new work may be started here. */
-      readonly mayWork: () => boolean;
     },
   ): void {
     const { calls } = this.cluster;
-    calls.serve(RUN, (dispatch) => mayWork() && dispatcher.accept(dispatch as AttemptDispatch));
-    calls.serve(ABORT, (body) => {
-      const { token, reason } = body as AttemptAbort;
-      dispatcher.abort(token, reason);
-    });
-    calls.serve(CONFIRM, (key) => dispatcher.confirm(key as AttemptKey));
     calls.serve(CALENDAR, (update) => calendars.apply(update as CalendarUpdate));
     calls.serve(KEY, (update) => keys.apply(update as KeyUpdate));
     calls.serve(QUEUE, (word) => {
@@ -247,47 +213,7 @@ export class NodeCluster {
       state !== "dead" && state !== "left"
     );
   }
-
-  /** Sends an attempt to that instance; false: it has no slot. The attempt's span is a child of the dispatch's. */
-  async #ship(boot: InstanceId, dispatch: AttemptDispatch): Promise<boolean> {
-    const { calls } = this.cluster;
-    const { order } = dispatch;
-    const { traces } = this.#options;
-    const to = () => this.#others().find((member) => member.boot === boot)?.name ?? boot;
-    const span = order.trace && traces?.dispatch(order, { ...order.trace, to: to() });
-    if (span === undefined) return await calls.ask(boot, RUN, dispatch) === true;
-    const { traceparent } = span;
-    const trace = { ...order.trace, parent: traceparent };
-    try {
-      const traced = { ...dispatch, order: { ...order, trace } };
-      const taken = await calls.ask(boot, RUN, traced, { traceparent }) === true;
-      span.end(taken ? undefined : NO_ROOM);
-      return taken;
-    } catch (error) {
-      span.end(error as Error);
-      throw error;
-    }
-  }
-
-  /** An order without an answer is settled by asking whether the attempt runs there. */
-  async #run(
-    boot: InstanceId,
-    { dispatch, refused }: { readonly dispatch: AttemptDispatch; readonly refused: () => void },
-  ): Promise<void> {
-    const { calls } = this.cluster;
-    try {
-      if (await this.#ship(boot, dispatch)) return;
-      this.#peers.markFull(boot);
-      refused();
-    } catch (error) {
-      const undelivered = error instanceof Fault && error.code !== "timeout";
-      if (undelivered) return refused();
-      void calls.askUntilHandled(boot, CONFIRM, dispatch.order.key);
-    }
-  }
 }
-
-const NO_ROOM = { name: "NoRoom", message: "the node has no room" };
 
 /** `scheme` is this node's: all nodes of a cluster have HTTPS, or none. */
 function viewOf(

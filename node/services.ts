@@ -2,7 +2,7 @@
  * Services of a node: all services behind its API, except that of the node itself.
  * @module
  */
-import type { HandlerLanes } from "../actors/dispatch/handler_lanes_driver.ts";
+import type { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
 import type { Executor } from "../actors/executor/port.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
@@ -47,7 +47,7 @@ export interface ServicesOptions {
   readonly calendars: CalendarCache;
   readonly keys: KeyCache;
   readonly executor: Pick<Executor, "handlers" | "status">;
-  readonly lanes: Pick<HandlerLanes, "isMissing" | "hasHandler" | "workers">;
+  readonly dispatcher: Pick<Dispatcher, "isMissing" | "hasHandler" | "here">;
   readonly workers: RemoteWorkers;
   readonly declarations: NodeDeclarations;
   readonly config: Config;
@@ -101,7 +101,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
   const { store, shards } = options.config;
   const jobIds = storeKindOf(store.url)?.prefersIdRuns ? new IdRuns(ids, shards) : ids;
   const handlers = () => executor.handlers();
-  const isMissing = (name: string, queue?: string) => options.lanes.isMissing(name, queue);
+  const isMissing = (name: string, queue?: string) => options.dispatcher.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
   const submitted: JobServiceDeps["submitted"] = metrics &&
@@ -117,11 +117,11 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       handlers,
       missing,
       refusalOf,
-      workerShortageOf: (need) => options.lanes.workers.shortageOf(need),
+      workerShortageOf: (need) => options.dispatcher.here.workers.shortageOf(need),
       submitted,
       versions: others?.versions,
       isForWorkers: ({ name, queue }) =>
-        options.workers.registry.serves(name, queue) && !options.lanes.hasHandler(name),
+        options.workers.registry.serves(name, queue) && !options.dispatcher.hasHandler(name),
     }),
     workers: new WorkerService({
       system,

@@ -5,7 +5,7 @@
 import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/continuation/submission.ts";
 import { type ReadSubmission, SubmissionRefused } from "../actors/continuation/submit_call.ts";
 import { covers } from "../actors/ownership/ownership.ts";
-import type { AttemptHooks } from "../actors/worker/leases_driver.ts";
+import type { AttemptHooks } from "../actors/worker/attempt_hooks.ts";
 import type { WorkerKey } from "../actors/worker/protocol.ts";
 import { Submissions } from "../executor/continuation/submissions.ts";
 import type { submissionsOf } from "./executor/submissions.ts";

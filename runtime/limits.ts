@@ -160,8 +160,6 @@ export const LANE_AWAKE_MAX = 256;
 export const WINDOW_RESCAN_MS = 1_000;
 /** Starts are committed this long ahead of their due time, ms: somewhat more than a commit's usual latency. */
 export const ARM_AHEAD_MS = 40;
-/** What began before its commit is committed if it has not ended by then, ms. */
-export const PROVISIONAL_MS = 30;
 /** Due actors of one read of a lane, or of the time ahead. */
 export const WINDOW_READ_MAX = WINDOW_LANE_READY_MAX;
 /** How often actors that are due without room are told so, ms, and how many at a time. */

@@ -62,8 +62,9 @@ export function insertedEntry(
   { id, createdAtMs, index: { lane, rank } }: Pick<Snapshot, "id" | "createdAtMs" | "index">,
   wakeAtMs: number,
 ): DueEntry {
-  const entry = { id, wakeAtMs, lane, rank };
-  return wakeAtMs > createdAtMs ? { ...entry, delayed: true } : entry;
+  return wakeAtMs > createdAtMs
+    ? { id, wakeAtMs, lane, rank, delayed: true }
+    : { id, wakeAtMs, lane, rank };
 }
 
 /** The kind of the actors in `lane`. */

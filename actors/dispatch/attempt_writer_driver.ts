@@ -10,8 +10,6 @@
  *   dispatch.AW2. Lines whose write had an unknown outcome are written again only if the journal doesn't have them.
  *   dispatch.AW3. An attempt that times out after it had to wait for a write is interrupted: no attempt is used up.
  *   dispatch.AW4. An attempt that may have a successor reports its end only after its pending steps and checkpoints.
- *   dispatch.AW5. An attempt whose start is provisional writes nothing before that start is committed, so that the next
- *     attempt looks for what it wrote.
  *   dispatch.AW7. Steps are stored in the order of their reports, which is the order of a replay.
  *   dispatch.AW6. Lines that come in one turn with the attempt's end are stored in the end's commit, or else by
  *     themselves; never both.
@@ -56,8 +54,6 @@ export interface AttemptWriterOptions {
   readonly clock: Clock;
   readonly system: Pick<ActorSystem, "append" | "journal">;
   readonly signal: SignalJob;
-  /** Tells whether the start of the attempt `token` is not committed yet. */
-  readonly isProvisional: (token: string) => boolean;
   /** False while the job's owner may be a node that would drop the lines of an end; absent: never. */
   readonly mayEndWithLog?: (() => boolean) | undefined;
   /** Absent: there are none. */
@@ -80,7 +76,7 @@ interface Batch {
 /** Takes an attempt's outcome, and the log lines to be stored with it. */
 type ReportEnd = (outcome: AttemptOutcome, log?: readonly string[]) => void;
 
-/** One per running attempt. */
+/** One for each running attempt that stores anything. */
 export class AttemptWriter {
   readonly #options: AttemptWriterOptions;
   readonly #stepStream: string;
@@ -240,7 +236,7 @@ export class AttemptWriter {
     queueMicrotask(() => this.#writeGathered());
   }
 
-  /** Asks the job whether this attempt is its current one. That also commits a provisional start (dispatch.AW5). */
+  /** Asks the job whether this attempt is its current one. */
   check(): Promise<Standing> {
     if (this.#isOutdated) return Promise.resolve("outdated");
     return this.#asking ??= this.#send({ kind: "commit-start", token: this.key.token })
@@ -313,8 +309,7 @@ export class AttemptWriter {
     try {
       while (this.#backlog.length > 0) {
         if (failures === 0) this.#logState = "writing";
-        const mustAsk = failures > 0 || this.#options.isProvisional(this.key.token); // (dispatch.AW5)
-        const standing = mustAsk ? await this.check() : "current";
+        const standing = failures > 0 ? await this.check() : "current";
         // A job that has handled the attempt's own end calls it outdated, too: then its last lines get one more try.
         if (standing !== "unknown" && !this.#isOutdated && await this.#appendBacklog()) {
           failures = 0;

@@ -16,7 +16,7 @@ export interface PeerLink {
       to: InstanceId,
       channel: string,
       body: unknown,
-      options?: { readonly deadlineMs?: number },
+      options?: { readonly deadlineMs?: number; readonly traceparent?: string },
     ): Promise<unknown>;
     askUntilHandled(to: InstanceId, channel: string, body: unknown): Promise<void>;
     tell(to: InstanceId, channel: string, body: unknown): void;

@@ -7,15 +7,13 @@
  *
  * Invariants: dispatch.Q1. Reserved and running never exceed the node's slots, nor a queue's or a key's concurrency. A
  * queue with slots of its own takes none of the node's, and waits for none.
- * dispatch.Q2. Every reservation ends: in a run, or by `settled`. dispatch.Q3. A paused queue gets no new reservation.
+ * dispatch.Q2. Every reservation ends once: in a run, or by `settled`. dispatch.Q3. A paused queue gets no new reservation.
  *   dispatch.Q4. A queue with a cluster-wide limit gets only the slots that its permits allow, and returns permits that
  *       it does not use.
- * dispatch.Q5. An attempt whose start is not committed when it ends keeps its slot until its end is.
  * @module
  */
-import { ChurnMap } from "../../runtime/memory/churn_map.ts";
-import { type DueEntry, laneWithoutKey } from "../../runtime/snapshot.ts";
-import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
+import { laneWithoutKey } from "../../runtime/snapshot.ts";
+import type { AdmissionResult, NoRoom } from "../../runtime/wakeups/wake_admission.ts";
 
 /** A queue's limits; none: only the node's slots bound it. */
 export interface QueueSlotLimits {
@@ -59,13 +57,8 @@ class QueueCounts {
 /** The slots of one node. */
 export class Slots {
   #queues = new QueueCounts();
-  /** Reservations by actor id: the lane in which each was made. */
-  readonly #reserved = new ChurnMap<string, string>();
-  /** Running attempts, by token. */
-  readonly #running = new ChurnMap<string, string>();
-  /** Attempts that ended and keep their room for a moment, by token (dispatch.Q5). */
-  readonly #ending = new ChurnMap<string, string>();
-
+  #reserved = 0;
+  #running = 0;
   readonly #dedicated: ReadonlyMap<string, number>;
 
   /** `total`: the node's slots; `apart`: slots of queues that take none of these. */
@@ -91,12 +84,12 @@ export class Slots {
 
   /** Attempts under way. */
   get running(): number {
-    return this.#running.size;
+    return this.#running;
   }
 
-  /** Slots taken: running attempts, wake-ups that may become one, and ends that are being committed (dispatch.Q5). */
+  /** Slots taken: running attempts, and wake-ups that may become one. */
   get taken(): number {
-    return this.#reserved.size + this.#running.size + this.#ending.size;
+    return this.#reserved + this.#running;
   }
 
   /** Sets a queue's limits; attempts already running are not affected. */
@@ -114,47 +107,47 @@ export class Slots {
     return this.#queues.taken.get(name) ?? 0;
   }
 
-  /** Reserves a slot for a due actor if there is one (dispatch.Q1, dispatch.Q3). */
-  reserve(entry: DueEntry): AdmissionResult {
-    const line = laneWithoutKey(entry.lane);
-    if (!this.#hasRoom(line) || this.#reserved.has(entry.id)) return "no-queue";
-    if (this.#queues.isPausedWithOthers(line)) return "no-queue";
-    if (this.#queues.limits.size > 0) {
-      const groups = this.groupsOf(line);
-      const limits = this.#queues.limits.get(line) ?? OPEN;
-      const { paused, concurrency } = limits;
-      if (paused || isFull(this.takenIn(line), concurrency)) return "no-queue";
-      const hasKey = line !== entry.lane;
-      if (hasKey && isFull(this.takenIn(entry.lane), concurrencyOf(entry.lane, limits))) {
-        return "no-lane";
-      }
-      if (!groups.every((group) => this.#groupHasRoom(group))) return "no-queue";
-      const room = limits.shared === true ? this.#queues.admission?.admit(entry.lane) : undefined;
-      if (room !== undefined && room !== "held") return room; // (dispatch.Q4)
-    }
-    this.#reserved.set(entry.id, entry.lane);
-    this.#take(entry.lane);
-    return "held";
-  }
-
-  /** Tells whether a slot in that lane is reserved for the actor. */
-  isReserved({ id, lane }: DueEntry): boolean {
-    return this.#reserved.get(id) === lane;
-  }
-
-  /** Tells whether only the node's slots keep an actor waiting, so that another node's would do. */
-  isFull(entry: DueEntry): boolean {
-    const line = laneWithoutKey(entry.lane);
+  /**
+   * Reserves up to `wanted` slots for due jobs of a lane, and returns how many (dispatch.Q1, dispatch.Q3). `no-slot`:
+   * only the node's slots keep them waiting, so another node's would do.
+   */
+  reserve(lane: string, wanted = 1): number | NoRoom {
+    const line = laneWithoutKey(lane);
     const limits = this.#queues.limits.get(line) ?? OPEN;
-    const isFree = !limits.paused && !this.#queues.isPausedWithOthers(line) &&
-      concurrencyOf(entry.lane, limits) === null &&
-      !this.isLimited(line);
-    return isFree && !this.#dedicated.has(line) && !this.#hasRoom(line) &&
-      !this.#reserved.has(entry.id);
+    if (limits.paused || this.#queues.isPausedWithOthers(line)) return "no-queue";
+    let room = Math.min(wanted, this.#freeFor(line));
+    if (room <= 0) {
+      const isLimited = concurrencyOf(lane, limits) !== null || this.#isLimited(line);
+      return isLimited || this.#dedicated.has(line) ? "no-queue" : "no-slot";
+    }
+    room = Math.min(room, this.#leftIn(line, limits.concurrency));
+    if (room <= 0) return "no-queue";
+    if (line !== lane) room = Math.min(room, this.#leftIn(lane, concurrencyOf(lane, limits)));
+    if (room <= 0) return "no-lane";
+    // Permits are taken one at a time (dispatch.Q4).
+    const { admission } = this.#queues;
+    for (const group of this.groupsOf(line)) {
+      const { concurrency, shared } = this.#queues.limits.get(group) ?? OPEN;
+      room = Math.min(room, this.#leftIn(group, concurrency), shared ? 1 : Infinity);
+      if (room <= 0 || shared && (admission?.admit(group) ?? "held") !== "held") return "no-queue";
+    }
+    if (limits.shared) {
+      const permit = admission?.admit(lane) ?? "held";
+      if (permit !== "held") return permit;
+      room = 1;
+    }
+    this.force(lane, room);
+    return room;
+  }
+
+  /** Reserves slots whatever the limits say, for attempts that are running already. */
+  force(lane: string, count = 1): void {
+    this.#reserved += count;
+    this.#countIn(lane, count);
   }
 
   /** Tells whether a queue has limits for its attempts, its own or its group's. */
-  isLimited(line: string): boolean {
+  #isLimited(line: string): boolean {
     const { concurrency, shared } = this.#queues.limits.get(line) ?? OPEN;
     return concurrency !== null || shared === true || this.groupsOf(line).length > 0;
   }
@@ -163,107 +156,55 @@ export class Slots {
   countsAttempts(lane: string): boolean {
     const line = laneWithoutKey(lane);
     const limits = this.#queues.limits.get(line) ?? OPEN;
-    return this.isLimited(line) || line !== lane && concurrencyOf(lane, limits) !== null;
+    return this.#isLimited(line) || line !== lane && concurrencyOf(lane, limits) !== null;
   }
 
-  /** The wake-up of `id` has ended: an unused slot is free again; returns its lane, if there was one (dispatch.Q2). */
-  settled(id: string): string | undefined {
-    const lane = this.#reserved.get(id);
-    if (lane === undefined) return undefined;
-    this.#reserved.delete(id);
-    this.#free(lane);
+  /** A reserved slot has not led to an attempt (dispatch.Q2). */
+  settled(lane: string): void {
+    this.#reserved--;
+    this.#countIn(lane, -1);
     for (const name of this.sharedOf(lane)) this.#queues.admission?.returned(name);
-    return lane;
   }
 
-  /** The reservation of `id` becomes the attempt `token`. */
-  began(id: string, attempt: { token: string; lane: string }): void {
-    const lane = this.#reserved.get(id);
-    if (lane === undefined) this.#take(attempt.lane);
-    this.#reserved.delete(id);
-    this.#running.set(attempt.token, lane ?? attempt.lane);
+  /** A reserved slot is now that of an attempt. */
+  began(): void {
+    this.#reserved--;
+    this.#running++;
   }
 
-  /** The attempt `token` ended; its slot is kept until {@link freed} (dispatch.Q5). */
-  endedUncommitted(token: string): undefined {
-    const lane = this.#running.get(token);
-    if (lane === undefined) return;
-    this.#running.delete(token);
-    this.#ending.set(token, lane);
-  }
-
-  /** The end of the attempt `token` is committed; returns its lane, undefined when it kept no slot. */
-  freed(token: string): string | undefined {
-    const lane = this.#ending.get(token);
-    if (lane === undefined) return undefined;
-    this.#ending.delete(token);
-    return this.#gaveBack(lane);
-  }
-
-  /** The attempt `token` ended; returns its lane, undefined when it was not known. */
-  ended(token: string): string | undefined {
-    const lane = this.#running.get(token);
-    if (lane === undefined) return undefined;
-    this.#running.delete(token);
-    return this.#gaveBack(lane);
-  }
-
-  #gaveBack(lane: string): string {
-    this.#free(lane);
+  /** An attempt has ended. */
+  ended(lane: string): void {
+    this.#running--;
+    this.#countIn(lane, -1);
     for (const name of this.sharedOf(lane)) this.#queues.admission?.freed(name);
-    return lane;
   }
 
-  /** Tells whether the attempt `token` is running. */
-  has(token: string): boolean {
-    return this.#running.has(token);
-  }
-
-  /** The lane of the attempt `token`; undefined when it is not running. */
-  laneOf(token: string): string | undefined {
-    return this.#running.get(token);
-  }
-
-  /** Tokens of the running attempts. */
-  tokens(): string[] {
-    return this.#running.keys();
-  }
-
-  #hasRoom(line: string): boolean {
+  /** The node's free slots, or those that the queue has instead. */
+  #freeFor(line: string): number {
     const own = this.#dedicated.get(line);
-    if (own !== undefined) return this.takenIn(line) < own;
+    if (own !== undefined) return own - this.takenIn(line);
     let takenApart = 0;
     for (const apart of this.#dedicated.keys()) takenApart += this.takenIn(apart);
-    return this.taken - takenApart < this.total;
+    return this.total - this.taken + takenApart;
   }
 
-  /** Tells whether a group allows one more of its queues' jobs. */
-  #groupHasRoom(group: string): boolean {
-    const { concurrency, shared } = this.#queues.limits.get(group) ?? OPEN;
-    if (isFull(this.takenIn(group), concurrency)) return false;
-    return shared !== true || (this.#queues.admission?.admit(group) ?? "held") === "held";
+  #leftIn(name: string, concurrency: number | null): number {
+    return concurrency === null ? Infinity : concurrency - this.takenIn(name);
   }
 
   /** This lane, and the groups of its queue, as far as their limits are cluster-wide. */
   sharedOf(lane: string): readonly string[] {
-    if (this.#queues.limits.size === 0) return [];
+    if (this.#queues.limits.size === 0) return NONE;
     const line = laneWithoutKey(lane);
     const isShared = (name: string) => this.#queues.limits.get(name)?.shared === true;
     return [...(isShared(line) ? [lane] : []), ...this.groupsOf(line).filter(isShared)];
   }
 
-  #take(lane: string): void {
-    this.#count(lane, 1);
+  #countIn(lane: string, by: number): void {
+    this.#count(lane, by);
     const line = laneWithoutKey(lane);
-    if (line !== lane) this.#count(line, 1);
-    for (const group of this.groupsOf(line)) this.#count(group, 1);
-  }
-
-  #free(lane: string): void {
-    this.#count(lane, -1);
-    const line = laneWithoutKey(lane);
-    if (line !== lane) this.#count(line, -1);
-    for (const group of this.groupsOf(line)) this.#count(group, -1);
+    if (line !== lane) this.#count(line, by);
+    for (const group of this.groupsOf(line)) this.#count(group, by);
   }
 
   #count(name: string, by: number): void {
@@ -275,8 +216,4 @@ export class Slots {
 
 function concurrencyOf(lane: string, limits: QueueSlotLimits): number | null {
   return limits.laneConcurrency?.get(lane) ?? limits.keyConcurrency ?? null;
-}
-
-function isFull(taken: number, max: number | null): boolean {
-  return max !== null && taken >= max;
 }

@@ -80,7 +80,7 @@ export class WorkerGate {
   }
 
   /** The wake-up of a job has ended without its start (dispatch.WG2), or with it. */
-  wakeEnded({ id }: DueEntry, { started }: { readonly started: boolean }): void {
+  wakeEnded(id: string, { started }: { readonly started: boolean }): void {
     this.#next.delete(id);
     this.#waited.delete(id);
     if (!started) this.#workers?.release(id);

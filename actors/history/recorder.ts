@@ -13,6 +13,8 @@ import { SeriesTable } from "./series_table.ts";
 /** Deltas that wait in memory while the store takes none, one a minute; beyond that the oldest is dropped. */
 const UNSTORED_MAX = 120;
 
+type Change = Pick<JobEvent, "atMs" | "before" | "after">;
+
 /** The counts of one instance. */
 export class Recorder implements JobSubscriber {
   #open: SeriesTable | undefined;
@@ -22,9 +24,12 @@ export class Recorder implements JobSubscriber {
 
   constructor(private readonly boot: string) {}
 
-  changed(event: Pick<JobEvent, "atMs" | "before" | "after">): void {
-    const { atMs, before, after } = event;
-    if (after.state === before.state) return;
+  changed(events: readonly Change[]): void {
+    for (const event of events) if (event.after.state !== event.before.state) this.#count(event);
+  }
+
+  #count(event: Change): void {
+    const { atMs, after } = event;
     // Changes are heard of slightly out of order: only a clock that was set back opens an earlier minute.
     if (Math.abs(atMs - this.#minuteMs) >= MINUTE_MS) this.#close();
     if (this.#open === undefined) {

@@ -8,8 +8,8 @@
  *                                       ├ ──postponed by its handler, or waiting (waits/)──▶ scheduled
  *                                       └ ──continued as new (continuing.ts)──▶ pending
  *
- * Intuition: the reducer decides, the runtime persists, and only then are effects performed, except for provisional starts.
- * Invariants are named where they are kept: step.ts, start.ts, provisional.ts, ending.ts, expiry.ts, and in commands/. Over all
+ * Intuition: the reducer decides, the runtime persists, and only then are effects performed.
+ * Invariants are named where they are kept: step.ts, start.ts, ending.ts, expiry.ts, and in commands/. Over all
  * messages: job.J9. `running` is set exactly in state `running`, `finishedAtMs` exactly in a finished one.
  * job.J10. Attempt numbers never exceed `maxAttempts`. job.J11. A completed job changes only when a user runs it again
  *   from scratch, or deletes something of it.
@@ -21,7 +21,6 @@ import type { Behaviour, ReducerContext } from "../../runtime/actor/behaviour.ts
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
-import { baseLane } from "../../runtime/snapshot.ts";
 import type { StartingJob } from "../executor/port.ts";
 import type { BeginTrace } from "../trace/job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
@@ -31,17 +30,16 @@ import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
 import type { JobEvents } from "./events.ts";
-import type { ExecutorPlace, JobEffect, JobMessage, JobReply } from "./messages.ts";
+import type { ExecutorPlace, JobEffect, JobMessage, JobReply, StartMessage } from "./messages.ts";
 import { forgetParent, purge } from "./commands/purge.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "../ownership/ownership.ts";
-import { concludes } from "./provisional_start.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, start, type WorkerAnswer } from "./start.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
-import type { AssignedWorker, JobState } from "./state.ts";
+import type { JobState } from "./state.ts";
 import { lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
@@ -55,16 +53,12 @@ import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
 export interface JobOptions {
   /** How far ahead of its time a start may be committed, ms. */
   readonly armAheadMs?: number;
-  /** The node whose slot is reserved for a job that is being woken; undefined: this one. */
-  readonly executorOf?: (id: ActorId) => ExecutorPlace | undefined;
-  /** The remote worker for which a job is being woken; undefined: none. */
-  readonly workerOf?: (id: ActorId) => AssignedWorker | undefined;
+  /** The message for a job that is being woken, which says who runs it; absent or undefined: this node does. */
+  readonly startOf?: (id: ActorId) => StartMessage | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
   /** Asks this node for a worker for a job that is about to start; absent: there always is one. */
   readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
-  /** Tells whether an attempt may run before its start is committed (provisional.ts); absent: none may. */
-  readonly mayStartProvisionally?: (id: ActorId, lane: string) => boolean;
   /** Who hears of its changes; absent: nobody. */
   readonly events?: Pick<JobEvents, "withMessages"> | undefined;
   /** Begins the trace of a job's next run; absent: that is not traced. */
@@ -75,11 +69,9 @@ export interface JobOptions {
 export function jobBehaviour(
   {
     armAheadMs = ARM_AHEAD_MS,
-    executorOf = () => undefined,
-    workerOf = () => undefined,
+    startOf,
     hasHandler = () => true,
     claimWorker,
-    mayStartProvisionally = () => false,
     events,
     beginTrace,
   }: JobOptions = {},
@@ -90,26 +82,17 @@ export function jobBehaviour(
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const received = receive(job, message, { context, ...terms });
+      const received = receive(job, message, context, terms);
       if (received.state === job) return received;
       const step = withAftermath(withChangedBy(received, message), job, context);
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
     },
-    concludes,
     resident: (job) => job.running !== null,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakes: {
-      wake: (id, lane) => {
-        const worker = workerOf(id);
-        if (worker !== undefined) return { kind: "start", lane, worker };
-        const executor = executorOf(id);
-        if (executor !== undefined) return { kind: "start", lane, executor };
-        return mayStartProvisionally(id, baseLane(lane))
-          ? { kind: "start", lane, provisional: true }
-          : { kind: "start", lane };
-      },
+      wake: (id, lane) => startOf?.(id) ?? { kind: "start", lane },
       overdue: () => ({ kind: "overdue" }),
     },
     adopts: { label: "state=running", message: { kind: "adopted" } },
@@ -162,11 +145,10 @@ function isSupervisor({ running }: JobState, message: JobMessage): boolean {
 function receive(
   job: JobState,
   message: JobMessage,
-  { context, armAheadMs, hasHandler, claimWorker, beginTrace }:
-    & Required<Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker" | "beginTrace">>
-    & {
-      readonly context: ReducerContext;
-    },
+  context: ReducerContext,
+  { armAheadMs, hasHandler, claimWorker, beginTrace }: Required<
+    Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker" | "beginTrace">
+  >,
 ): JobStep {
   const { onBehalfOf } = message;
   if (onBehalfOf !== undefined && !isOwn(job, onBehalfOf)) {
@@ -179,10 +161,13 @@ function receive(
   switch (message.kind) {
     case "start": {
       if (isExpired(job, Math.max(context.nowMs, job.runAtMs))) return expire(job, context.nowMs);
+      const { lane, executor, worker } = message;
       const terms = {
-        ...message,
+        lane,
+        executor,
+        worker,
         armAheadMs,
-        hasHandler: hasHandler(job.spec.name, message.executor),
+        hasHandler: worker !== undefined || hasHandler(job.spec.name, executor),
         claimWorker,
         beginByMs: beginDeadlineOf(job, Math.max(context.nowMs, job.runAtMs)),
       };

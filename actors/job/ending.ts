@@ -47,6 +47,7 @@ import { orderOf } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "../continuation/postponement.ts";
 import {
+  DONE,
   type JobPatch,
   type JobStep,
   refused,
@@ -104,13 +105,15 @@ export function ended(
     { id: context.id, job: judged, running, nowMs, chance: context.chance, beginTrace },
     message.outcome,
   );
-  const step = running.worker ? { ...concluded, reply: replyToWorker(concluded.state) } : concluded;
-  if (message.log === undefined) return step;
-  invariant(step.carries?.lines === undefined, "a commit has lines for one journal");
-  return {
-    ...step,
-    carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: message.log } },
-  };
+  if (running.worker === undefined && message.log === undefined) return concluded;
+  const { state, effects, carries } = concluded;
+  const reply = running.worker ? replyToWorker(state) : concluded.reply ?? DONE;
+  if (message.log === undefined) {
+    return carries === undefined ? { state, reply, effects } : { state, reply, effects, carries };
+  }
+  invariant(carries?.lines === undefined, "a commit has lines for one journal");
+  const lines = { stream: LOG_STREAM, texts: message.log };
+  return { state, reply, effects, carries: carries ? { ...carries, lines } : { lines } };
 }
 
 /** Tells whether the handler has shown that it leaves its process alive. */
@@ -249,10 +252,11 @@ function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSig
 /** The step to `patch`, with the jobs that the attempt has submitted. */
 function submitting(ending: Ending, { submissions = [] }: End<"ok">, patch: JobPatch): JobStep {
   const { id, job, nowMs } = ending;
-  const ids = submissions.map((submission) => submission.id);
-  const submitted = (ids.length > 0 || job.submitted !== undefined) && { submitted: ids };
-  const step = transitionTo(job, { ...patch, ...submitted }, ending);
-  if (ids.length === 0) return step;
+  if (submissions.length === 0) {
+    return transitionTo(job, job.submitted ? { ...patch, submitted: [] } : patch, ending);
+  }
+  const submitted = submissions.map((submission) => submission.id);
+  const step = transitionTo(job, { ...patch, submitted }, ending);
   const parent = { id, spec: job.spec };
   return withInserts(step, draftsOfSubmissions(submissions, { parent, nowMs })); // (continuation.SB1)
 }
@@ -466,7 +470,9 @@ function recorded(
   const wasSuspended = last?.outcome === "interrupted" &&
     (last.error?.name === WAITING.name || last.error?.code === AWAITS_UPGRADE);
   const earlier = wasSuspended ? job.attempts.slice(0, -1) : job.attempts;
-  return { attempts: [...earlier.slice(1 - ATTEMPTS_KEPT_MAX), record] };
+  const attempts = earlier.slice(1 - ATTEMPTS_KEPT_MAX);
+  attempts.push(record);
+  return { attempts };
 }
 
 /** The error without its stack and with a shortened message; with its causes as far as there is room. */

@@ -35,9 +35,9 @@ export interface JobMessages {
 export interface JobSubscriber {
   /** What goes into the outbox with the change; pure. */
   readonly messages?: ((event: JobEvent) => JobMessages | undefined) | undefined;
-  /** The change is committed. */
-  readonly changed?: (event: JobEvent) => void;
-  /** The same, where it is the job's end. */
+  /** These changes are committed. */
+  readonly changed?: (events: readonly JobEvent[]) => void;
+  /** The same for each that is its job's end. */
   readonly ended?: (event: JobEvent) => void;
 }
 
@@ -67,11 +67,13 @@ export class JobEvents {
     return told;
   }
 
-  /** `event` is committed. */
-  publish(event: JobEvent): void {
-    for (const changed of this.#changed) changed(event);
-    if (event.before.finishedAtMs !== null || event.after.finishedAtMs === null) return;
-    for (const ended of this.#ended) ended(event);
+  /** `events` are committed. */
+  publish(events: readonly JobEvent[]): void {
+    for (const changed of this.#changed) changed(events);
+    const ends = events.filter(({ before, after }) =>
+      before.finishedAtMs === null && after.finishedAtMs !== null
+    );
+    for (const ended of this.#ended) for (const end of ends) ended(end);
   }
 }
 

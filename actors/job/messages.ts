@@ -39,20 +39,19 @@ export type JobMessage =
   & { readonly onBehalfOf?: OnBehalfOf; readonly supervisor?: InstanceId }
   & JobOrder;
 
+/** A job's wake-up time has come, or almost, and a slot is reserved for it in `lane`. */
+export interface StartMessage {
+  readonly kind: "start";
+  readonly lane?: string;
+  /** The node that has the slot; absent: this one. */
+  readonly executor?: ExecutorPlace;
+  /** The remote worker that gets the attempt. */
+  readonly worker?: AssignedWorker;
+}
+
 /** A message without its sender. */
 type JobOrder =
-  /**
-   * Its wake-up time has come and a slot is reserved for it, on this node or at `executor`, in `lane`; it may be
-   * slightly early. `provisional`: its queue allows an attempt to run before its start is committed.
-   */
-  | {
-    readonly kind: "start";
-    readonly executor?: ExecutorPlace;
-    readonly lane?: string;
-    readonly provisional?: true;
-    /** The remote worker that gets the attempt. */
-    readonly worker?: AssignedWorker;
-  }
+  | StartMessage
   /** That node counts the worker's attempt `token`, and takes it over from a supervisor that has ended. */
   | { readonly kind: "supervise"; readonly token: string; readonly node: ExecutorPlace }
   /** It is due, but had to wait for a slot: show it as pending. */
@@ -119,7 +118,7 @@ type JobOrder =
     readonly body: string;
     readonly idempotency?: { readonly key: string; readonly request: string };
   }
-  /** The attempt `token` is about to write to a journal: its start must be committed first. */
+  /** The attempt `token` asks whether it is still the current one. */
   | { readonly kind: "commit-start"; readonly token: string }
   /** The progress of the attempt `token`, 0 to 100. */
   | { readonly kind: "progress"; readonly token: string; readonly percent: number }
@@ -245,10 +244,8 @@ export type JobEffect =
   | {
     readonly kind: "run";
     readonly boot: InstanceId;
-    readonly order: Omit<AttemptOrder, "steps">;
+    readonly order: AttemptOrder;
     readonly repeated: boolean;
-    /** Its start may be uncommitted still: a "changed" to it follows once it is. */
-    readonly provisional?: true;
     readonly worker?: AssignedWorker;
     /** With `worker`: its job is a suspect, and is kept apart for this long. */
     readonly trialMs?: number;
@@ -256,7 +253,7 @@ export type JobEffect =
   /** The supervisor of a worker's attempt has ended: this node is to follow it. */
   | {
     readonly kind: "take-over";
-    readonly order: Omit<AttemptOrder, "steps">;
+    readonly order: AttemptOrder;
     readonly worker: AssignedWorker;
     readonly startedAtMs: number;
   }
@@ -277,3 +274,6 @@ export type JobEffect =
   }
   /** Tell whoever listens what the job was, and what it has become. */
   | { readonly kind: "changed"; readonly before: JobState; readonly after: JobState };
+
+/** The effect of a start. */
+export type RunEffect = Extract<JobEffect, { kind: "run" }>;

@@ -19,7 +19,7 @@ const FINAL_CHECKPOINT =
   "a checkpoint could skip steps or waits of this job, so it stores no further ones: " +
   "later attempts replay its steps, and repeat the code outside of them";
 
-/** `commit-start`: the runtime has committed the start before this message is handled (actor.B4). */
+/** `commit-start`: changes nothing, and is refused unless the attempt is the current one. */
 export function commitStart(job: JobState, { token }: Report<"commit-start">): JobStep {
   return job.running?.token === token ? unchanged(job) : refused(job, STALE);
 }

@@ -117,6 +117,7 @@ function withOrigin({ asked: _, ...policy }: RetryPolicy, origin: "job" | "handl
 }
 
 function isSame(one: RetryPolicy, other: RetryPolicy): boolean {
+  if (one === other) return true;
   const { attempts, backoff, baseMs, factor, maxMs, jitter, on, notOn } = one;
   return attempts === other.attempts && backoff === other.backoff && baseMs === other.baseMs &&
     factor === other.factor && maxMs === other.maxMs && jitter === other.jitter &&

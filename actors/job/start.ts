@@ -1,23 +1,24 @@
 /**
  * Start: how a due job becomes a running one, and how a waiting one shows that it is due.
  *
- * Intuition: a start is committed before the attempt is ordered (or soon after: provisional.ts), under a unique token;
+ * Intuition: a start is committed before the attempt is ordered, under a unique token;
  * reports with another token are outdated. A start may be committed a little ahead of its time (armed); the attempt then
  * waits in the executor for its due time.
  *
  * Invariants: job.J3. No attempt is ordered before `runAtMs`, none is recorded as started before it.
+ * job.J23. Every attempt has a higher fence than all before it: the version that its start has made.
  * job.J4. A start that is refused changes nothing, so that its slot is free again.
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import type { Mutable } from "../../runtime/mutable.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
 import type { AttemptOrder, StartingJob } from "../executor/port.ts";
 import type { SubmissionScope } from "../continuation/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
-import type { ExecutorPlace } from "./messages.ts";
+import type { ExecutorPlace, RunEffect } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
-import { fenceOf, mayStartProvisionally } from "./provisional_start.ts";
 import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "../continuation/postponement.ts";
 import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
@@ -50,18 +51,16 @@ export function start(
     armAheadMs,
     executor = context,
     lane,
-    provisional,
     hasHandler = true,
     claimWorker,
     beginByMs,
     worker: remote,
   }: {
     readonly armAheadMs: number;
-    readonly executor?: ExecutorPlace;
-    readonly lane?: string;
-    readonly provisional?: true;
+    readonly executor?: ExecutorPlace | undefined;
+    readonly lane?: string | undefined;
     readonly hasHandler?: boolean;
-    readonly worker?: AssignedWorker;
+    readonly worker?: AssignedWorker | undefined;
     readonly beginByMs?: number | undefined;
     readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
   },
@@ -75,48 +74,40 @@ export function start(
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
   if (!hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
-  const starting = { jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) };
-  const worker = executor === context && remote === undefined ? claimWorker?.(starting) : undefined;
+  const worker = executor === context && remote === undefined
+    ? claimWorker?.({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
+    : undefined;
   if (worker === "soon") return refused(job, "its worker is starting");
   if (worker === "none") return inHandlerLane(job, context.nowMs);
-  const running: RunningAttempt = {
+  const running: Mutable<RunningAttempt> = {
     number: job.counted + 1,
     token: context.unique,
     node: executor.node,
     boot: executor.boot,
     startedAtMs: Math.max(context.nowMs, job.runAtMs),
     cancelling: false,
-    ...(remote && { worker: remote }),
   };
-  const isProvisional = provisional === true && context.mayBeProvisional === true &&
-    executor === context && job.waiting === null && mayStartProvisionally(job);
-  const fence = fenceOf(context, isProvisional);
-  const step = transitionTo(
+  const run: Mutable<RunEffect> = {
+    kind: "run",
+    boot: executor.boot,
+    order: orderOf(job, running, { id: context.id, fence: context.nextVersion, beginByMs }), // (job.J23)
+    repeated: job.attempts.length > 0,
+  };
+  if (remote !== undefined) {
+    running.worker = run.worker = remote;
+    if (job.suspicion) run.trialMs = job.suspicion.trialMs;
+  }
+  const progress = wasPostponed(job) ? job.progress : null;
+  return transitionTo(
     job,
-    {
-      state: "running",
-      running,
-      startedAtMs: running.startedAtMs,
-      waiting: null,
-      progress: wasPostponed(job) ? job.progress : null,
-    },
-    {
-      nowMs: context.nowMs,
-      effects: [{
-        kind: "run",
-        boot: executor.boot,
-        order: orderOf(job, running, { id: context.id, fence, beginByMs }),
-        repeated: job.attempts.length > 0,
-        ...(isProvisional && { provisional }),
-        ...(remote && { worker: remote }),
-        ...(remote && job.suspicion && { trialMs: job.suspicion.trialMs }),
-      }],
-    },
+    { state: "running", running, startedAtMs: running.startedAtMs, waiting: null, progress },
+    { nowMs: context.nowMs, effects: [run] },
   );
-  return isProvisional ? { ...step, provisional } : step;
 }
 
-/** The executor's order for this attempt; the dispatcher adds its steps. */
+const NO_STEPS: AttemptOrder["steps"] = [];
+
+/** The executor's order for this attempt; the dispatcher fills in its steps and its revision. */
 export function orderOf(
   job: JobState,
   running: RunningAttempt,
@@ -125,29 +116,35 @@ export function orderOf(
     readonly fence: number;
     readonly beginByMs: number | undefined;
   },
-): Omit<AttemptOrder, "steps"> {
-  const { spec } = job;
-  const parent = traceparentOf(spec);
-  return {
+): AttemptOrder {
+  const { spec, waits } = job;
+  const { maxAttempts, spentBefore } = budgetOf(job, running.number);
+  const order: Mutable<AttemptOrder> = {
     key: { jobId: id, attempt: running.number, token: running.token },
     name: spec.name,
     payload: spec.payload,
     timeoutMs: spec.timeoutMs,
     notBeforeMs: job.runAtMs,
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
-    ...budgetOf(job, running.number),
+    maxAttempts,
+    spentBefore,
     fence,
     checkpoint: job.checkpoint,
-    ...(job.waits?.checkpointFinal && { checkpointFinal: true }),
     exclusive: isExclusive(job),
-    ...(beginByMs !== undefined && { beginByMs }),
     submitter: submitterOf(job),
-    ...(spec.parents !== undefined && { parents: spec.parents }),
-    ...(job.run !== undefined && { run: job.run }),
-    ...(job.waits?.undoRounds && { idempotencyKey: `${id}#${roundOf(job)}` }),
-    ...(job.waits !== undefined && { waitSummary: summaryOf(job.waits) }),
-    ...(parent !== undefined && { trace: { parent, queue: spec.queue } }),
+    steps: NO_STEPS,
+    revision: undefined,
   };
+  const parent = traceparentOf(spec);
+  if (parent !== undefined) order.trace = { parent, queue: spec.queue };
+  if (beginByMs !== undefined) order.beginByMs = beginByMs;
+  if (spec.parents !== undefined) order.parents = spec.parents;
+  if (job.run !== undefined) order.run = job.run;
+  if (waits === undefined) return order;
+  order.waitSummary = summaryOf(waits);
+  if (waits.checkpointFinal) order.checkpointFinal = true;
+  if (waits.undoRounds) order.idempotencyKey = `${id}#${roundOf(job)}`;
+  return order;
 }
 
 function isExclusive({ spec }: JobState): boolean {
@@ -162,13 +159,11 @@ function roundOf({ run = 1, waits }: JobState): string {
 /** Another run of the job gets other submission ids; another attempt of the same run gets the same. */
 function submitterOf(job: JobState): SubmissionScope {
   const { queue, namespaces, limits } = job.spec;
-  return {
-    series: `${job.createdAtMs}.${job.run ?? 1}`,
-    ...(job.waits?.undoRounds && { childSeries: `${job.createdAtMs}.${roundOf(job)}` }),
-    queue,
-    ...(namespaces !== undefined && { namespaces }),
-    ...(limits !== undefined && { limits }),
-  };
+  const scope: Mutable<SubmissionScope> = { series: `${job.createdAtMs}.${job.run ?? 1}`, queue };
+  if (job.waits?.undoRounds) scope.childSeries = `${job.createdAtMs}.${roundOf(job)}`;
+  if (namespaces !== undefined) scope.namespaces = namespaces;
+  if (limits !== undefined) scope.limits = limits;
+  return scope;
 }
 
 /** `overdue`: the job is due, but no slot was free; users see it as pending. */

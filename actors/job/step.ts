@@ -35,7 +35,7 @@ export function transitionTo(
   return {
     state: next,
     reply: options.reply ?? DONE,
-    effects: [...options.effects ?? [], changed],
+    effects: options.effects === undefined ? [changed] : [...options.effects, changed],
   };
 }
 

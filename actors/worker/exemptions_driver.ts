@@ -9,7 +9,7 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import type { DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
+import type { AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import type { Channel, Nodes } from "./nodes_driver.ts";
 import { type DueJobs, processOf, type WorkerInfo } from "./protocol.ts";
 
@@ -20,7 +20,7 @@ const BAR_MS = TRY_EVERY_MS + 1_500;
 export interface ExemptionsOptions {
   readonly clock: Clock;
   readonly nodes: Nodes;
-  readonly log: DispatcherOptions["log"];
+  readonly log: AttemptsOptions["log"];
   /** This node's jobs of the highest level that wait to run alone, of those that the worker takes. */
   readonly waitingFor: (worker: WorkerInfo) => DueJobs | undefined;
   /** The workers of this process may take any jobs again. */

@@ -141,6 +141,11 @@ export function parseWorkerToken(
   return { token, jobId: text.slice(slash + 1), startedOn };
 }
 
+/** Tells whether that node has started the attempt of a worker's token. */
+export function wasStartedOn(node: InstanceId, token: string): boolean {
+  return token[node.length] === "." && token.startsWith(node);
+}
+
 const PROCESS_MARK = /_in_[0-9a-f]{16}$/;
 
 /**

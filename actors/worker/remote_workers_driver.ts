@@ -7,24 +7,19 @@
  * @module
  */
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
-import type { ActorId, InstanceId } from "../../runtime/ids.ts";
-import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
+import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import type { AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import type { PeerLink } from "../dispatch/peer_handlers_driver.ts";
+import type { AbortEffect, ConfirmEffect, Reservation, Runner } from "../dispatch/runner.ts";
 import type { AttemptKey } from "../executor/port.ts";
 import type { JobEffect } from "../job/messages.ts";
-import type { AssignedWorker } from "../job/state.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply } from "../limiter/messages.ts";
 import type { LimiterState } from "../limiter/state.ts";
 import { covers } from "../ownership/ownership.ts";
-import {
-  type LeasedJob,
-  Leases,
-  type LeasesOptions,
-  type LocalVerdict,
-  type Sender,
-} from "./leases_driver.ts";
+import type { LocalVerdict } from "./lease_driver.ts";
+import { type LeasedJob, Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import { type Channel, Nodes } from "./nodes_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
@@ -46,8 +41,9 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
 export interface RemoteWorkersOptions
   extends
-    Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls" | "system"> {
-  readonly system: () => Pick<ActorSystem, "append" | "journal" | "labelCounts"> & {
+    Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls">,
+    Pick<AttemptsOptions, "capacityFreed" | "log"> {
+  readonly system: () => Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
     capacityFreed(lane?: string): void;
     rescan(): void;
@@ -66,7 +62,7 @@ export interface WorkerLoad {
 type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
 
 /** One per node. */
-export class RemoteWorkers {
+export class RemoteWorkers implements Runner {
   readonly nodes: Nodes;
   readonly registry: WorkerRegistry;
   readonly polls: Polls;
@@ -83,12 +79,11 @@ export class RemoteWorkers {
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
   readonly #takes: Takes;
-  readonly #trials: Trials;
   readonly #cancels: Channel<AttemptKey, void>;
   readonly #confirms: Channel<AttemptKey, void>;
 
   constructor(options: RemoteWorkersOptions) {
-    const { clock, slots, self, system } = options;
+    const { clock, slots, self, system, attempts } = options;
     this.#options = options;
     const nodes = this.nodes = new Nodes(self.boot, options.link);
     const registry = this.registry = new WorkerRegistry(clock, nodes);
@@ -99,7 +94,7 @@ export class RemoteWorkers {
     );
     const reservations = this.#reservations();
     const vacated = () => this.#takes.announceSuspects();
-    const trials = this.#trials = new Trials({ clock, nodes, reservations, vacated });
+    const trials = new Trials({ clock, nodes, reservations, vacated });
     const hasNeighbour = (lost: LostAttempt): boolean => this.leases.hasNeighbour(lost);
     const leases = this.leases = new Leases({
       ...options,
@@ -108,10 +103,6 @@ export class RemoteWorkers {
       onEnd: (jobId) => trials.end(jobId),
       mayWork: () => system().mayWork,
       endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
-      system: {
-        append: (entry) => system().append(entry),
-        journal: (query) => system().journal(query),
-      },
     });
     const announcements = nodes.channel(
       "workers/due",
@@ -124,6 +115,8 @@ export class RemoteWorkers {
       trials,
       reservations,
       capacityFreed: (lane) => system().capacityFreed(lane),
+      slotFreed: options.capacityFreed,
+      started: (effect, terms) => leases.start(effect, terms),
       announce: (jobs) => nodes.all().forEach((node) => announcements.tell(node, jobs)),
       giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
       giveBackUnready: (workerId, takeId) => leases.giveBackUnready(workerId, takeId),
@@ -158,44 +151,33 @@ export class RemoteWorkers {
       return leases.heartbeat(sender, heartbeat);
     });
     this.loads = nodes.channel("workers/load", ({ namespaces }) => this.#loads(namespaces));
-    this.#cancels = nodes.channel("workers/cancel", (key: AttemptKey) => leases.cancel(key));
-    this.#confirms = nodes.channel("workers/confirm", (key: AttemptKey) => leases.confirm(key));
+    this.#cancels = nodes.channel(
+      "workers/cancel",
+      ({ token }: AttemptKey) => attempts.abort(token),
+    );
+    this.#confirms = nodes.channel(
+      "workers/confirm",
+      (key: AttemptKey) => attempts.confirm(key, self.boot),
+    );
     // Lanes that no worker served are shut.
     registry.onChange(({ state }) => state === "working" && system().mayWork && system().rescan());
   }
 
-  /** Admits a job of the lane of the handler `name`; undefined: no worker takes such jobs. */
-  reserve(entry: DueEntry, name: string): AdmissionResult | undefined {
-    return this.#takes.reserve(entry, name);
+  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
+    return handler === undefined ? undefined : this.#takes.reserve(run, handler);
   }
 
-  /** The worker for which this job is being woken, if any. */
-  workerOf(id: ActorId): AssignedWorker | undefined {
-    return this.#takes.workerOf(id);
+  abort({ boot, key }: AbortEffect): void {
+    this.#cancels.deliver(boot, key);
   }
 
-  /** The lane of an attempt that this node supervises. */
-  laneOf(token: string): string | undefined {
-    return this.#options.slots.laneOf(token);
+  confirm({ boot, key }: ConfirmEffect): void {
+    this.#confirms.deliver(boot, key);
   }
 
-  wakeEnded(entry: DueEntry): void {
-    const lane = this.#takes.wakeEnded(entry);
-    if (lane !== undefined) this.#options.capacityFreed(lane);
-  }
-
-  /** Performs an effect of a job if it concerns a worker's attempt; false: it doesn't. */
-  perform(effect: JobEffect, snapshot: Snapshot): boolean {
-    if (effect.kind === "changed" || effect.worker === undefined) return false;
-    if (effect.kind === "abort") this.#cancels.deliver(effect.boot, effect.key);
-    else if (effect.kind === "confirm") this.#confirms.deliver(effect.boot, effect.key);
-    else if (effect.kind === "take-over") void this.leases.takeOver(effect, snapshot);
-    else {
-      const { takeId, ready } = this.#takes.started(snapshot.id) ?? {};
-      if (effect.trialMs !== undefined) this.#trials.begin(snapshot.id, effect.trialMs);
-      this.leases.start({ ...effect, worker: effect.worker }, { snapshot, takeId, ready });
-    }
-    return true;
+  /** The supervisor of a worker's attempt in this lane has ended. */
+  takeOver(effect: Extract<JobEffect, { kind: "take-over" }>, lane: string): void {
+    void this.leases.takeOver(effect, lane);
   }
 
   /**

@@ -13,14 +13,14 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import type { ActorId } from "../../runtime/ids.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { baseLane, type DueEntry } from "../../runtime/snapshot.ts";
-import type { AdmissionResult } from "../../runtime/wakeups/wake_admission.ts";
+import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import type { Reservation } from "../dispatch/runner.ts";
 import type { Slots } from "../dispatch/slots.ts";
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../job/codec.ts";
-import type { AssignedWorker } from "../job/state.ts";
 import { ALONE_LEVEL } from "../job/suspicion.ts";
+import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
 import { type DueJobs, type HandedAttempt, processOf, takes, type WorkerInfo } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
@@ -73,11 +73,15 @@ export interface TakesOptions {
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
   readonly registry: WorkerRegistry;
-  readonly trials: Pick<Trials, "allows" | "admit" | "end">;
+  readonly trials: Pick<Trials, "allows" | "admit" | "begin" | "end">;
   readonly reservations: Pick<Reservations, "consider">;
   /** Opens a lane; without one, only looks for jobs to wake. */
   readonly capacityFreed: (lane?: string) => void;
+  /** A slot is free again in this lane. */
+  readonly slotFreed: (lane: string) => void;
   readonly announce: (jobs: DueJobs) => void;
+  /** The start of a job that was taken is committed. */
+  readonly started: Leases["start"];
   /** Gives back an attempt that its worker won't get. */
   readonly giveBack: (workerId: string, token: string) => void;
   /** The same for all attempts of a take whose histories are still being read. */
@@ -120,6 +124,13 @@ interface Take {
   readonly timer: Timer;
 }
 
+/** Jobs of one lane that are being woken for a take. */
+interface Woken {
+  readonly take: Take;
+  readonly backlog: Backlog;
+  left: number;
+}
+
 /** One per node. */
 export class Takes {
   readonly #options: TakesOptions;
@@ -130,8 +141,7 @@ export class Takes {
   /** Those of them for which jobs may be woken. */
   #open: Take[] = [];
   readonly #announcing: Backlog[] = [];
-  /** Jobs that are being woken. */
-  readonly #woken = new ChurnMap<ActorId, { take: Take; backlog: Backlog; lane: string }>();
+  readonly #woken = new Set<Woken>();
 
   constructor(options: TakesOptions) {
     this.#options = options;
@@ -143,29 +153,30 @@ export class Takes {
     });
   }
 
-  /** Admits a job of the lane of the handler `name`; undefined: no worker takes such jobs. */
-  reserve(entry: DueEntry, name: string): AdmissionResult | undefined {
+  /** Admits jobs of the lane of the handler `name`; undefined: no worker takes such jobs. */
+  reserve(run: Run, name: string): Reservation | NoRoom | undefined {
     const { clock, slots, registry } = this.#options;
-    const queue = queueOfLane(entry.lane) ?? "";
+    const [first] = run;
+    const queue = queueOfLane(first.lane) ?? "";
     if (!registry.serves(name, queue)) return undefined;
-    const backlog = this.#backlogOf(entry.lane, { queue, name });
-    const take = this.#takeFor(entry, backlog);
-    const lane = baseLane(entry.lane);
+    const backlog = this.#backlogOf(first.lane, { queue, name });
+    const take = this.#takeFor(first, backlog);
+    const lane = baseLane(first.lane);
     const isAlone = backlog.level >= ALONE_LEVEL;
     const mayAnnounce = take !== undefined ||
       clock.monotonicMs() - backlog.announcedAtMs >= ANNOUNCED_MS;
     if (mayAnnounce || isAlone) {
-      const room = slots.reserve({ ...entry, lane });
-      if (room !== "held") return room;
-      const isTooOld = backlog.needsNewPoll && take?.request.isOld;
-      if (take !== undefined && !isTooOld) return this.#admit(entry, { take, backlog, lane });
-      slots.settled(entry.id);
+      const isTaken = take !== undefined && !(backlog.needsNewPoll && take.request.isOld);
+      const count = slots.reserve(lane, isTaken ? this.#roomIn(take, { run, backlog }) : 1);
+      if (typeof count === "string") return count;
+      if (isTaken) return this.#admit(first, { take, backlog, count });
+      slots.settled(lane);
       if (isAlone) backlog.triedAtMs = clock.monotonicMs();
       if (mayAnnounce) this.#announce(backlog); // (worker.T2)
       // Later jobs must not overtake this one while its worker polls again.
       if (take !== undefined) this.#finish(take);
     }
-    backlog.lanes.add(entry.lane);
+    backlog.lanes.add(first.lane);
     return "no-lane";
   }
 
@@ -183,43 +194,8 @@ export class Takes {
 
   /** The kinds of the jobs that are being woken for the workers of this process. */
   wokenFor(process: string): DueJobs[] {
-    return this.#woken.values().filter(({ take }) => processOf(take.worker.id) === process)
-      .map(({ backlog }) => backlog);
-  }
-
-  /** The worker for which this job is being woken, if any. */
-  workerOf(id: ActorId): AssignedWorker | undefined {
-    const woken = this.#woken.get(id);
-    if (woken === undefined) return undefined;
-    const { worker, request } = woken.take;
-    const isLimited = this.#options.slots.countsAttempts(woken.lane);
-    return { id: worker.id, leaseMs: worker.leaseMs, poll: request.poll, isLimited };
-  }
-
-  /**
-   * The job's start is committed. Returns the id of its take, and the function to call with its attempt, or with
-   * undefined if that has ended before it was ready.
-   */
-  started(id: ActorId): { takeId: string; ready: (attempt?: HandedAttempt) => void } | undefined {
-    const woken = this.#woken.get(id);
-    if (woken === undefined) return undefined;
-    this.#woken.delete(id);
-    const { take, backlog } = woken;
-    const ready = (attempt?: HandedAttempt) => {
-      if (attempt !== undefined) this.#add(take, { attempt, backlog });
-      this.#settled(take);
-    };
-    return { takeId: take.request.id, ready };
-  }
-
-  /** The wake-up of a job has ended. If it didn't start, returns the lane whose slot is free again. */
-  wakeEnded({ id }: DueEntry): string | undefined {
-    const woken = this.#woken.get(id);
-    if (woken === undefined) return undefined;
-    this.#woken.delete(id);
-    this.#options.trials.end(id);
-    this.#settled(woken.take);
-    return this.#options.slots.settled(id);
+    return [...this.#woken].filter(({ take }) => processOf(take.worker.id) === process)
+      .flatMap(({ backlog, left }) => new Array<DueJobs>(left).fill(backlog));
   }
 
   /** Starts due jobs for a poll, and resolves with their attempts. */
@@ -276,28 +252,73 @@ export class Takes {
     }
   }
 
+  /** How many jobs of `run` the take has room for; it has for the first. Suspects are admitted one by one. */
+  #roomIn(take: Take, { run, backlog }: { run: Run; backlog: Backlog }): number {
+    const nowMs = this.#options.clock.wallMs();
+    const firstDueMs = take.firstDueMs ?? Math.max(run[0].wakeAtMs, nowMs);
+    const untilMs = Math.max(firstDueMs + DUE_SPREAD_MS, nowMs);
+    const most = backlog.level > 0 ? 1 : Math.min(run.length, take.free);
+    let count = 1;
+    for (let chars = take.expectedChars; count < most; count++) {
+      chars = plus(chars, backlog.chars);
+      if (run[count]!.wakeAtMs > untilMs || !fits(chars, Math.max(1, backlog.chars))) break;
+    }
+    return count;
+  }
+
   #admit(
-    { id, wakeAtMs }: DueEntry,
-    woken: { take: Take; backlog: Backlog; lane: string },
-  ): "held" {
-    const { take, backlog } = woken;
-    take.firstDueMs ??= Math.max(wakeAtMs, this.#options.clock.wallMs());
-    this.#woken.set(id, woken);
+    first: DueEntry,
+    { take, backlog, count }: { take: Take; backlog: Backlog; count: number },
+  ): Reservation {
+    take.firstDueMs ??= Math.max(first.wakeAtMs, this.#options.clock.wallMs());
     if (backlog.level > 0) {
       backlog.triedAtMs = -Infinity;
-      this.#options.trials.admit(id, { workerId: take.worker.id, level: backlog.level });
+      this.#options.trials.admit(first.id, { workerId: take.worker.id, level: backlog.level });
     }
     if (this.#backlogs.size > 1 && this.#backlogs.delete(backlog.key)) {
       this.#backlogs.set(backlog.key, backlog);
     }
-    backlog.taken++;
-    take.pending++;
-    take.expectedChars = plus(take.expectedChars, backlog.chars);
-    if (--take.free > 0 && fits(take.expectedChars, 1)) return "held";
-    this.#close(take);
-    // There are probably more, and the next poll needn't wait until that is certain.
-    if (backlog.lanes.size === 0) this.#announce(backlog);
-    return "held";
+    backlog.taken += count;
+    take.pending += count;
+    take.free -= count;
+    for (let at = 0; at < count; at++) take.expectedChars = plus(take.expectedChars, backlog.chars);
+    if (take.free === 0 || !fits(take.expectedChars, 1)) {
+      this.#close(take);
+      // There are probably more, and the next poll needn't wait until that is certain.
+      if (backlog.lanes.size === 0) this.#announce(backlog);
+    }
+    return this.#reservation(first.lane, { take, backlog, left: count });
+  }
+
+  #reservation(dueIn: string, woken: Woken): Reservation {
+    const { slots, trials, started, slotFreed } = this.#options;
+    const { take, backlog } = woken;
+    const lane = baseLane(dueIn);
+    const { id, leaseMs } = take.worker;
+    const worker = { id, leaseMs, poll: take.request.poll, isLimited: slots.countsAttempts(lane) };
+    const ready = (attempt?: HandedAttempt) => {
+      if (attempt !== undefined) this.#add(take, { attempt, backlog });
+      this.#settled(take);
+    };
+    const terms = { worker, lane, queue: backlog.queue, takeId: take.request.id, ready };
+    const over = () => --woken.left === 0 && this.#woken.delete(woken);
+    this.#woken.add(woken);
+    return {
+      count: woken.left,
+      start: { kind: "start", lane: dueIn, worker },
+      run: (effect) => {
+        over();
+        if (effect.trialMs !== undefined) trials.begin(effect.order.key.jobId, effect.trialMs);
+        started(effect, terms);
+      },
+      release: (entry) => {
+        over();
+        trials.end(entry.id);
+        this.#settled(take);
+        slots.settled(lane);
+        slotFreed(lane);
+      },
+    };
   }
 
   /** (worker.T3) */

@@ -2,7 +2,7 @@
  * Handlers of a node: the consequences for jobs when handlers were loaded again.
  * @module
  */
-import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
+import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
@@ -11,9 +11,9 @@ import type { NodeDeclarations } from "../declarations.ts";
 /** Gives new jobs the retry rules and queues of `handlers`, and lets the jobs run that waited for one of them. */
 export function useHandlers(
   handlers: readonly HandlerInfo[],
-  { retries, lanes, declarations }: {
+  { retries, dispatcher, declarations }: {
     readonly retries: Map<string, RetryPolicy>;
-    readonly lanes: HandlerLanes;
+    readonly dispatcher: Dispatcher;
     readonly declarations: NodeDeclarations;
   },
 ): void {
@@ -22,5 +22,5 @@ export function useHandlers(
     if (retry !== undefined) retries.set(name, handlerPolicy(retry));
   }
   declarations.loaded(handlers);
-  lanes.loaded(handlers.map(({ name }) => name));
+  dispatcher.loaded(handlers.map(({ name }) => name));
 }

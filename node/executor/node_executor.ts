@@ -2,8 +2,8 @@
  * NodeExecutor: the executor of a node, connected with the receivers of its reports.
  * @module
  */
+import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
 import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
 import { createExecutor } from "../../executor/executor.ts";
 import type { InlineRun } from "../../executor/inline.ts";
 import type { ExecutorOptions } from "../../executor/options.ts";
@@ -36,7 +36,7 @@ export interface NodeExecutorOptions {
   readonly own: ReadonlyMap<string, InlineRun>;
   /** The handlers that publish to brokers. */
   readonly replaceable: ExecutorOptions["replaceable"];
-  readonly lanes: HandlerLanes;
+  readonly attempts: Attempts;
   readonly declarations: NodeDeclarations;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
@@ -44,7 +44,7 @@ export interface NodeExecutorOptions {
 
 /** The executor, connected with the dispatcher; logs secrets that its jobs would lack. */
 export function executorOf(
-  { config, boot, clock, log, dispatcher, metrics, traces, submissions, own, ...jobs }:
+  { config, boot, clock, log, attempts, metrics, traces, submissions, own, ...jobs }:
     NodeExecutorOptions,
 ): Executor {
   const options = executorOptionsOf(config, {
@@ -57,8 +57,8 @@ export function executorOf(
     metrics?.attempts.began(order);
   };
   const loaded = () => useHandlers(executor.handlers(), jobs);
-  const vacancy = () => jobs.lanes.workers.vacancy();
-  const reports = metrics?.attempts.before(dispatcher) ?? dispatcher;
+  const vacancy = () => jobs.dispatcher.here.workers.vacancy();
+  const reports = metrics?.attempts.before(attempts) ?? attempts;
   const make: MakeExecutor = (to, spans) =>
     createExecutor({ ...options, replaceable: jobs.replaceable }, to, {
       clock,
@@ -71,8 +71,7 @@ export function executorOf(
       checkSchedule: declaredScheduleProblems,
     });
   const executor = traces?.attempts(reports, make) ?? make(reports);
-  dispatcher.join(executor);
-  jobs.lanes.workers.join(executor.workers);
+  jobs.dispatcher.here.join(executor);
   void logMissingSecrets(config, log);
   return executor;
 }

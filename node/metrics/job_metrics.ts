@@ -64,8 +64,12 @@ export class JobMetrics {
     this.#registry.of(queue, name).created[origin]++;
   }
 
-  /** A job of ours changed. Cost for what is no transition, such as progress: two comparisons. */
-  changed({ before, after: job }: Pick<JobEvent, "before" | "after">): void {
+  /** Jobs of ours changed. Cost for what is no transition, such as progress: two comparisons. */
+  changed(events: readonly Pick<JobEvent, "before" | "after">[]): void {
+    for (const event of events) this.#count(event);
+  }
+
+  #count({ before, after: job }: Pick<JobEvent, "before" | "after">): void {
     const moved = job.state !== before.state;
     if (!moved && job.breached === before.breached) return;
     const series = this.#registry.of(job.spec.queue, job.spec.name);

@@ -2,8 +2,7 @@
  * Metrics: all metrics of a node, and their export: pulled by Prometheus, or pushed through OpenTelemetry.
  * @module
  */
-import type { RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
-import type { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
+import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { Config } from "../../config/schema.ts";
@@ -40,13 +39,11 @@ export interface MetricsOptions extends Build {
 
 /** The parts that metrics are read from. */
 export interface MetricsParts extends Omit<ReadParts, "shards"> {
-  readonly slots: Pick<Slots, "total" | "running" | "taken" | "laneOf" | "takenIn">;
+  readonly slots: Pick<Slots, "total" | "running" | "taken" | "takenIn">;
   readonly config: Pick<Config, "shards">;
   readonly store: Store;
   readonly memory: MemoryBudget;
-  readonly lanes: Pick<HandlerLanes, "isMissing">;
-  /** Absent: there are no remote workers. */
-  readonly workers?: RemoteWorkers;
+  readonly dispatcher: Pick<Dispatcher, "isMissing">;
   readonly listWorkers: () => Promise<WorkerList>;
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
@@ -93,8 +90,7 @@ export class Metrics {
 
   /** Reads the parts from now on. */
   join(parts: MetricsParts): void {
-    const { slots } = parts;
-    this.#laneOf = (token) => slots.laneOf(token) ?? parts.workers?.laneOf(token);
+    this.#laneOf = (token) => parts.attempts.laneOf(token);
     const all = this.#all(parts);
     this.#exposition = new Exposition(all);
     if (Deno.env.get("OTEL_DENO") === "true") this.#end = exportToOtel(all, this.#options);
@@ -120,7 +116,7 @@ export class Metrics {
       store,
       registry,
       isPaused: (queue) => queues.isPaused(queue),
-      isMissing: (handler, queue) => parts.lanes.isMissing(handler, queue),
+      isMissing: (handler, queue) => parts.dispatcher.isMissing(handler, queue),
     });
     return [
       ...readings.metrics(),

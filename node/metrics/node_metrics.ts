@@ -3,7 +3,7 @@
  * @module
  */
 import { ALERT_KINDS } from "../../actors/alert/event.ts";
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
+import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
 import type { Slots } from "../../actors/dispatch/slots.ts";
 import type { Cluster } from "../../runtime/cluster/cluster_driver.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
@@ -13,8 +13,8 @@ import type { NodeAlerts } from "../alerts.ts";
 
 export interface ReadParts {
   readonly system: Pick<NodeSystem, "load" | "tally" | "readiness" | "owned" | "deadLetters">;
-  readonly slots: Pick<Slots, "total" | "running" | "taken" | "laneOf">;
-  readonly dispatcher: Pick<Dispatcher, "unacknowledged">;
+  readonly slots: Pick<Slots, "total" | "running" | "taken">;
+  readonly attempts: Pick<Attempts, "unacknowledged" | "laneOf">;
   readonly alerts: Pick<NodeAlerts, "raised">;
   /** Undefined: the node is alone. */
   readonly cluster: Pick<Cluster, "members" | "counts" | "fences"> | undefined;
@@ -40,7 +40,7 @@ export function nodeMetrics(parts: ReadParts): Metric[] {
   ];
 }
 
-function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
+function workMetrics({ system, slots, attempts }: ReadParts): Metric[] {
   const gauge = gaugeOf;
   return [
     gauge("orrery_ready", "1 while the node is ready.", () => +system.readiness().ready),
@@ -59,7 +59,7 @@ function workMetrics({ system, slots, dispatcher }: ReadParts): Metric[] {
     gauge(
       "orrery_ends_untold",
       "Attempts that have ended but whose jobs have not recorded it yet.",
-      () => dispatcher.unacknowledged,
+      () => attempts.unacknowledged,
     ),
     gauge("orrery_actors", "Actors loaded in memory.", () => system.load().actors),
     gauge(

@@ -138,7 +138,7 @@ export class Admission {
       if ((await system.create({ ...draftOfState(state, id), receipt })).kind === "exists") {
         continue;
       }
-      events.publish(event);
+      events.publish([event]);
       log("warn", `a job from SQL was refused: ${why}`, { event: "sql.refused", job: id });
       // An insert carries nothing else, so its alerts and webhook events follow in a second commit.
       await allOf((carries?.inserts ?? []).map((entry) => system.create(entry)));

@@ -15,7 +15,7 @@ import { describeProblems, loadConfig } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
 import { KeyCache } from "../../services/keys/key_cache.ts";
 import { CalendarCache } from "../../services/calendars/calendar_cache.ts";
-import { BufferedFeed, jobChangeOf } from "../../services/events/buffered_feed.ts";
+import { BufferedFeed, feeding } from "../../services/events/buffered_feed.ts";
 import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 import type { InstanceId, NodeName } from "../../runtime/ids.ts";
@@ -95,7 +95,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     system: () => system,
   });
   const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, lanes, permits, workers } = hostActors({
+  const { system, dispatcher, attempts, permits, workers } = hostActors({
     clock,
     store,
     shards: SHARDS,
@@ -107,7 +107,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     quotas,
     queues,
     claimant: { node: config.node.id as NodeName, boot: BOOT },
-    subscribers: [{ changed: (event) => feed.publish(jobChangeOf(event)) }],
+    subscribers: [feeding(feed)],
     alerts: told.watch,
     webhooks: told.webhooks,
     history: told.history,
@@ -141,11 +141,11 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     readSubmission: submissions.read,
     began: submissions.began,
     own: new Map([...told.watch.handlers, ...submissions.handlers]),
-  }, dispatcher);
-  dispatcher.join(executor);
+  }, attempts);
+  dispatcher.here.join(executor);
   workers.leases.join(workerHooks({ submissions }));
   applyQueues(queues, config, { slots, permits, system, alone: true });
-  useHandlers(executor.handlers(), { retries, lanes, declarations });
+  useHandlers(executor.handlers(), { retries, dispatcher, declarations });
   const services = servicesOf({
     system,
     clock,
@@ -157,7 +157,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     config,
     quotas,
     ...told,
-    lanes,
+    dispatcher,
     workers,
     declarations,
     keys: new KeyCache({ clock, asked: false }),
@@ -194,7 +194,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&
-        dispatcher.unacknowledged === 0 && !declarations.isBusy;
+        attempts.unacknowledged === 0 && !declarations.isBusy;
     },
   };
 }

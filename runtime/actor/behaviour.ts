@@ -10,9 +10,6 @@
  *   actor.B2. Effects are performed in order after the commit of the state that asked for them, and not at all if it
  *       fails.
  *   actor.B3. Reducers are pure: time, chance and names come in with {@link ReducerContext}.
- *   actor.B4. A provisional step is the exception to both: its first effect is performed before its commit, which
- *       follows within `PROVISIONAL_MS`. Until then only a message that concludes it sees its state, and their changes
- *       are committed as one. An actor has one such step at most, its first, and only if nobody else can have had it.
  * @module
  */
 import type { ActorId, InstanceId, NodeName } from "../ids.ts";
@@ -33,8 +30,6 @@ export interface ReducerContext {
   readonly isAlive: (boot: InstanceId) => boolean;
   /** The version that the state will have if it changes. */
   readonly nextVersion: number;
-  /** The step may be provisional (actor.B4); absent: it may not. */
-  readonly mayBeProvisional?: boolean;
 }
 
 /** A reducer's answer. The same `state` object means: nothing to commit. */
@@ -45,11 +40,6 @@ export interface Step<State, Reply, Effect> {
   readonly effects: readonly Effect[];
   /** What is committed together with `state` (store.S8); ignored when `state` does not change. */
   readonly carries?: AtomicWrites;
-  /**
-   * Its first effect need not wait for its commit (actor.B4). One that carries something is committed first all the
-   * same.
-   */
-  readonly provisional?: true;
 }
 
 /** What a reducer wants committed together with its state. */
@@ -92,8 +82,6 @@ export interface Behaviour<State, Message, Reply, Effect> {
   encode(state: State): Stored;
   /** The reducer (actor.B3). */
   receive(state: State, message: Message, context: ReducerContext): Step<State, Reply, Effect>;
-  /** Tells whether a message concludes what a provisional step has begun (actor.B4); absent: none does. */
-  concludes?(message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */
   resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */

@@ -17,11 +17,11 @@ import type { Load } from "../membership/messages.ts";
 import { Membership } from "../membership/membership_driver.ts";
 import type { SwimIdentity } from "../membership/local_member.ts";
 import type { MemberView } from "../membership/swim_events.ts";
+import type { DueEntry } from "../snapshot.ts";
 import type { Fence } from "../store/port.ts";
 import type {
   ActorLocation,
   ActorMessage,
-  InsertNotice,
   JournalAppend,
   RemoteNodes,
 } from "../system/remote_nodes.ts";
@@ -122,7 +122,7 @@ export class Cluster implements RemoteNodes {
       local: {
         router: system.router,
         hosts: (id) => system.ownsShardOf(id),
-        scheduled: (entry) => system.scheduled(entry),
+        scheduled: (entries) => system.scheduled(entries),
       },
     });
   }
@@ -186,12 +186,8 @@ export class Cluster implements RemoteNodes {
     return this.#delivery?.append(entry, shard) ?? Promise.resolve(false);
   }
 
-  scheduled(entry: InsertNotice, shard: ShardId): void {
+  scheduled(entry: DueEntry, shard: ShardId): void {
     this.#delivery?.scheduled(entry, shard);
-  }
-
-  epochOf(shard: ShardId): number {
-    return this.#owners.epochOf(shard);
   }
 
   observed(fences: readonly Fence[], seen: SessionsReading): void {

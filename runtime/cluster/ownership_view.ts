@@ -76,11 +76,6 @@ export class OwnershipView {
     return fence?.owner?.node ?? fence?.reservation?.for ?? null;
   }
 
-  /** The epoch of `shard` as last seen; 0 when it was never owned. */
-  epochOf(shard: ShardId): number {
-    return this.#fences.get(shard)?.epoch ?? 0;
-  }
-
   /** True when the session of `boot` had not lapsed when sessions were last read. */
   isLive(boot: InstanceId): boolean {
     return this.#live.has(boot);

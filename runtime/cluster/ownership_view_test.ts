@@ -17,10 +17,9 @@ const sessions = (storeNowMs: number, ...leases: [boot: string, untilMs: number]
 Deno.test("OwnershipView tells a shard's owner, and none where there is none", () => {
   const owners = new OwnershipView();
   assert.equal(owners.ownerOf(shard(1)), null);
-  assert.equal(owners.epochOf(shard(1)), 0);
   owners.observe([fence(1, 3, "a1"), fence(2, 1, null)], sessions(0));
   assert.deepEqual(owners.ownerOf(shard(1)), owner("a1"));
-  assert.deepEqual([owners.ownerOf(shard(2)), owners.epochOf(shard(2))], [null, 1]);
+  assert.equal(owners.ownerOf(shard(2)), null);
   assert.equal(owners.fences().length, 2);
 });
 

@@ -1,5 +1,5 @@
 /**
- * GroupCommit: gathers single writes into batches, one durable commit each.
+ * GroupCommit: gathers writes into batches, one durable commit each.
  *
  * Intuition: a commit costs a disk's sync whether it carries one write or five hundred. While the
  * store is busy, writes gather; when it has room, all that gathered goes at once. An idle store is
@@ -31,6 +31,12 @@ import type { Store, Write, WriteOutcome } from "./port.ts";
 /** Takes the outcome of one write. It is called once, must not throw, and may submit more. */
 export type WriteDone = (outcome: WriteOutcome | Fault) => void;
 
+/** The same for those writes of a list that were answered together: the items that they belong to, and their outcomes. */
+export type WritesDone<Item> = (
+  items: readonly Item[],
+  outcomes: readonly (WriteOutcome | Fault)[],
+) => void;
+
 /** Counters since the start. */
 export interface GroupCommitCounters {
   /** Batches handed to the store. */
@@ -48,7 +54,12 @@ class Waiting {
   /** How many writes it counts as. */
   readonly weight: number;
 
-  constructor(readonly number: number, readonly write: Write, readonly done: WriteDone) {
+  constructor(
+    readonly number: number,
+    readonly write: Write,
+    readonly item: unknown,
+    readonly done: WritesDone<never>,
+  ) {
     this.bytes = bytesOf(write);
     this.weight = writesOf(write);
   }
@@ -97,15 +108,24 @@ export class GroupCommit {
 
   /** Queues `write`; `done` gets its outcome. Overflow is answered before this returns (store.G4). */
   submit(write: Write, done: WriteDone): void {
-    if (this.#pending >= WRITES_PENDING_MAX) {
-      const message = `${WRITES_PENDING_MAX} writes are waiting for the store`;
-      return done(new Fault("store.apply", "overloaded", { message }));
+    this.submitAll([done], [write], answerEach);
+  }
+
+  /** The same for a list, with a write for each item. */
+  submitAll<Item>(items: readonly Item[], writes: readonly Write[], done: WritesDone<Item>): void {
+    const taken = Math.min(writes.length, WRITES_PENDING_MAX - this.#pending);
+    for (let at = 0; at < taken; at++) {
+      this.#pending++;
+      this.#queue.push(new Waiting(++this.#submitted, writes[at]!, items[at], done));
+      // The store can begin with a full batch while this turn makes the rest.
+      if (this.#queue.length - this.#first === this.#writesMax) this.#send();
     }
-    this.#pending++;
-    this.#queue.push(new Waiting(++this.#submitted, write, done));
-    // The store can begin with a full batch while this turn makes the rest.
-    if (this.#queue.length - this.#first === this.#writesMax) this.#send();
-    this.#schedule();
+    if (taken > 0) this.#schedule();
+    if (taken === writes.length) return;
+    const message = `${WRITES_PENDING_MAX} writes are waiting for the store`;
+    const fault = new Fault("store.apply", "overloaded", { message });
+    const refused = items.slice(taken);
+    done(refused, refused.map(() => fault));
   }
 
   /** Resolves when nothing is pending; at once if nothing is now. */
@@ -226,7 +246,7 @@ export class GroupCommit {
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#pending -= batch.length;
     this.#send();
-    batch.forEach(({ done }, at) => done(outcomeAt(at)));
+    answer(batch, outcomeAt);
     batch.length = 0; // The store's client may hold on to its call, and so to every actor in it.
     if (this.#onQuiet.length > 0) this.#tellQuiet();
     if (this.#pending > 0) return;
@@ -241,6 +261,23 @@ export class GroupCommit {
     const due = this.#onQuiet.filter(({ upTo }) => upTo < oldest);
     this.#onQuiet = this.#onQuiet.filter(({ upTo }) => upTo >= oldest);
     for (const { resolve } of due) resolve();
+  }
+}
+
+const answerEach: WritesDone<WriteDone> = (callbacks, outcomes) =>
+  callbacks.forEach((done, at) => done(outcomes[at]!));
+
+/** In their order; neighbours with the same receiver are answered together. */
+function answer(batch: readonly Waiting[], outcomeAt: (at: number) => WriteOutcome | Fault): void {
+  for (let at = 0; at < batch.length;) {
+    const { done } = batch[at]!;
+    const items: never[] = [];
+    const outcomes: (WriteOutcome | Fault)[] = [];
+    for (; at < batch.length && batch[at]!.done === done; at++) {
+      items.push(batch[at]!.item as never);
+      outcomes.push(outcomeAt(at));
+    }
+    done(items, outcomes);
   }
 }
 

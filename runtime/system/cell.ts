@@ -2,11 +2,12 @@
  * Cell: one actor in memory: its state, its mailbox, and the one message it is handling.
  *
  * Intuition: a cell is a small state machine around a pure reducer. It sends every change to the store, waits, and only
- * then performs effects and replies (except for actor.B4); after any failure it returns to the committed state.
+ * then performs effects and replies; after any failure it returns to the committed state. It takes each of these steps
+ * when its round asks for it, together with the other cells that have a message (rounds.ts).
  *
- * States: loading → ready → committing → performing → ready; committing → recovering (outcome unknown) → performing or
+ * States: loading → ready → deciding → committing → performing → ready; committing → recovering (outcome unknown) → performing or
  * loading; committing → loading (conflict); any → resting (restart) → loading; any → gone (idle, stopped, shard lost).
- * Invariants: actor.B1–actor.B4 (behaviour.ts), supervision.V1–supervision.V3 (supervision), and
+ * Invariants: actor.B1–actor.B3 (behaviour.ts), supervision.V1–supervision.V3 (supervision), and
  *   system.C1. Every envelope gets exactly one outcome, whatever happens to the cell.
  *   system.C2. A definite fault changes nothing: a user's message is answered `busy`, a system message is tried again
  *     until the store takes it, whatever the fault; only a write that is itself a bug counts as a crash.
@@ -23,27 +24,43 @@ import { Fault, InvariantError, unreachable } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Snapshot } from "../snapshot.ts";
-import type { Transition, WriteOutcome } from "../store/port.ts";
+import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
-import type { CellHost, IdleActor } from "./cell_host.ts";
-import { afterDrop, type OwedStep, performAll, transitionOf } from "../actor/steps.ts";
+import type { CellHost, HostedCell, IdleActor } from "./cell_host.ts";
+import type { Move, Refusal } from "./rounds.ts";
+import { afterDrop, transitionOf } from "../actor/steps.ts";
 
-type Status = "loading" | "ready" | "committing" | "recovering" | "performing" | "resting" | "gone";
+type Status =
+  | "loading"
+  | "ready"
+  | "deciding"
+  | "committing"
+  | "recovering"
+  | "performing"
+  | "resting"
+  | "gone";
 
-const AT_WORK: ReadonlySet<Status> = new Set(["committing", "recovering", "performing"] as const);
+const AT_WORK: ReadonlySet<Status> = new Set(
+  ["deciding", "committing", "recovering", "performing"] as const,
+);
+const NO_RESTARTS: RestartHistory = [];
 
 /** One active actor. The types of its kind are known to the code that registered it. */
-export class Cell<State, Message, Reply, Effect> {
+export class Cell<State, Message, Reply, Effect> implements HostedCell {
   readonly #mailbox = new Mailbox<Envelope<Message, Reply>>();
   #status: Status = "loading";
   #snapshot: Snapshot | undefined;
   #state: State | undefined;
-  #restarts: RestartHistory = [];
+  #restarts = NO_RESTARTS;
   #reread = false;
   #retiring = false;
-  #isFresh = false;
-  #owed: OwedStep<State, Message, Reply, Effect> | null = null;
+  /** It waits for its next round. */
+  #isListed = false;
+  /** The message under way, the reducer's answer to it, and the write of that. */
+  #envelope: Envelope<Message, Reply> | undefined;
+  #step: Step<State, Reply, Effect> | undefined;
+  #transition: Transition | undefined;
 
   constructor(
     readonly id: ActorId,
@@ -56,33 +73,25 @@ export class Cell<State, Message, Reply, Effect> {
     return this.behaviour.kind;
   }
 
-  /** Accepts a message; false when there is no room at its priority. Handles it at once when nothing else is under way. */
+  /** Accepts a message; false when there is no room at its priority. */
   offer(envelope: Envelope<Message, Reply>): boolean {
     if (!this.#mailbox.offer(envelope.lane, envelope)) return false;
-    this.#run();
+    this.#goOn();
     return true;
   }
 
   /** The host's answer to `load`: the committed snapshot, or undefined when there is none. */
-  loaded(snapshot: Snapshot | undefined, isFresh = false, state?: unknown): void {
+  loaded(snapshot: Snapshot | undefined, state?: unknown): void {
     if (this.#status !== "loading") return;
-    this.#isFresh = isFresh;
     if (snapshot?.kind === UNKNOWN_KIND) {
       return this.#unreadable(snapshot, new UnreadableRecord(this.id, `a valid ${this.kind}`));
     }
     // An actor of another kind counts as missing, and must not crash because of this message.
     if (snapshot?.kind !== this.behaviour.kind) return this.#absent();
-    try {
-      this.#state = state as State ?? this.behaviour.decode(snapshot);
-    } catch (error) {
-      if (error instanceof Fault && error.code === "corrupt") {
-        return this.#unreadable(snapshot, error);
-      }
-      return this.#crashed(undefined, error);
-    }
     this.#snapshot = snapshot;
+    this.#state = state as State | undefined;
     this.#status = "ready";
-    this.#run();
+    this.#list();
   }
 
   /** Reading it again would not help. It is not quarantined, so that a replacement is used at once. */
@@ -125,188 +134,156 @@ export class Cell<State, Message, Reply, Effect> {
   /** The shard is about to move: ends after the message under way, at once if there is none (system.C4). */
   retire(): void {
     this.#retiring = true;
-    if (AT_WORK.has(this.#status)) return;
-    if (this.#owed === null) this.drop();
-    else this.commitOwed();
+    if (!AT_WORK.has(this.#status)) this.drop();
   }
 
-  commitOwed(): void {
-    const owed = this.#owed;
-    if (owed === null || this.#status !== "ready") return;
-    this.#owed = null;
-    this.#write(owed.envelope, owed.step);
-  }
-
-  #run(): void {
-    while (this.#status === "ready") {
-      if (this.#retiring) return this.retire();
-      const envelope = this.#mailbox.take();
-      if (!envelope) break;
-      this.#handle(envelope);
-    }
-    if (this.#status !== "ready" || this.behaviour.resident?.(this.#state as State)) return;
-    if (this.behaviour.wakesSoon?.(this.#state as State)) this.host.keep?.(this.#snapshot!);
-    this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state: this.#state });
-  }
-
-  #handle(envelope: Envelope<Message, Reply>): void {
+  decode(): void {
+    this.#isListed = false;
+    if (this.#status !== "ready" || this.#state !== undefined) return;
     const snapshot = this.#snapshot as Snapshot;
-    if (this.host.epochOf(this.shard) === undefined) return envelope.settle({ kind: "busy" });
-    if (this.#owed !== null && !this.behaviour.concludes?.(envelope.message)) {
-      this.#mailbox.putBack(envelope); // What it sees must be committed (actor.B4).
-      return this.commitOwed();
-    }
-    let step: Step<State, Reply, Effect>;
     try {
-      const context = this.host.context(this.id, snapshot.version + 1, this.#isFresh);
-      step = this.behaviour.receive(this.#state as State, envelope.message, context);
+      this.#state = this.behaviour.decode(snapshot);
     } catch (error) {
-      return this.#crashed(envelope, error);
+      const isCorrupt = error instanceof Fault && error.code === "corrupt";
+      if (isCorrupt) this.#unreadable(snapshot, error);
+      else this.#crashed(undefined, error);
     }
-    if (step.state === this.#state) return this.#perform(envelope, step, snapshot);
-    this.#isFresh = false;
-    if (step.provisional && step.carries === undefined) return this.#goAhead(envelope, step);
-    this.#write(envelope, step);
   }
 
-  /** Lets the first effect of a provisional step out; the commit, and whoever waits for it, follow (actor.B4). */
-  #goAhead(envelope: Envelope<Message, Reply>, step: Step<State, Reply, Effect>): void {
-    this.#state = step.state;
-    this.#owed = { envelope, step: { ...step, effects: step.effects.slice(1) } };
-    this.host.commitLater(this);
-    this.#letOut(step.effects.slice(0, 1), this.#snapshot as Snapshot);
+  decide(nowMs: number): boolean {
+    if (this.#status !== "ready" || this.#state === undefined) return false;
+    const envelope = this.#mailbox.take();
+    if (envelope === undefined || this.host.epochOf(this.shard) === undefined) {
+      envelope?.settle({ kind: "busy" });
+      this.#goOn();
+      return false;
+    }
+    this.#status = "deciding";
+    this.#envelope = envelope;
+    try {
+      const context = this.host.context(this.id, (this.#snapshot as Snapshot).version + 1, nowMs);
+      this.#step = this.behaviour.receive(this.#state, envelope.message, context);
+      return true;
+    } catch (error) {
+      this.#crashed(envelope, error);
+      return false;
+    }
   }
 
-  /** Has the store take what a step made of the committed state. */
-  #write(envelope: Envelope<Message, Reply>, step: Step<State, Reply, Effect>): void {
-    const epoch = this.host.epochOf(this.shard) as number;
+  encode(): Transition | "unchanged" | undefined {
+    const envelope = this.#envelope!;
+    const step = this.#step!;
+    const epoch = this.host.epochOf(this.shard);
+    if (this.#status !== "deciding" || epoch === undefined) return void this.#refuse();
+    if (step.state === this.#state) {
+      this.#status = "performing";
+      return "unchanged";
+    }
+    const before = this.#snapshot as Snapshot;
     let stored: Stored;
     try {
       stored = this.behaviour.encode(step.state);
-      const before = this.#snapshot as Snapshot;
       const body = step.carries?.body;
       // Decoding a cached kind is expensive, and its body is the large part.
       if (body !== undefined || !this.behaviour.cached) {
         this.host.assertReadable(before, stored, body);
       }
     } catch (error) {
-      return this.#crashed(envelope, error);
+      return void this.#crashed(envelope, error);
     }
     this.#status = "committing";
-    this.#commit(envelope, step, transitionOf(this.#snapshot as Snapshot, { epoch, stored, step }));
+    return this.#transition = transitionOf(before, { epoch, stored, step });
   }
 
-  #commit(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-  ): void {
-    this.host.commit(transition, (outcome) => {
-      if (this.#status !== "committing") return envelope.settle(afterDrop(outcome));
-      if (outcome instanceof Fault) return this.#faulted(envelope, step, transition, outcome);
-      this.#committed(envelope, step, transition, outcome);
-    });
-  }
-
-  #committed(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-    outcome: WriteOutcome,
-  ): void {
-    switch (outcome.kind) {
-      case "applied":
-        this.#applied(envelope, step, transition);
-        return this.#run();
-      case "fenced":
-        return this.#fenced(envelope, step, transition);
-      case "conflict":
-      case "missing":
-      case "exists":
-        // Another writer moved or deleted it: handle the message again, on the committed state.
-        this.#takeBack(envelope);
-        return this.#reload();
-      default:
-        return unreachable(outcome);
-    }
-  }
-
-  #fenced(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-  ): void {
-    const epoch = this.host.epochOf(this.shard);
-    // This node has re-acquired the shard meanwhile: it still owns it, under a newer epoch.
-    if (epoch !== undefined && epoch !== transition.epoch) {
-      return this.#commit(envelope, step, { ...transition, epoch });
-    }
-    envelope.settle({ kind: "busy" });
-    this.host.fenced(this.shard, transition.epoch);
-  }
-
-  #applied(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-  ): void {
+  applied(): Move | undefined {
+    if (this.#status !== "committing") return void this.#envelope!.settle({ kind: "unknown" });
     const before = this.#snapshot as Snapshot;
-    const after: Snapshot = {
-      ...before,
-      version: before.version + 1,
-      head: transition.head,
-      body: transition.carries?.body ?? before.body,
-      index: transition.index,
-    };
+    const { head, index, carries } = this.#transition!;
+    const { id, shard, kind, createdAtMs } = before;
+    const [version, body] = [before.version + 1, carries?.body ?? before.body];
+    const after: Snapshot = { id, shard, kind, version, createdAtMs, index, head, body };
     this.#snapshot = after;
-    this.#state = step.state;
-    this.host.moved(before, after);
-    const { inserts = [] } = transition.carries ?? {};
-    if (inserts.length > 0) this.host.inserted(inserts);
-    const owed = this.#owed;
-    this.#owed = null;
-    // Concluded: its own version was never committed.
-    if (owed !== null) this.#perform(owed.envelope, owed.step, before);
-    this.#perform(envelope, step, after);
-  }
-
-  /** Performs the reducer's effects, in order, now that its state is committed (actor.B2). */
-  #perform(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    snapshot: Snapshot,
-  ): void {
-    const answer = () => envelope.settle({ kind: "handled", reply: step.reply, snapshot });
-    this.#letOut(step.effects, snapshot, answer);
-  }
-
-  /** What speaks to this actor meanwhile is handled afterwards (actor.B1). */
-  #letOut(effects: readonly Effect[], snapshot: Snapshot, answer?: () => void): void {
+    this.#state = this.#step!.state;
     this.#status = "performing";
-    performAll(effects, { id: this.id, host: this.host, snapshot });
-    answer?.();
-    if (this.#status === "performing") this.#status = "ready";
+    return { before, after, inserted: carries?.inserts };
   }
 
-  #faulted(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-    fault: Fault,
-  ): void {
-    if (fault.ambiguous) return this.#recover(envelope, step, transition);
-    if (fault.cause instanceof InvariantError) return this.#crashed(envelope, fault);
-    if (envelope.lane === "user") {
-      this.#status = "ready";
-      envelope.settle({ kind: "busy" });
-      return this.#run();
+  refused(outcome: Refusal | Fault): void {
+    const envelope = this.#envelope!;
+    if (this.#status !== "committing") return envelope.settle(afterDrop(outcome));
+    if (outcome instanceof Fault) return this.#faulted(envelope, outcome);
+    if (outcome.kind === "fenced") return this.#fenced(envelope);
+    // Another writer moved or deleted it: handle the message again, on the committed state.
+    this.#mailbox.putBack(envelope);
+    this.#reload();
+  }
+
+  /** In order, now that the state is committed (actor.B2). What speaks to this actor meanwhile waits (actor.B1). */
+  perform(): void {
+    for (const effect of this.#step!.effects) {
+      try {
+        this.host.perform(effect, this.#snapshot as Snapshot);
+      } catch (error) {
+        // What is committed stays; the other effects are none the worse for it.
+        this.host.crashed(this.id, { directive: { kind: "resume", setAside: false }, error });
+      }
     }
+  }
+
+  reply(): void {
+    const { settle } = this.#envelope!;
+    const { reply } = this.#step!;
+    this.#envelope = this.#step = this.#transition = undefined;
+    settle({ kind: "handled", reply, snapshot: this.#snapshot as Snapshot });
+    if (this.#status === "performing") this.#status = "ready";
+    this.#goOn();
+  }
+
+  /** Nothing has happened to the message under way, and nothing will. */
+  #refuse(): void {
+    if (this.#status !== "gone") this.#status = "ready";
+    this.#envelope!.settle({ kind: "busy" });
+    this.#goOn();
+  }
+
+  /** Waits for the next round if there is a message, and otherwise leaves unless it must stay. */
+  #goOn(): void {
+    if (this.#status !== "ready") return;
+    if (this.#retiring) return this.drop();
+    if (this.#mailbox.size > 0) return this.#list();
+    const state = this.#state as State;
+    if (this.behaviour.resident?.(state)) return;
+    if (this.behaviour.wakesSoon?.(state)) this.host.keep?.(this.#snapshot!);
+    this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state });
+  }
+
+  #list(): void {
+    if (this.#isListed) return;
+    this.#isListed = true;
+    this.host.rounds.add(this);
+  }
+
+  #commitAgain(epoch: number): void {
+    this.host.rounds.commit([this], [this.#transition = { ...this.#transition!, epoch }]);
+  }
+
+  #fenced(envelope: Envelope<Message, Reply>): void {
+    const epoch = this.host.epochOf(this.shard);
+    const refused = this.#transition!.epoch;
+    // This node has re-acquired the shard meanwhile: it still owns it, under a newer epoch.
+    if (epoch !== undefined && epoch !== refused) return this.#commitAgain(epoch);
+    envelope.settle({ kind: "busy" });
+    this.host.fenced(this.shard, refused);
+  }
+
+  #faulted(envelope: Envelope<Message, Reply>, fault: Fault): void {
+    if (fault.ambiguous) return this.#recover(envelope);
+    if (fault.cause instanceof InvariantError) return this.#crashed(envelope, fault);
+    if (envelope.lane === "user") return this.#refuse();
     const again = () => {
       const epoch = this.host.epochOf(this.shard);
-      if (this.#status !== "committing" || epoch === undefined) {
-        return envelope.settle({ kind: "busy" });
-      }
-      this.#commit(envelope, step, { ...transition, epoch });
+      if (this.#status === "committing" && epoch !== undefined) this.#commitAgain(epoch);
+      else envelope.settle({ kind: "busy" });
     };
     if (fault.retryable) this.host.retryLater(again);
     // An operator has to act.
@@ -314,30 +291,22 @@ export class Cell<State, Message, Reply, Effect> {
   }
 
   /** Finds out whether a write of unknown outcome was applied, then continues from there (system.C3). */
-  #recover(
-    envelope: Envelope<Message, Reply>,
-    step: Step<State, Reply, Effect>,
-    transition: Transition,
-  ): void {
+  #recover(envelope: Envelope<Message, Reply>): void {
+    const { expectedVersion, head } = this.#transition!;
     this.#status = "recovering";
     this.host.readBehindFence(this.id, this.shard, (snapshot) => {
       if (this.#status !== "recovering") return envelope.settle({ kind: "unknown" });
-      const applied = snapshot?.version === transition.expectedVersion + 1 &&
-        snapshot.head === transition.head;
-      const isAhead = step.provisional === true || this.#owed !== null;
-      if (applied) this.#applied(envelope, step, transition);
-      // Its effect was performed: only the write is repeated.
-      else if (isAhead && snapshot?.version === transition.expectedVersion) {
-        return this.#write(envelope, step);
-      } else {
-        // Another write came since, perhaps over this one: a user's request must not be carried out twice.
-        const unsure = (snapshot?.version ?? 0) > transition.expectedVersion + 1;
-        if (unsure && envelope.lane === "user") envelope.settle({ kind: "unknown" });
-        else this.#takeBack(envelope);
-        this.#status = "loading";
-        return this.loaded(snapshot);
+      if (snapshot?.version === expectedVersion + 1 && snapshot.head === head) {
+        this.#status = "committing";
+        return this.host.rounds.applied([this]);
       }
-      this.#run();
+      // Another write came since, perhaps over this one: a user's request must not be carried out twice.
+      const unsure = (snapshot?.version ?? 0) > expectedVersion + 1;
+      if (unsure && envelope.lane === "user") envelope.settle({ kind: "unknown" });
+      else this.#mailbox.putBack(envelope);
+      if (this.#retiring) return this.drop();
+      this.#status = "loading";
+      this.loaded(snapshot);
     });
   }
 
@@ -361,11 +330,11 @@ export class Cell<State, Message, Reply, Effect> {
     switch (directive.kind) {
       case "resume":
         if (envelope) this.#toDeadLetters(envelope, "poison", error);
-        if (this.#status !== "committing") return;
+        if (!AT_WORK.has(this.#status)) return;
         this.#status = "ready";
-        return this.#run();
+        return this.#goOn();
       case "restart":
-        if (envelope) this.#takeBack(envelope);
+        if (envelope) this.#mailbox.putBack(envelope);
         this.#status = "resting";
         this.host.clock.after(
           directive.delayMs,
@@ -379,12 +348,6 @@ export class Cell<State, Message, Reply, Effect> {
       default:
         return unreachable(directive);
     }
-  }
-
-  /** It is handled again, on what is committed, and before it what was only provisional. */
-  #takeBack(...envelopes: Envelope<Message, Reply>[]): void {
-    this.#mailbox.putBack(...(this.#owed === null ? [] : [this.#owed.envelope]), ...envelopes);
-    this.#owed = null;
   }
 
   #reload(): void {
@@ -405,7 +368,6 @@ export class Cell<State, Message, Reply, Effect> {
   /** Ends the cell; every waiting envelope gets its outcome (system.C1). */
   #dismiss(settled: MessageOutcome<Reply>, letter: "stopped" | "no-such-actor" | null): void {
     if (this.#status === "gone") return;
-    this.#takeBack();
     const waiting = this.#mailbox.drain();
     this.#leave();
     for (const envelope of waiting) {

@@ -4,36 +4,31 @@
  */
 import type { ReducerContext, Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
-import type { Fault } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
-import type { Draft, Snapshot } from "../snapshot.ts";
-import type { Transition, WriteOutcome } from "../store/port.ts";
+import type { Snapshot } from "../snapshot.ts";
 import type { DeadLetter } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
+import type { Rounds } from "./rounds.ts";
 
 /** A cell as its host sees it. */
 export interface HostedCell {
   readonly id: ActorId;
   readonly shard: ShardId;
-  /** `isFresh`: nobody has been given the actor since it was inserted. `state`: `snapshot`, decoded. */
-  loaded(snapshot: Snapshot | undefined, isFresh?: boolean, state?: unknown): void;
+  /** `state`: `snapshot`, decoded. */
+  loaded(snapshot: Snapshot | undefined, state?: unknown): void;
   loadFailed(): void;
   drop(): void;
   retire(): void;
-  /** Commits a provisional step now (actor.B4). */
-  commitOwed(): void;
 }
 
 export interface CellHost<Effect> {
   readonly clock: Clock;
+  readonly rounds: Pick<Rounds, "add" | "commit" | "applied">;
   /** The epoch under which this node owns `shard`, or undefined. */
   epochOf(shard: ShardId): number | undefined;
-  /** `isFresh`: nobody has been given the actor since it was inserted. */
-  context(id: ActorId, nextVersion: number, isFresh: boolean): ReducerContext;
+  context(id: ActorId, nextVersion: number, nowMs: number): ReducerContext;
   /** Reads the cell's snapshot; answers with `loaded` or `loadFailed`. */
   load(cell: HostedCell): void;
-  /** Commits; `done` is called once, later. */
-  commit(transition: Transition, done: (outcome: WriteOutcome | Fault) => void): void;
   /** Re-acquires the shard, reads the actor, then calls `done`; repeats until the store answers (system.C3). */
   readBehindFence(
     id: ActorId,
@@ -42,10 +37,6 @@ export interface CellHost<Effect> {
   ): void;
   /** The store refused a write under `epoch`. */
   fenced(shard: ShardId, epoch: number): void;
-  /** A transition was committed. */
-  moved(before: Snapshot, after: Snapshot): void;
-  /** These actors were inserted with it, or existed before. */
-  inserted(drafts: readonly Draft[]): void;
   perform(effect: Effect, snapshot: Snapshot): void;
   deadLetter(
     id: ActorId,
@@ -61,8 +52,6 @@ export interface CellHost<Effect> {
   keep?(snapshot: Snapshot): void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
-  /** Calls `commitOwed` when a provisional step must be committed (actor.B4). */
-  commitLater(cell: HostedCell): void;
   /** Calls `act` after the pause that a store fault asks for. */
   retryLater(act: () => void): void;
 }

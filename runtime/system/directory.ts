@@ -19,21 +19,20 @@ import type { Clock } from "../clock.ts";
 import type { ActorId, InstanceId, ShardId } from "../ids.ts";
 import {
   ACTORS_ACTIVE_MAX,
-  PROVISIONAL_MS,
   QUARANTINE_MS,
   QUARANTINED_MAX,
   STORE_RETRY_MIN_MS,
 } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Draft, Snapshot } from "../snapshot.ts";
+import type { Snapshot } from "../snapshot.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, Store } from "../store/port.ts";
 import type { DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import { Cell } from "./cell.ts";
 import type { CellHost, HostedCell } from "./cell_host.ts";
+import { type Move, Rounds } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
-import { DeferredActions } from "../deferred_actions.ts";
 import { SnapshotLoader } from "./activation/snapshot_loader.ts";
 
 /** What the directory needs of its node. */
@@ -49,12 +48,8 @@ export interface DirectoryOptions {
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
   readonly isAlive: (boot: InstanceId) => boolean;
-  /** True while steps may be provisional (actor.B4): the store is expected to accept their commits. */
-  readonly mayBeProvisional: () => boolean;
-  /** A transition was committed, and the due index changed with it. */
-  readonly moved: (before: Snapshot, after: Snapshot) => void;
-  /** A transition inserted these actors; some may have existed before. */
-  readonly inserted: (drafts: readonly Draft[]) => void;
+  /** These transitions were committed, and the due index changed with them. */
+  readonly moved: (moves: readonly Move[]) => void;
   /** Supervision decided on a crash: for logs. */
   readonly crashed: (id: ActorId, crash: { directive: Directive; error: unknown }) => void;
 }
@@ -66,6 +61,7 @@ export type Perform<Effect> = (effect: Effect, snapshot: Snapshot) => void;
 interface Kind {
   readonly create: (id: ActorId, shard: ShardId) => AnyCell;
 }
+
 type AnyCell = HostedCell & {
   readonly kind: string;
   offer(envelope: Envelope<unknown, unknown>): boolean;
@@ -82,20 +78,26 @@ export class Directory {
   readonly #retiring = new Set<ShardId>();
   readonly #awaited = new Set<{ readonly cells: Set<HostedCell>; readonly resolve: () => void }>();
   readonly loader: SnapshotLoader;
-  readonly #deferred: DeferredActions;
+  readonly #rounds: Rounds;
+  /** Of the kinds that gather their effects. */
+  readonly #afterEffects: (() => void)[] = [];
   #messages = 0;
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
     this.loader = new SnapshotLoader(options.store);
-    this.#deferred = new DeferredActions(options.clock, PROVISIONAL_MS);
+    const { clock, commits, moved } = options;
+    const performed = () => this.#afterEffects.forEach((act) => act());
+    this.#rounds = new Rounds({ clock, commits, moved, performed });
   }
 
-  /** Registers a kind of actor. */
+  /** Registers a kind of actor. `afterEffects` is called when those of a batch are performed; it must not throw. */
   register<State, Message, Reply, Effect>(
     behaviour: Behaviour<State, Message, Reply, Effect>,
     perform: Perform<Effect>,
+    afterEffects?: () => void,
   ): void {
+    if (afterEffects !== undefined) this.#afterEffects.push(afterEffects);
     const host = this.#host(perform);
     this.#kinds.set(behaviour.kind, {
       create: (id, shard) =>
@@ -150,11 +152,6 @@ export class Directory {
     return new Promise((resolve) => this.#awaited.add({ cells, resolve }));
   }
 
-  /** Commits all provisional steps (actor.B4). */
-  commitOwed(): void {
-    for (const cell of this.#cells.values()) cell.commitOwed();
-  }
-
   /** Drops every actor of these shards, without writing (system.Y2). */
   drop(shards: readonly ShardId[]): void {
     const gone = new Set(shards);
@@ -164,17 +161,15 @@ export class Directory {
   }
 
   #host<Effect>(perform: Perform<Effect>): CellHost<Effect> {
-    const { clock, ownership, commits, moved, inserted, unreadable } = this.#options;
+    const { clock, ownership, unreadable } = this.#options;
     return {
       clock,
+      rounds: this.#rounds,
       epochOf: (shard) => ownership.epochOf(shard),
-      context: (...message) => this.#context(...message),
+      context: (id, nextVersion, nowMs) => this.#context(id, nextVersion, nowMs),
       load: (cell) => this.loader.load(cell),
-      commit: (transition, done) => commits.submit(transition, done),
       readBehindFence: (id, shard, done) => void this.#readBehindFence({ id, shard }, done),
       fenced: (shard, epoch) => ownership.fenced(shard, epoch),
-      moved,
-      inserted,
       perform,
       deadLetter: (id, letter) => this.#deadLetter(id, letter),
       crashed: (id, crash) => this.#crashed(id, crash),
@@ -185,8 +180,6 @@ export class Directory {
         if (idle) this.loader.idle.keep(idle);
         this.#left(cell);
       },
-      // By its id: most cells have left by then, and are not to be kept in memory.
-      commitLater: ({ id }) => this.#deferred.add(() => this.#cells.get(id)?.commitOwed()),
       retryLater: (act) => void clock.after(STORE_RETRY_MIN_MS, act),
     };
   }
@@ -200,19 +193,18 @@ export class Directory {
     }
   }
 
-  #context(id: ActorId, nextVersion: number, isFresh: boolean): ReducerContext {
-    const { clock, chance, claimant, isAlive: lives, mayBeProvisional } = this.#options;
+  #context(id: ActorId, nextVersion: number, nowMs: number): ReducerContext {
+    const { chance, claimant, isAlive } = this.#options;
     this.#messages++;
     return {
       id,
-      nowMs: clock.wallMs(),
+      nowMs,
       chance: chance(),
-      unique: `${claimant.boot}.${this.#messages.toString(36)}`,
+      unique: `${claimant.boot}.${this.#messages}`,
       node: claimant.node,
       boot: claimant.boot,
-      isAlive: lives,
+      isAlive,
       nextVersion,
-      mayBeProvisional: isFresh && mayBeProvisional(),
     };
   }
 

@@ -43,9 +43,7 @@ async function setup() {
     unreadable: { setAside: () => Promise.resolve(false), assertReadable: () => {} },
     chance: () => 0.25,
     isAlive: () => false,
-    mayBeProvisional: () => true,
     moved: () => {},
-    inserted: () => {},
     crashed: () => {},
   });
   const spying: typeof counter = {

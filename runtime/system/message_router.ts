@@ -62,14 +62,14 @@ export class MessageRouter {
     const shard = shardOf(to.id, this.options.shards);
     const { remoteNodes: elsewhere } = this.options;
     if (elsewhere === undefined || this.#owns(shard)) {
-      return this.#deliver({ ...to, shard }, message, settle);
+      return this.#deliver({ kind: to.kind, id: to.id, shard }, message, settle);
     }
-    elsewhere.deliver({ ...to, shard }, message, settle);
+    elsewhere.deliver({ kind: to.kind, id: to.id, shard }, message, settle);
   }
 
   /** Delivers to an actor of this node; `busy` when the node does not own it. */
-  deliver(to: ActorIdentity, message: ActorMessage, settle: OnOutcome): void {
-    this.#deliver({ ...to, shard: shardOf(to.id, this.options.shards) }, message, settle);
+  deliver({ kind, id }: ActorIdentity, message: ActorMessage, settle: OnOutcome): void {
+    this.#deliver({ kind, id, shard: shardOf(id, this.options.shards) }, message, settle);
   }
 
   #deliver(

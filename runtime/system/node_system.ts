@@ -17,7 +17,7 @@ import type { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
+import { type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
@@ -27,10 +27,11 @@ import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
 import { Directory, type Perform } from "./directory.ts";
-import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
+import type { JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 import { Inserter } from "./activation/inserter.ts";
 import { MessageRouter } from "./message_router.ts";
-import type { ActorSystem, CreateOutcome, Readiness, ShardView } from "./actor_system.ts";
+import type { ActorSystem, CreateOutcome, NewActor, Readiness, ShardView } from "./actor_system.ts";
+import type { Move } from "./rounds.ts";
 import { StoreHealth } from "./store_health.ts";
 import type { Content, ReadablePage, StoredKinds } from "../unreadable.ts";
 import { UnreadableRecords } from "./unreadable_records.ts";
@@ -108,9 +109,7 @@ export class NodeSystem implements ActorSystem {
       chance: options.chance,
       // A node that is alone is the only one that can have run anything since its session began.
       isAlive: (boot) => boot === claimant.boot || elsewhere?.isAlive(boot) === true,
-      mayBeProvisional: () => this.mayWork && this.#health.fault === null,
-      moved: (before, after) => this.#moved(before, after),
-      inserted: (drafts) => drafts.forEach((draft) => this.#insertedWithTransition(draft)),
+      moved: (moves) => this.#moved(moves),
       crashed: (id, { directive, error }) => this.#crashed(id, directive.kind, error),
     });
     this.router = new MessageRouter({
@@ -143,7 +142,7 @@ export class NodeSystem implements ActorSystem {
         ? { writes: () => this.#commits.counters.writes }
         : { owned: () => this.#ownership.owned() }),
       activeCount: () => this.#directory.size,
-      wake: (entry, settle) => this.#wakeMessages.wake(entry, settle),
+      wake: (entries, ended) => this.#wakeMessages.wake(entries, ended),
       prefetch: (ids) =>
         this.#directory.loader.prefetch(
           ids.filter((id) => !this.isActive(id) && this.ownsShardOf(id)),
@@ -155,12 +154,13 @@ export class NodeSystem implements ActorSystem {
     this.#inserter = this.#makeInserter();
   }
 
-  /** Registers a kind of actor, and the function that performs its effects. Before `start`. */
+  /** Registers a kind of actor, and the function that performs its effects, as in {@link Directory}. Before `start`. */
   register<State, Message, Reply, Effect>(
     behaviour: Behaviour<State, Message, Reply, Effect>,
     perform: Perform<Effect>,
+    afterEffects?: () => void,
   ): void {
-    this.#directory.register(behaviour, perform);
+    this.#directory.register(behaviour, perform, afterEffects);
     this.#adopter.register(behaviour);
     if (behaviour.wakes) this.#wakeMessages.register(behaviour.kind, behaviour.wakes);
   }
@@ -193,12 +193,12 @@ export class NodeSystem implements ActorSystem {
    * take it over in `beforeWake`.
    */
   enqueue(entry: DueEntry): void {
-    this.#wakeups.scheduled(entry);
+    this.#wakeups.scheduled([entry]);
   }
 
   /** Undoes {@link enqueue}. */
   dequeue(id: ActorId): void {
-    this.#wakeups.unscheduled(id);
+    this.#wakeups.unscheduled([id]);
   }
 
   /** True while this node may assume that it owns its shards. */
@@ -221,25 +221,20 @@ export class NodeSystem implements ActorSystem {
     this.#draining = true;
     this.#wakeups.close();
     this.#sweeper.close();
-    this.#directory.commitOwed();
     // On a store that is slow to fail, actors repeat their writes before the others' have ended, so it is never idle.
     await deadline(this.#commits.idle(), HANDOVER_QUIET_MS, this.#options).catch(() => {});
     this.#closed = true;
     await this.#ownership.close();
   }
 
-  create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {
-    const shard = this.shardOf(draft.id);
-    try {
-      this.#unreadable.assertInsertable(draft, shard);
-    } catch (error) {
-      return Promise.reject(error);
-    }
-    return this.#inserter.insert(draft, shard);
+  async create(draft: NewActor): Promise<CreateOutcome> {
+    const [outcome] = await this.#inserter.insert([draft]);
+    if (outcome instanceof Error) throw outcome;
+    return outcome!;
   }
 
-  createAll(drafts: readonly Omit<Draft, "shard">[]): Promise<readonly (CreateOutcome | Error)[]> {
-    return Promise.all(drafts.map((draft) => this.create(draft).catch((error: Error) => error)));
+  createAll(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]> {
+    return this.#inserter.insert(drafts);
   }
 
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {
@@ -362,10 +357,10 @@ export class NodeSystem implements ActorSystem {
     this.#adopter.adopt(this.#ownership.owned());
   }
 
-  /** Another node inserted an actor in a shard of this one. */
-  scheduled(entry: InsertNotice): void {
-    this.#notices++;
-    this.#inserter.insertedElsewhere(entry, this.shardOf(entry.id));
+  /** Another node inserted these actors, in shards that it takes for this one's. */
+  scheduled(entries: readonly DueEntry[]): void {
+    this.#notices += entries.length;
+    this.#wakeups.scheduled(entries.filter(({ id }) => this.ownsShardOf(id)));
   }
 
   #makeOwnership(): ShardOwnership {
@@ -394,6 +389,8 @@ export class NodeSystem implements ActorSystem {
   #makeInserter(): Inserter {
     return new Inserter({
       clock: this.#options.clock,
+      shards: this.#options.shards,
+      unreadable: this.#unreadable,
       remoteNodes: this.#options.remoteNodes,
       commits: this.#commits,
       loader: this.#directory.loader,
@@ -417,16 +414,24 @@ export class NodeSystem implements ActorSystem {
     return this.#ownership.epochOf(shard) !== undefined;
   }
 
-  #moved(before: Snapshot, after: Snapshot): void {
-    const { wakeAtMs, lane, rank } = after.index;
-    if (wakeAtMs !== null) this.#wakeups.scheduled({ id: after.id, wakeAtMs, lane, rank });
-    else if (before.index.wakeAtMs !== null) this.#wakeups.unscheduled(after.id);
-  }
-
-  /** An actor was inserted with a transition of another one, unless it existed: then its wake-up has no effect. */
-  #insertedWithTransition(draft: Draft): void {
-    const { wakeAtMs } = draft.index;
-    if (wakeAtMs !== null) this.#wakeups.inserted(insertedEntry(draft, wakeAtMs));
+  #moved(moves: readonly Move[]): void {
+    const scheduled: DueEntry[] = [];
+    const unscheduled: ActorId[] = [];
+    // One that existed before keeps its wake-up.
+    const inserted: DueEntry[] = [];
+    for (const { before, after: { id, index }, inserted: drafts } of moves) {
+      const { wakeAtMs, lane, rank } = index;
+      if (wakeAtMs !== null) scheduled.push({ id, wakeAtMs, lane, rank });
+      else if (before.index.wakeAtMs !== null) unscheduled.push(id);
+      if (drafts === undefined) continue;
+      for (const draft of drafts) {
+        const { wakeAtMs } = draft.index;
+        if (wakeAtMs !== null) inserted.push(insertedEntry(draft, wakeAtMs));
+      }
+    }
+    this.#wakeups.unscheduled(unscheduled);
+    this.#wakeups.scheduled(scheduled);
+    this.#wakeups.inserted(inserted);
   }
 
   #gained(shards: readonly ShardId[]): void {

@@ -31,12 +31,6 @@ export interface JournalAppend {
   readonly lines: readonly string[];
 }
 
-/** A new actor that its owner must wake. */
-export interface InsertNotice extends DueEntry {
-  /** An epoch that its shard had before the insert was sent (system.IN1); absent from nodes of version 0.1. */
-  readonly epoch?: number;
-}
-
 /** The other nodes, as a node's runtime needs them. */
 export interface RemoteNodes {
   /** True once this node has been given its share of the shards. */
@@ -50,9 +44,7 @@ export interface RemoteNodes {
   /** Adds lines through the owner; false when it has no such actor. Rejects with a `Fault`. */
   append(entry: JournalAppend, shard: ShardId): Promise<boolean>;
   /** An actor was inserted that its owner must wake soon. If this is lost, the owner's next rescan finds it. */
-  scheduled(entry: InsertNotice, shard: ShardId): void;
-  /** The epoch of `shard` as last seen; 0 when none was. */
-  epochOf(shard: ShardId): number;
+  scheduled(entry: DueEntry, shard: ShardId): void;
   /** The fences and sessions in the store; about once a second. */
   observed(fences: readonly Fence[], sessions: SessionsReading): void;
   /** These shards were released: `nextOwner` may take them, or, when it is null, the node that should own them. */

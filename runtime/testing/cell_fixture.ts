@@ -12,6 +12,7 @@ import { counter, type CounterMessage, counterSnapshot, type CounterState } from
 import { VirtualClock } from "./virtual_clock.ts";
 import { Cell } from "../system/cell.ts";
 import type { CellHost } from "../system/cell_host.ts";
+import { Rounds } from "../system/rounds.ts";
 
 export const SNAPSHOT = counterSnapshot("c", { shards: 1 });
 export const APPLIED: WriteOutcome = { kind: "applied" };
@@ -31,31 +32,51 @@ export function setup() {
   const repairs: ((snapshot: Snapshot | undefined) => void)[] = [];
   const owned = { epoch: 1 as number | undefined };
   const performing = { act: (_effect: string) => {} };
-  const deferred: (() => void)[] = [];
+  const rounds = new Rounds({
+    clock,
+    commits: {
+      submitAll: (items, writes, done) =>
+        writes.forEach((write, at) =>
+          commits.push({
+            transition: write as Transition,
+            done: (outcome) => done([items[at]!], [outcome]),
+          })
+        ),
+    },
+    moved: (moves) => {
+      for (const { before, after, inserted } of moves) {
+        events.push(`moved ${before.version}-${after.version}`);
+        if (inserted) events.push(`inserted ${inserted.map(({ id }) => id)}`);
+      }
+    },
+    performed: () => {},
+  });
   const host: CellHost<string> = {
     clock,
+    rounds: {
+      // At once, so that tests needn't wait.
+      add: (member) => (rounds.add(member), rounds.run()),
+      commit: (members, writes) => rounds.commit(members, writes),
+      applied: (members) => rounds.applied(members),
+    },
     epochOf: () => owned.epoch,
-    context: (id, nextVersion, isFresh) => ({
+    context: (id, nextVersion, nowMs) => ({
       id,
       isAlive: () => false,
       nextVersion,
-      mayBeProvisional: isFresh,
-      nowMs: clock.wallMs(),
+      nowMs,
       chance: 0.5,
       unique: "unique",
       node: "a" as NodeName,
       boot: "a1" as InstanceId,
     }),
     load: () => void events.push("load"),
-    commit: (transition, done) => void commits.push({ transition, done }),
     readBehindFence: (_id, _shard, done) => void repairs.push(done),
     fenced: (_shard, epoch) => {
       events.push(`fenced ${epoch}`);
       owned.epoch = undefined;
       cell.drop();
     },
-    moved: (before, after) => void events.push(`moved ${before.version}-${after.version}`),
-    inserted: (drafts) => void events.push(`inserted ${drafts.map(({ id }) => id)}`),
     perform: (effect) => {
       events.push(effect);
       performing.act(effect);
@@ -65,7 +86,6 @@ export function setup() {
     unreadable: (_snapshot, _error, done) => done(false),
     assertReadable: () => {},
     left: () => void events.push("left"),
-    commitLater: (cell) => void deferred.push(() => cell.commitOwed()),
     retryLater: (act) => void clock.after(50, act),
   };
   const cell = new Cell<CounterState, CounterMessage, number, string>(
@@ -99,7 +119,6 @@ export function setup() {
     repairs,
     owned,
     performing,
-    deferred,
     settled,
     send,
     answer,

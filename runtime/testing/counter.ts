@@ -17,10 +17,6 @@ export type CounterMessage =
   }
   /** Asks for the count; commits nothing. */
   | { readonly kind: "get"; readonly effects?: readonly string[] }
-  /** Adds 1 and stays, provisionally if it may: "begun" comes out first. */
-  | { readonly kind: "begin" }
-  /** Adds 10 and concludes what was begun. */
-  | { readonly kind: "finish" }
   /** Throws. */
   | { readonly kind: "crash" }
   /** Sets when it is woken, and whether it must stay in memory. */
@@ -41,7 +37,7 @@ export const counter: Behaviour<CounterState, CounterMessage, number, string> = 
   kind: "counter",
   decode: ({ head }) => JSON.parse(head) as CounterState,
   encode: (state) => ({ head: JSON.stringify(state), index: indexOf(state) }),
-  receive(state, message, { mayBeProvisional }) {
+  receive(state, message) {
     const effects = "effects" in message ? message.effects ?? [] : [];
     const to = (patch: Partial<CounterState>) => {
       const next = { ...state, ...patch };
@@ -55,17 +51,6 @@ export const counter: Behaviour<CounterState, CounterMessage, number, string> = 
         };
       case "get":
         return { state, reply: state.count, effects };
-      case "begin":
-        return {
-          ...to({ count: state.count + 1, resident: true }),
-          effects: ["begun", "told begun"],
-          ...(mayBeProvisional && { provisional: true }),
-        };
-      case "finish":
-        return {
-          ...to({ count: state.count + 10, resident: false }),
-          effects: ["told finished"],
-        };
       case "crash":
         throw new Error("crashed as told");
       case "plan":
@@ -79,7 +64,6 @@ export const counter: Behaviour<CounterState, CounterMessage, number, string> = 
         return { state, effects: ["adopted"] };
     }
   },
-  concludes: ({ kind }) => kind === "finish",
   resident: ({ resident }) => resident,
   wakes: { wake: () => ({ kind: "woken" }), overdue: () => ({ kind: "overdue" }) },
   adopts: { label: "resident=true", message: { kind: "adopted" } },

@@ -6,6 +6,7 @@ import { ARM_AHEAD_MS } from "../limits.ts";
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import type { LanesPage } from "../store/port.ts";
+import type { AdmissionResult, NoRoom, Run } from "../wakeups/wake_admission.ts";
 import type { WindowEvent, WindowRead } from "../wakeups/window_events.ts";
 
 /** An entry with short names: by default of rank 0 and lane `job/a`. */
@@ -74,4 +75,14 @@ export class DueModel {
       }
     }
   }
+}
+
+/** An admission control that decides about the first entry of each run. */
+export function firstOnly(
+  decide: (entry: DueEntry) => AdmissionResult,
+): (run: Run) => number | NoRoom {
+  return ([entry]) => {
+    const room = decide(entry);
+    return room === "held" ? 1 : room;
+  };
 }

@@ -7,26 +7,35 @@
  */
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, hasKey, kindOfLane } from "../snapshot.ts";
-import type { AdmissionResult, WakeAdmission, WakeDecision } from "./wake_admission.ts";
+import type { NoRoom, Run, WakeAdmission, WakeDecision } from "./wake_admission.ts";
 
 /** Actors of kinds without an admission control are woken at once. */
 export class AdmissionByKind implements WakeAdmission {
+  /** Of the latest call: a batch asks about few lanes. */
+  #lane = "";
+  #gate: WakeAdmission | undefined;
+
   constructor(private readonly gates: Readonly<Record<string, WakeAdmission>>) {}
 
-  reserve(entry: DueEntry): AdmissionResult {
-    return this.gates[kindOfLane(entry.lane)]?.reserve(entry) ?? "held";
+  reserve(run: Run): number | NoRoom {
+    return this.#gateOf(run[0])?.reserve(run) ?? run.length;
   }
 
   beforeWake(entry: DueEntry): Promise<WakeDecision> | undefined {
-    return this.gates[kindOfLane(entry.lane)]?.beforeWake?.(entry);
+    return this.#gateOf(entry)?.beforeWake?.(entry);
   }
 
   afterWake(entry: DueEntry): Promise<WakeDecision> | undefined {
-    return this.gates[kindOfLane(entry.lane)]?.afterWake?.(entry);
+    return this.#gateOf(entry)?.afterWake?.(entry);
   }
 
   wakeEnded(entry: DueEntry): void {
-    this.gates[kindOfLane(entry.lane)]?.wakeEnded(entry);
+    this.#gateOf(entry)?.wakeEnded(entry);
+  }
+
+  #gateOf({ lane }: DueEntry): WakeAdmission | undefined {
+    if (lane !== this.#lane) [this.#lane, this.#gate] = [lane, this.gates[kindOfLane(lane)]];
+    return this.#gate;
   }
 }
 
@@ -36,10 +45,10 @@ export class BoundedAdmission implements WakeAdmission {
 
   constructor(private readonly max: number) {}
 
-  reserve(): AdmissionResult {
-    if (this.#awake >= this.max) return "no-queue";
-    this.#awake++;
-    return "held";
+  reserve(run: Run): number | NoRoom {
+    const held = Math.min(run.length, this.max - this.#awake);
+    this.#awake += held;
+    return held || "no-queue";
   }
 
   wakeEnded(): void {
@@ -58,12 +67,12 @@ export class WorkAdmission implements WakeAdmission {
   /** `freed` is called when there is capacity again, with the actor whose work has ended. */
   constructor(private readonly max: number, private readonly freed: (id: ActorId) => void) {}
 
-  reserve({ id, lane }: DueEntry): AdmissionResult {
+  reserve([{ id, lane }]: Run): number | NoRoom {
     if (this.#waking + this.#atWork.size >= this.max) return "no-queue";
     // In a lane of its own, an actor with work under way doesn't keep others waiting.
     if (this.#atWork.has(id)) return hasKey(lane) ? "no-lane" : "no-queue";
     this.#waking++;
-    return "held";
+    return 1;
   }
 
   wakeEnded(): void {

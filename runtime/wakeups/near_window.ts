@@ -24,7 +24,7 @@ import type { ActorId } from "../ids.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
-import type { AdmissionResult } from "./wake_admission.ts";
+import type { NoRoom, Run } from "./wake_admission.ts";
 import { LanePace } from "./lane_pace.ts";
 import { LanePager } from "./lane_pager.ts";
 import { ReadyQueues } from "./ready_queues.ts";
@@ -158,22 +158,25 @@ export class NearWindow {
   }
 
   /**
-   * Takes up to `count` entries whose time has come, by turns, as long as `reserve` admits the next one (wakeups.W2,
+   * Takes up to `count` entries whose time has come, by turns, as long as `reserve` admits the next ones (wakeups.W2,
    * wakeups.W3, wakeups.R1, wakeups.L1). Each must be followed by a `woken`.
    */
   take(
     { nowMs, count }: { nowMs: number; count: number },
-    reserve: (entry: DueEntry) => AdmissionResult,
+    reserve: (run: Run) => number | NoRoom,
   ): DueEntry[] {
     this.#advance(nowMs);
     const taken = this.#queues.take({
       count,
       best: (lane) => this.#best(lane, nowMs),
+      untilMs: nowMs + ARM_AHEAD_MS,
       reserve,
       perSecond: this.#pace.total * 1_000 / OVERDUE_EVERY_MS,
     });
-    for (const { id, lane } of taken) {
-      this.#drop(id);
+    for (const held of taken) {
+      const { id, lane } = held;
+      held.live = false;
+      this.#held.delete(id);
       this.#waking.set(id, null);
       const ahead = this.#pace.taken(lane);
       if (ahead > 0) this.#noteUpcoming(lane, ahead);
@@ -228,8 +231,9 @@ export class NearWindow {
 
   #unschedule(id: ActorId): void {
     this.#underWay.announce(id);
-    if (this.#waking.has(id)) this.#waking.set(id, null);
-    this.#drop(id);
+    const announced = this.#waking.get(id);
+    if (announced === undefined) this.#drop(id);
+    else if (announced !== null) this.#waking.set(id, null);
   }
 
   #woken({ id, taken, again }: AnswerTo<"woken">, nowMs: number): void {
@@ -248,18 +252,19 @@ export class NearWindow {
     const earlier = known ?? before;
     const arrival = earlier?.wakeAtMs === entry.wakeAtMs ? earlier.arrival : undefined;
     const wasEarly = entry.delayed || entry.wakeAtMs > nowMs;
+    if (known) this.#drop(entry.id);
     const held = this.#put(entry, wasEarly ? entry.wakeAtMs : Infinity, arrival);
     if (held.wakeAtMs <= nowMs + ARM_AHEAD_MS) return this.#queues.offer(held, { scanned: false });
     this.#future.push(held);
     if (this.#future.size > 2 * this.bounds.futureMax) this.#cutFuture();
   }
 
+  /** The actor has no entry yet. */
   #put(
     { id, wakeAtMs, lane, rank }: DueEntry,
     waitsSinceMs: number,
     arrival = ++this.#arrivals,
   ): Held {
-    this.#drop(id);
     const held: Held = {
       id,
       wakeAtMs,

@@ -18,7 +18,8 @@
  * @module
  */
 import type { DueEntry } from "../snapshot.ts";
-import { Heap } from "./heap.ts";
+import { SortedList } from "./sorted_list.ts";
+import type { Run } from "./wake_admission.ts";
 
 /** An entry with its place among those of equal rank and wake time. */
 export interface OrderedEntry extends DueEntry {
@@ -38,7 +39,7 @@ const NONE: readonly never[] = [];
 
 /** One lane's due entries. `isLive` tells whether an entry is still valid (its actor may have moved since). */
 export class ReadyLane<Entry extends DueEntry = DueEntry> {
-  readonly #heap = new Heap<Entry>(goesBefore);
+  readonly #entries = new SortedList<Entry>(goesBefore);
   /** No entry before this one was left to the store; null: none was left at all. */
   #cutoff: DueEntry | null = null;
   /** The store may hold entries before the cutoff that were not announced: a scan must find them. */
@@ -59,7 +60,7 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
 
   /** Entries held, invalid ones included. */
   get size(): number {
-    return this.#heap.size;
+    return this.#entries.size;
   }
 
   /**
@@ -81,7 +82,7 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
     if (this.#cutoff === null) return false;
     // First, because this drops invalid entries in front, of which a lane may be full.
     const best = this.#best();
-    return this.#heap.size < this.bounds.readyMax / 4 || this.#isBeyondCutoff(best);
+    return this.#entries.size < this.bounds.readyMax / 4 || this.#isBeyondCutoff(best);
   }
 
   /** True when the lane is whole and empty: it can be dropped. */
@@ -147,10 +148,10 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
       return [entry];
     }
     if (options.scanned && this.#glance === "under-way") this.#unsure = true; // (wakeups.R5)
-    this.#heap.push(entry);
+    this.#entries.add(entry);
     const { readyMax } = this.bounds;
-    if (this.#heap.size <= 2 * readyMax) return NONE;
-    const left = this.#heap.truncate(readyMax, this.isLive);
+    if (this.#entries.size <= 2 * readyMax) return NONE;
+    const left = this.#entries.truncate(readyMax, this.isLive);
     if (left[0]) this.#leave(left[0]);
     return left;
   }
@@ -166,7 +167,24 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
 
   /** The valid ones of the best `count` entries, left in place. */
   upcoming(count: number): Entry[] {
-    return this.#heap.least(count).filter(this.isLive);
+    const found: Entry[] = [];
+    for (let at = 0, end = Math.min(count, this.size); at < end; at++) {
+      const entry = this.#entries.at(at)!;
+      if (this.isLive(entry)) found.push(entry);
+    }
+    return found;
+  }
+
+  /** The entry that `peek` returned, and those right behind it that could be taken by `untilMs`: `most` in all. */
+  run(most: number, untilMs: number): Run<Entry> {
+    const run: [Entry, ...Entry[]] = [this.#entries.at(0)!];
+    while (run.length < most) {
+      const entry = this.#entries.at(run.length);
+      if (entry === undefined || !this.isLive(entry)) break;
+      if (entry.wakeAtMs > untilMs || this.#isBeyondCutoff(entry)) break;
+      run.push(entry);
+    }
+    return run;
   }
 
   #isBeyondCutoff(entry: Entry | undefined): boolean {
@@ -174,21 +192,21 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
   }
 
   #best(): Entry | undefined {
-    for (let entry = this.#heap.peek(); entry; entry = this.#heap.peek()) {
+    for (let entry = this.#entries.at(0); entry; entry = this.#entries.at(0)) {
       if (this.isLive(entry)) return entry;
-      this.#heap.pop();
+      this.#entries.shift();
     }
     return undefined;
   }
 
-  /** Returns all valid entries, in no order, and empties the lane, which is read again later (wakeups.R4). */
+  /** Returns all valid entries, and empties the lane, which is read again later (wakeups.R4). */
   clear(): readonly Entry[] {
-    return this.#heap.truncate(0, this.isLive);
+    return this.#entries.truncate(0, this.isLive);
   }
 
-  /** Removes the entry that `peek` returned. */
-  pop(): void {
-    this.#heap.pop();
+  /** Removes the entry that `peek` returned, or the first `count` of a run. */
+  pop(count = 1): void {
+    for (let left = count; left > 0; left--) this.#entries.shift();
   }
 
   #leave(entry: DueEntry): void {

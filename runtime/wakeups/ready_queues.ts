@@ -19,14 +19,14 @@
  *   wakeups.L5. After each turn of a long queue, the next short one with capacity has a turn: a few jobs don't wait for
  *     a round of all backlogs, which keep at least half of their turns.
  *   wakeups.L6. A lane and its sub-lanes have one turn together, which goes to the best entry that has capacity.
- *   wakeups.L7. A turn is one entry. Only where many queues take turns, and fast, it is a run of up to `RUN_MAX` that
- *     have capacity at once, so that a round still takes a second at most: every queue in a commit costs the store more
- *     than a job does.
+ *   wakeups.L7. A turn is one entry, or as many as have capacity if no other lane waits for one. Where many queues take
+ *     turns, and fast, it is a run of up to `RUN_MAX`, so that a round still takes a second at most: every queue in a
+ *     commit costs the store more than a job does.
  * @module
  */
 import { LANE_READS_MAX, LANES_PAGE_MAX } from "../limits.ts";
 import { baseLane, type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
-import type { AdmissionResult } from "./wake_admission.ts";
+import type { NoRoom, Run } from "./wake_admission.ts";
 import { goesBefore, ReadyLane } from "./ready_lane.ts";
 import type { LaneRead, WindowBounds } from "./window_events.ts";
 
@@ -43,10 +43,21 @@ export interface TakeOptions<Entry> {
   readonly count: number;
   /** The lane's best entry that can be taken now. */
   readonly best: (lane: ReadyLane<Entry & DueEntry>) => Entry | undefined;
-  readonly reserve: (entry: Entry) => AdmissionResult;
+  /** The latest wake time of the entries that follow it in a run; absent: any. */
+  readonly untilMs?: number;
+  readonly reserve: (run: Run<Entry>) => number | NoRoom;
   /** Entries that were lately taken in a second (wakeups.L7); absent: none. */
   readonly perSecond?: number;
 }
+
+/** The entries that were taken so far, and their number at the end of the present turn. */
+interface Taken<Entry> {
+  readonly taken: Entry[];
+  readonly end: number;
+}
+
+/** Why a queue gives no entry. */
+type Stop = "no-queue" | "no-slot" | "nothing";
 
 /** Due entries of a queue that counts as short. */
 const SHORT_QUEUE_MAX = 32;
@@ -61,10 +72,10 @@ const GLANCE_ENTRIES = 64;
 
 /** One queue. */
 class ReadyQueue<Entry extends DueEntry> {
-  readonly lanes = new Set<ReadyLane<Entry>>();
+  readonly lanes = new Set<QueueLane<Entry>>();
   /** Lanes that may have something to take, in the order of their turns. */
-  readonly turns = new Set<ReadyLane<Entry>>();
-  readonly shut = new Set<ReadyLane<Entry>>();
+  readonly turns = new Set<QueueLane<Entry>>();
+  readonly shut = new Set<QueueLane<Entry>>();
   /** It was refused for lack of the slots that queues share, so it is one of them. */
   sharesSlots = false;
 
@@ -76,10 +87,15 @@ class ReadyQueue<Entry extends DueEntry> {
 
   /** True while it has no backlog. */
   get isShort(): boolean {
-    if (this.lanes.size > SHORT_QUEUE_MAX) return false;
+    return this.backlog <= 0;
+  }
+
+  /** Its entries beyond those of a short queue. */
+  get backlog(): number {
+    if (this.lanes.size > SHORT_QUEUE_MAX) return Infinity;
     let entries = 0;
     for (const lane of this.lanes) entries += lane.size;
-    return entries <= SHORT_QUEUE_MAX;
+    return entries - SHORT_QUEUE_MAX;
   }
 
   /** Entries that each lane may hold (wakeups.L3). */
@@ -91,13 +107,24 @@ class ReadyQueue<Entry extends DueEntry> {
   }
 }
 
+/** A lane, and its queue. */
+class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
+  /** The lane that it is a sub-lane of, or else its own name. */
+  readonly base: string;
+
+  constructor(name: string, isLive: (entry: Entry) => boolean, readonly line: ReadyQueue<Entry>) {
+    super(name, isLive, line);
+    this.base = baseLane(name);
+  }
+}
+
 /** One per window. */
 export class ReadyQueues<Entry extends DueEntry> {
   readonly #options: ReadyQueuesOptions<Entry>;
   readonly #lines = new Map<string, ReadyQueue<Entry>>();
-  readonly #lanes = new Map<string, ReadyLane<Entry>>();
+  readonly #lanes = new Map<string, QueueLane<Entry>>();
   /** The sub-lanes among them, by their base lane. */
-  readonly #subLanes = new Map<string, Set<ReadyLane<Entry>>>();
+  readonly #subLanes = new Map<string, Set<QueueLane<Entry>>>();
   /** Queues that may have something to take, in the order of their turns. */
   readonly #turns = new Set<ReadyQueue<Entry>>();
   /** Those of them that were short when last seen, in the order of their extra turns (wakeups.L5). */
@@ -105,9 +132,9 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** The last turn was a long queue's. */
   #hasExtraTurn = false;
   /** Changed lanes, which may need a read, or be dropped. */
-  readonly #touched = new Set<ReadyLane<Entry>>();
+  readonly #touched = new Set<QueueLane<Entry>>();
   /** Lanes to be read, first come first served. */
-  readonly #wanting = new Set<ReadyLane<Entry>>();
+  readonly #wanting = new Set<QueueLane<Entry>>();
   /** Names of the lanes being read. */
   readonly #reading = new Set<string>();
   /** Lanes that the store has, until there is room to read them. */
@@ -238,18 +265,19 @@ export class ReadyQueues<Entry extends DueEntry> {
       const line = extra ?? turns.next().value;
       if (line === undefined) break;
       if (!hasSlots && line.sharesSlots) continue;
-      const entry = this.#takeFrom(line, options);
-      if (entry === "no-slot") [hasSlots, line.sharesSlots] = [false, true];
-      if (entry === "no-slot" || entry === "no-queue") continue;
+      const before = taken.length;
+      const most = this.#turns.size === 1 ? Infinity : Math.max(1, Math.min(run, line.backlog));
+      const end = Math.min(options.count, before + most);
+      let refusal: Stop | undefined;
+      while (refusal === undefined && taken.length < end) {
+        refusal = this.#takeFrom(line, options, { taken, end });
+      }
+      const isRefused = refusal !== "nothing" && taken.length === before;
+      if (refusal === "no-slot") [hasSlots, line.sharesSlots] = [false, true];
+      if (isRefused) continue;
       this.#turns.delete(line);
       this.#short.delete(line);
-      if (entry === undefined) continue;
-      taken.push(entry);
-      for (let left = run - 1; left > 0 && taken.length < options.count && !line.isShort; left--) {
-        const next = this.#takeFrom(line, options);
-        if (typeof next !== "object") break;
-        taken.push(next);
-      }
+      if (taken.length === before) continue;
       this.#enqueue(line);
       this.#hasExtraTurn = !line.isShort; // (wakeups.L5)
     }
@@ -276,7 +304,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#wanting.delete(lane);
       if (!lane.wantsScan || this.#reading.has(lane.name)) continue;
       const from = lane.knownTo;
-      const most = lane.wantsGlance ? GLANCE_ENTRIES : this.#lineOf(lane).readyMax;
+      const most = lane.wantsGlance ? GLANCE_ENTRIES : lane.line.readyMax;
       lane.scanSent();
       this.#reading.add(lane.name);
       begun.push({ lane: lane.name, most, ...from && { from } });
@@ -284,85 +312,99 @@ export class ReadyQueues<Entry extends DueEntry> {
     return begun;
   }
 
+  /** One turn of the queue's next lane; undefined: it has added entries to `into`. */
   #takeFrom(
     line: ReadyQueue<Entry>,
-    { best, reserve }: TakeOptions<Entry>,
-  ): Entry | "no-queue" | "no-slot" | void {
+    options: TakeOptions<Entry>,
+    into: Taken<Entry>,
+  ): Stop | undefined {
     for (let lane = firstOf(line.turns); lane; lane = firstOf(line.turns)) {
       if (this.#hasSiblings(lane)) {
-        const taken = this.#takeFromSiblings(line, baseLane(lane.name), { best, reserve });
-        if (taken === undefined) continue;
-        return taken;
+        const stop = this.#takeFromSiblings(lane, options, into);
+        if (stop === "nothing") continue;
+        return stop;
       }
-      const entry = best(lane);
-      if (entry === undefined) {
+      if (options.best(lane) === undefined) {
         line.turns.delete(lane);
         this.#touched.add(lane);
         continue;
       }
-      const room = reserve(entry);
-      if (room === "no-queue" || room === "no-slot") return room;
-      if (room === "no-lane" || line.turns.size > 1) line.turns.delete(lane);
-      if (room === "no-lane") {
+      const refusal = this.#takeRun(lane, options, into, line.turns.size === 1);
+      if (refusal === "no-queue" || refusal === "no-slot") return refusal;
+      if (refusal === "no-lane" || line.turns.size > 1) line.turns.delete(lane);
+      if (refusal === "no-lane") {
         line.shut.add(lane);
         continue;
       }
-      lane.pop();
       line.turns.add(lane);
       this.#touched.add(lane);
       if (this.#isFull && hasKey(lane.name)) this.#letGo(lane);
-      return entry;
+      return undefined;
     }
+    return "nothing";
   }
 
-  #hasSiblings({ name }: ReadyLane<Entry>): boolean {
+  /** Takes the lane's best entry, and if no other lane waits, those behind it (wakeups.L7). */
+  #takeRun(
+    lane: QueueLane<Entry>,
+    { reserve, untilMs = Infinity }: TakeOptions<Entry>,
+    { taken, end }: Taken<Entry>,
+    isAlone: boolean,
+  ): NoRoom | undefined {
+    const run = lane.run(isAlone && !this.#isFull ? end - taken.length : 1, untilMs);
+    const held = reserve(run);
+    if (typeof held === "string") return held;
+    for (let at = 0; at < held; at++) taken.push(run[at]!);
+    lane.pop(held);
+  }
+
+  #hasSiblings({ base }: QueueLane<Entry>): boolean {
     if (this.#subLanes.size === 0) return false;
-    const base = baseLane(name);
     return (this.#subLanes.get(base)?.size ?? 0) + (this.#lanes.has(base) ? 1 : 0) > 1;
   }
 
-  /** The turn of a lane that has sub-lanes (wakeups.L6); undefined: they have nothing to take, and leave the turns. */
+  /** The turn of a lane that has sub-lanes (wakeups.L6). If they have nothing to take, they leave the turns. */
   #takeFromSiblings(
-    line: ReadyQueue<Entry>,
-    base: string,
-    { best, reserve }: Omit<TakeOptions<Entry>, "count">,
-  ): Entry | "no-queue" | "no-slot" | undefined {
+    { line, base }: QueueLane<Entry>,
+    options: TakeOptions<Entry>,
+    into: Taken<Entry>,
+  ): Stop | undefined {
     const own = this.#lanes.get(base);
     const open = own === undefined || line.shut.has(own) ? [] : [own];
     for (const sub of this.#subLanes.get(base) ?? []) if (!line.shut.has(sub)) open.push(sub);
-    const heads: { lane: ReadyLane<Entry>; entry: Entry }[] = [];
+    const heads: { lane: QueueLane<Entry>; entry: Entry }[] = [];
     let isUnsure = false;
     for (const lane of open) {
       this.#touched.add(lane);
-      const entry = best(lane);
+      const entry = options.best(lane);
       if (entry !== undefined) heads.push({ lane, entry });
       // The store may have a better entry. The end of that read gives them all another turn.
       else isUnsure ||= !lane.isSpent;
     }
     heads.sort((one, other) => goesBefore(one.entry, other.entry) ? -1 : 1);
-    let refusal: "no-queue" | undefined;
-    for (const { lane, entry } of isUnsure ? [] : heads) {
-      const room = reserve(entry);
-      if (room === "no-slot") return room;
-      if (room === "no-queue") refusal = room;
-      else if (room === "no-lane") {
+    const isAlone = heads.length === 1 && line.turns.isSubsetOf(new Set(open));
+    let stop: Stop = "nothing";
+    for (const { lane } of isUnsure ? [] : heads) {
+      const refusal = this.#takeRun(lane, options, into, isAlone);
+      if (refusal === "no-slot") return refusal;
+      if (refusal === "no-queue") stop = refusal;
+      else if (refusal === "no-lane") {
         line.turns.delete(lane);
         line.shut.add(lane);
       } else {
-        lane.pop();
         for (const sibling of open) line.turns.delete(sibling);
         for (const sibling of open) if (!line.shut.has(sibling)) line.turns.add(sibling);
         if (this.#isFull && hasKey(lane.name)) this.#letGo(lane);
-        return entry;
+        return undefined;
       }
     }
-    if (refusal === undefined) { for (const lane of open) line.turns.delete(lane); }
-    return refusal;
+    if (stop === "nothing") { for (const lane of open) line.turns.delete(lane); }
+    return stop;
   }
 
   /** Puts a lane in turn, unless it is shut and stays so. */
-  #rouse(lane: ReadyLane<Entry>, { shut = true } = {}): void {
-    const line = this.#lineOf(lane);
+  #rouse(lane: QueueLane<Entry>, { shut = true } = {}): void {
+    const { line } = lane;
     if (shut && line.shut.has(lane)) return;
     line.shut.delete(lane);
     line.turns.add(lane);
@@ -395,13 +437,13 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** The lane of this name; undefined when there is no room for it (wakeups.L3). */
-  #lane(name: string): ReadyLane<Entry> | undefined {
+  #lane(name: string): QueueLane<Entry> | undefined {
     const known = this.#lanes.get(name);
     if (known) return known;
     if (!this.#hasPlace && hasKey(name)) return undefined;
     const base = baseLane(name);
     const line = this.#line(laneWithoutKey(base));
-    const lane = new ReadyLane<Entry>(name, this.#options.isLive, line);
+    const lane = new QueueLane<Entry>(name, this.#options.isLive, line);
     // Entries that it had to drop or refuse before are in the store.
     if (this.#crowded) lane.markStale();
     line.lanes.add(lane);
@@ -419,20 +461,16 @@ export class ReadyQueues<Entry extends DueEntry> {
     return line;
   }
 
-  #lineOf(lane: ReadyLane<Entry>): ReadyQueue<Entry> {
-    return this.#line(laneWithoutKey(baseLane(lane.name)));
-  }
-
   /** Leaves all entries of a lane to the store. */
-  #letGo(lane: ReadyLane<Entry>): void {
+  #letGo(lane: QueueLane<Entry>): void {
     for (const entry of lane.clear()) this.#options.left(entry);
     this.#crowded = true;
     this.#madePlace = true;
     this.#forget(lane);
   }
 
-  #forget(lane: ReadyLane<Entry>): void {
-    const base = baseLane(lane.name);
+  #forget(lane: QueueLane<Entry>): void {
+    const { base } = lane;
     const name = laneWithoutKey(base);
     const line = this.#line(name);
     for (const set of [line.lanes, line.turns, line.shut, this.#touched, this.#wanting]) {

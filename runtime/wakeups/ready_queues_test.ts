@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fc } from "../testing/fast_check.ts";
 import { LANE_READS_MAX } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
-import { dueEntry } from "../testing/due_model.ts";
+import { dueEntry, firstOnly } from "../testing/due_model.ts";
 import type { AdmissionResult } from "./wake_admission.ts";
 import { ReadyQueues } from "./ready_queues.ts";
 
@@ -23,7 +23,7 @@ function setup(bounds = BOUNDS) {
   };
   /** Lanes of the taken entries, given the capacity. */
   const take = (count: number, room: (lane: string) => AdmissionResult = () => "held") =>
-    lines.take({ count, best: (lane) => lane.peek(), reserve: ({ lane }) => room(lane) })
+    lines.take({ count, best: (lane) => lane.peek(), reserve: firstOnly(({ lane }) => room(lane)) })
       .map(({ lane }) => lane);
   return { lines, left, announce, take };
 }

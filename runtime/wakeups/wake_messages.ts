@@ -36,21 +36,25 @@ export class WakeMessages {
     this.#kinds.set(kind, waking);
   }
 
-  /** Wakes an actor; `settle` is called once when the message was handled, or could not be delivered. */
-  wake(entry: DueEntry, settle: (end: WakeEnd) => void): void {
-    const kind = kindOfLane(entry.lane);
-    const waking = this.#kinds.get(kind);
-    if (!waking) {
+  /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */
+  wake(entries: readonly DueEntry[], ended: (entry: DueEntry, end: WakeEnd) => void): void {
+    let [lane, kind] = ["", ""];
+    for (const entry of entries) {
+      if (entry.lane !== lane) kind = kindOfLane(lane = entry.lane);
+      const { id } = entry;
+      const waking = this.#kinds.get(kind);
+      if (waking !== undefined) {
+        this.options.tell({ kind, id }, waking.wake(id, lane), (settled) => {
+          ended(entry, settled.kind === "busy" ? "unreached" : "handled");
+        });
+        continue;
+      }
       // Inserted by another version of the program: the actor waits, which the log shows, and does no harm.
-      this.options.log("error", "no actor handles this wake-up", {
-        event: "wakeup.untaken",
-        ...entry,
-      });
-      return settle("handled");
+      const { wakeAtMs, rank } = entry;
+      const fields = { event: "wakeup.untaken", id, wakeAtMs, lane, rank };
+      this.options.log("error", "no actor handles this wake-up", fields);
+      ended(entry, "handled");
     }
-    this.options.tell({ kind, id: entry.id }, waking.wake(entry.id, entry.lane), (settled) => {
-      settle(settled.kind === "busy" ? "unreached" : "handled");
-    });
   }
 
   /** Notifies an actor that it became due and waits. */

@@ -27,7 +27,7 @@ import {
 } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import type { LanesPage, LanesQuery, Store } from "../store/port.ts";
-import type { WakeAdmission } from "./wake_admission.ts";
+import type { WakeAdmission, WakeDecision } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
 
@@ -59,8 +59,11 @@ export interface WakeupsOptions {
   readonly writes?: () => number;
   /** Actors in memory. */
   readonly activeCount: () => number;
-  /** Wakes an actor; `settle` is called once when the message was handled, or could not be delivered. */
-  readonly wake: (entry: DueEntry, settle: (end: WakeEnd) => void) => void;
+  /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */
+  readonly wake: (
+    entries: readonly DueEntry[],
+    ended: (entry: DueEntry, end: WakeEnd) => void,
+  ) => void;
   /** These actors will be woken soon. */
   readonly prefetch?: (ids: readonly ActorId[]) => void;
   /** Notifies an actor that it became due and waits. */
@@ -113,19 +116,19 @@ export class WakeupsDriver {
     this.#feed({ kind: "tick" });
   }
 
-  /** An entry was committed or moved. */
-  scheduled(entry: DueEntry): void {
-    this.#feed({ kind: "scheduled", entry });
+  /** These entries were committed or moved. */
+  scheduled(entries: readonly DueEntry[]): void {
+    this.#announce(entries.map((entry) => ({ kind: "scheduled", entry })));
   }
 
-  /** An entry came with a commit that inserts it unless its actor exists. */
-  inserted(entry: DueEntry): void {
-    this.#feed({ kind: "inserted", entry });
+  /** These entries came with a commit that inserts them unless their actors exist. */
+  inserted(entries: readonly DueEntry[]): void {
+    this.#announce(entries.map((entry) => ({ kind: "inserted", entry })));
   }
 
-  /** An actor no longer waits to be woken. */
-  unscheduled(id: ActorId): void {
-    this.#feed({ kind: "unscheduled", id });
+  /** These actors no longer wait to be woken. */
+  unscheduled(ids: readonly ActorId[]): void {
+    this.#announce(ids.map((id) => ({ kind: "unscheduled", id })));
   }
 
   /** There may be capacity in a lane that had none, or in all lanes of a queue: wakes what can be woken, soon. */
@@ -185,10 +188,11 @@ export class WakeupsDriver {
     const nowMs = clock.wallMs();
     const taken = this.#window.take(
       { nowMs, count: PUMP_WAKES_MAX },
-      (entry) => gate.reserve(entry),
+      (run) => gate.reserve(run),
     );
     if (taken.length === PUMP_WAKES_MAX) this.#pumpInNextTurn();
-    for (const entry of taken) this.#wake(entry);
+    const now = taken.filter((entry) => !this.#isPutOff(entry, gate.beforeWake?.(entry)));
+    this.#options.wake(now, this.#ended);
     const upcoming = this.#window.upcoming();
     if (upcoming.length > 0) this.#options.prefetch?.(upcoming);
     this.#feed({ kind: "tick" }, { pump: false });
@@ -203,21 +207,22 @@ export class WakeupsDriver {
     });
   }
 
-  /** Wakes an actor now, or when it is `decided`. */
-  #wake(entry: DueEntry, decided = this.#options.admission.beforeWake?.(entry)): void {
+  readonly #ended = (entry: DueEntry, end: WakeEnd): void => {
+    const next = end === "handled" ? this.#options.admission.afterWake?.(entry) : undefined;
+    if (!this.#isPutOff(entry, next)) this.#woken(entry, end);
+  };
+
+  /** If the admission control has yet to decide about a held entry, follows that decision when it comes. */
+  #isPutOff(entry: DueEntry, decided: Promise<WakeDecision> | undefined): boolean {
+    if (decided === undefined) return false;
     const { admission, mayWake, wake } = this.#options;
-    const settle = (end: WakeEnd) => {
-      const next = end === "handled" ? admission.afterWake?.(entry) : undefined;
-      if (next === undefined) this.#woken(entry, end);
-      else this.#wake(entry, next);
-    };
-    if (decided === undefined) return wake(entry, settle);
     void decided.then((decision) => {
       if (decision === "drop") return this.#woken(entry, "handled");
-      if (decision === "wake" && !this.#closed && mayWake()) return wake(entry, settle);
+      if (decision === "wake" && !this.#closed && mayWake()) return wake([entry], this.#ended);
       admission.wakeEnded(entry);
       this.#feed({ kind: "woken", id: entry.id, taken: entry, again: true });
     });
+    return true;
   }
 
   #woken(entry: DueEntry, end: WakeEnd): void {
@@ -225,6 +230,14 @@ export class WakeupsDriver {
     this.#options.admission.wakeEnded(entry);
     if (end === "handled") this.#feed({ kind: "woken", id: entry.id, taken: entry });
     else this.#unreached.add(entry.id);
+  }
+
+  /** Announcements need no reads before the next tick. */
+  #announce(events: readonly WindowEvent[]): void {
+    if (this.#closed || events.length === 0) return;
+    const nowMs = this.#options.clock.wallMs();
+    for (const event of events) this.#window.step(event, nowMs);
+    this.pump();
   }
 
   #feed(event: WindowEvent, options: { pump: boolean } = { pump: true }): void {

@@ -55,7 +55,7 @@ function setup(
       },
     },
     admission: {
-      reserve: () => state.room > 0 && state.room-- > 0 ? "held" : "no-queue",
+      reserve: () => state.room > 0 && state.room-- > 0 ? 1 : "no-queue",
       wakeEnded: () => void state.room++,
       ...beforeWake && { beforeWake },
     },
@@ -63,22 +63,24 @@ function setup(
     mayWake: () => state.mayWake,
     isActive: (id) => active.has(id),
     activeCount: () => active.size,
-    wake: (entry, settle) => {
-      woken.push(entry.id);
-      ends.set(entry.id, settle);
+    wake: (entries, ended) => {
+      for (const entry of entries) {
+        woken.push(entry.id);
+        ends.set(entry.id, (end) => ended(entry, end));
+      }
     },
     overdue: (entry) => void overdue.push(entry.id),
   });
   const announce = (entry: DueEntry) => {
     model.put(entry);
-    driver.scheduled(entry);
+    driver.scheduled([entry]);
   };
   /** The wake-up of `id` was committed, or failed. */
   const end = (id: string, options: { committed: boolean } = { committed: true }) => {
     if (options.committed) {
       const entry = model.entries.get(id)!;
       model.entries.delete(id);
-      driver.unscheduled(entry.id);
+      driver.unscheduled([entry.id]);
     }
     ends.get(id)!("handled");
   };

@@ -12,7 +12,7 @@
  * less learns it when he comes back.
  * @module
  */
-import type { JobEvent } from "../../actors/job/events.ts";
+import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type {
   EventSubscription,
@@ -75,6 +75,11 @@ export function jobChangeOf(
   };
   if (job.finishedAtMs !== null && !job.purged) change.ended = job;
   return change;
+}
+
+/** The subscriber that publishes the changes of a node's jobs in its feed. */
+export function feeding(feed: Pick<WritableJobFeed, "publish">): JobSubscriber {
+  return { changed: (events) => events.forEach((event) => feed.publish(jobChangeOf(event))) };
 }
 
 /** How long after it was due the attempt under way was started, ms; null: none is under way. */

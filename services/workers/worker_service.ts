@@ -12,7 +12,8 @@ import { stepStream } from "../../actors/dispatch/step_journal.ts";
 import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import { covers } from "../../actors/ownership/ownership.ts";
 import type { VersionGate } from "../../actors/versions/version_gate.ts";
-import type { LeasedJob, LocalVerdict, Sender } from "../../actors/worker/leases_driver.ts";
+import type { LocalVerdict } from "../../actors/worker/lease_driver.ts";
+import type { LeasedJob, Sender } from "../../actors/worker/leases_driver.ts";
 import { PEER_WAIT } from "../../actors/worker/limits.ts";
 import type { OpenPoll } from "../../actors/worker/polls_driver.ts";
 import {
@@ -22,6 +23,7 @@ import {
   type Report,
   type StopOrder,
   type Verdict,
+  wasStartedOn,
   type WorkerInfo,
 } from "../../actors/worker/protocol.ts";
 import type { ConnectedWorker } from "../../actors/worker/registry_driver.ts";
@@ -269,10 +271,11 @@ export class WorkerService {
     if (reports.length === 0) return [];
     const { nodes } = this.#deps.workers;
     const known = nodes.all();
-    const verdicts = await this.#relay(sender, reports, ({ token }) => {
-      const { startedOn } = parseWorkerToken(token);
-      return known.includes(startedOn) ? startedOn : nodes.self;
-    });
+    const verdicts = await this.#relay(
+      sender,
+      reports,
+      ({ token }) => known.find((node) => wasStartedOn(node, token)) ?? nodes.self,
+    );
     const rest = reports.filter((_, at) => verdicts[at] === null);
     if (rest.length === 0) return verdicts as Verdict[];
     const supervisors = await this.#supervisors(sender, rest.map(({ token }) => token));
@@ -294,7 +297,7 @@ export class WorkerService {
     nodeOf: (report: Report) => InstanceId | undefined,
   ): Promise<LocalVerdict[]> {
     const verdicts = reports.map((): LocalVerdict => null);
-    const groups = Map.groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
+    const groups = Map.groupBy(reports.map((_, at) => at), (at) => nodeOf(reports[at]!));
     await Promise.all(Array.from(groups, async ([node, places]) => {
       if (node === undefined) return;
       const body = { sender, reports: places.map((at) => reports[at]!) };

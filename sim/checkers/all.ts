@@ -17,7 +17,7 @@ import { keyOrder } from "./ordered_keys.ts";
 import { ownership } from "./ownership.ts";
 import { durableReports, logOrder, noCrash, noHammering, settledOnce } from "./reports.ts";
 import { indexAgrees, liveness, nothingLeft, owners } from "./rest.ts";
-import { fences, provisional } from "./provisional.ts";
+import { fences } from "./fences.ts";
 import { priority, room } from "./room.ts";
 import { backoff, cancelled, noEarlyStart, startedAsCommitted } from "./starts.ts";
 import { covered, throttled, unique } from "./keys.ts";
@@ -36,7 +36,6 @@ export const CHECKERS: readonly Checker[] = [
   atMostOnce,
   noEarlyStart,
   startedAsCommitted,
-  provisional,
   fences,
   cancelled,
   backoff,

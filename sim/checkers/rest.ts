@@ -90,12 +90,11 @@ function flawsOf(
   const { reasons } = system.readiness();
   if (reasons.length > 0) flaws.push(`not ready: ${reasons.join(", ")}`);
   if (slots.running > 0) flaws.push(`${slots.running} slots are still taken`);
-  const free = Array.from({ length: expected.slots }, (_, slot) => actorId(`probe-${slot}`));
-  const leaked = free.findIndex((id) =>
-    slots.reserve({ id, wakeAtMs: 0, lane: laneOf("default"), rank: 0 }) !== "held"
-  );
-  for (const id of leaked < 0 ? free : free.slice(0, leaked)) slots.settled(id);
-  if (leaked >= 0) flaws.push(`slot ${leaked} of ${expected.slots} leaked`);
+  const lane = laneOf("default");
+  let free = 0;
+  while (free < expected.slots && slots.reserve(lane) === 1) free++;
+  for (let slot = 0; slot < free; slot++) slots.settled(lane);
+  if (free < expected.slots) flaws.push(`slot ${free} of ${expected.slots} leaked`);
   return flaws;
 }
 

@@ -49,7 +49,7 @@ Deno.test("nothing-left accepts an idle node and catches one that still holds so
 Deno.test("nothing-left catches a reservation that was never returned", async () => {
   const run = new CheckerFixture(nothingLeft, { slots: 2 });
   const slots = new Slots(2);
-  slots.reserve({ id: JOB, wakeAtMs: 0, lane: "job/default", rank: 0 });
+  slots.reserve("job/default");
   await run.rest(node({}, slots));
   assert.deepEqual(run.failures, ["null: slot 1 of 2 leaked"]);
 });

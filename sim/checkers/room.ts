@@ -6,7 +6,6 @@ import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import { newcomerLoadedAtMs } from "../plan.ts";
-import { uncommittedAttempts } from "../record/concluded.ts";
 import type { SimEvent } from "../record/events.ts";
 import type { Checker } from "./checker.ts";
 
@@ -55,13 +54,11 @@ export const priority: Checker = {
     const tracker = new SlotTracker();
     let disturbedAtMs = 0;
     let fair = true;
-    const better = ({ lane, id }: DueEntry, { rank, boot }: { rank: number; boot: string }) => {
+    const better = ({ lane, id }: DueEntry, rank: number) => {
       const wallMs = wall.nowMs();
       for (const file of ledger.jobs.values()) {
         const commit = file.commits.at(-1);
         if (!commit || file.id === id || tracker.reserved.has(file.id)) continue;
-        // It runs already, though its start is not committed.
-        if (uncommittedAttempts(file).some((attempt) => attempt.boot === boot)) continue;
         const { spec, runAtMs, waiting } = commit.job;
         if (waiting === "handler" && time.nowMs <= newcomerLoadedAtMs(plan)) continue;
         const waits = laneOf(spec.queue) === lane && commit.snapshot.index.wakeAtMs !== null &&
@@ -76,7 +73,7 @@ export const priority: Checker = {
         if (DISTURBING.has(event.kind)) disturbedAtMs = time.nowMs;
         if (event.kind === "reserved" && fair && time.nowMs > disturbedAtMs + 2 * PATIENCE_MS) {
           const rank = ledger.committed(event.entry.id)?.job.spec.priority ?? 9;
-          const preferred = better(event.entry, { rank, boot: event.boot });
+          const preferred = better(event.entry, rank);
           if (preferred) {
             fail(preferred, `${event.entry.id} of priority ${rank} got room before it`);
           }

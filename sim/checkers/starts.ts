@@ -3,9 +3,8 @@
  * @module
  */
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
-import type { Commit, SimEvent } from "../record/events.ts";
+import type { SimEvent } from "../record/events.ts";
 import type { Ledger } from "../record/ledger.ts";
-import { CONCURRENT_WRITER } from "../world/concurrent_writer.ts";
 import type { Checker } from "./checker.ts";
 
 /** Promise promise.P4. */
@@ -40,7 +39,7 @@ export const noEarlyStart: Checker = {
 export const startedAsCommitted: Checker = {
   name: "started-as-committed",
   proves:
-    "an attempt is ordered once, begun once, and only while its start is the job's state: committed, or provisional (promise.P6)",
+    "an attempt is ordered once, begun once, and only while its start is the job's committed state (promise.P6)",
   watch: ({ fail, ledger }) => {
     const robbed = new TakenOverShards(ledger);
     return {
@@ -50,8 +49,7 @@ export const startedAsCommitted: Checker = {
         const { jobId, token, attempt } = keyOf(event);
         const running = ledger.committed(jobId)?.job.running;
         const committed = running?.token === token && running.number === attempt;
-        const provisional = isWaitingUntouched(ledger.committed(jobId)) && attempt === 1;
-        if (!committed && !provisional && !robbed.of(jobId, event.boot)) {
+        if (!committed && !robbed.of(jobId, event.boot)) {
           fail(
             jobId,
             `${token} was ${event.kind}, but ${running?.token ?? "no attempt"} is committed`,
@@ -66,14 +64,6 @@ export const startedAsCommitted: Checker = {
     };
   },
 };
-
-/**
- * The owner of the job has not changed it since its insert, so that its start may be provisional (provisional.ts). It
- * learns of other writers' changes from the conflict with its next commit.
- */
-function isWaitingUntouched(latest: Commit | undefined): boolean {
-  return latest?.snapshot.version === 1 || latest?.boot === CONCURRENT_WRITER;
-}
 
 /**
  * Processes that lost shards because their sessions had lapsed: they go on with attempts that others count as lost,

@@ -12,13 +12,11 @@ import type { Mutation } from "./mutation.ts";
 import { ORDER_MUTATIONS } from "./order_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
-import { START_MUTATIONS } from "./start_mutations.ts";
 import { STORE_MUTATIONS, WIRE_MUTATIONS } from "./store_mutations.ts";
 import { WAIT_MUTATIONS } from "./wait_mutations.ts";
 
 /** The list, without repeated names. */
 export const MUTATIONS: readonly Mutation[] = [
-  ...START_MUTATIONS,
   ...STORE_MUTATIONS,
   ...WIRE_MUTATIONS,
   ...REDUCER_MUTATIONS,

@@ -224,10 +224,15 @@ export const EFFECT_MUTATIONS: readonly Mutation[] = [
   {
     name: "started-twice",
     breaks: "an attempt is ordered twice",
-    perform: (perform) => (effect, snapshot) => {
-      perform(effect, snapshot);
-      if (effect.kind === "run") perform(effect, snapshot);
+    order: (run) => (order) => {
+      run(order);
+      run(order);
     },
+  },
+  {
+    name: "fence-given-twice",
+    breaks: "every attempt of a job has the same fence",
+    order: (run) => (order) => run({ ...order, fence: 1 }),
   },
   {
     name: "order-dropped",

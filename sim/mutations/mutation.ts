@@ -6,6 +6,7 @@
 import type { deadlineBehaviour } from "../../actors/deadline/behaviour.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
 import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
+import type { Executor } from "../../actors/executor/port.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import type { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
@@ -18,7 +19,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
-import type { Directory, Perform } from "../../runtime/system/directory.ts";
+import type { Perform } from "../../runtime/system/directory.ts";
 import type { WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
 
 /** The job's behaviour, as composed. */
@@ -53,9 +54,9 @@ export interface Mutation {
   readonly orderedKey?: (behaviour: typeof orderedKeyBehaviour) => typeof orderedKeyBehaviour;
   readonly limiter?: (behaviour: typeof limiterBehaviour) => typeof limiterBehaviour;
   readonly schedule?: (behaviour: ScheduleBehaviour) => ScheduleBehaviour;
-  /** Changes the actors in memory themselves. */
-  readonly directory?: (directory: Pick<Directory, "retire" | "loader">) => void;
   readonly perform?: (perform: Perform<JobEffect>) => Perform<JobEffect>;
+  /** Breaks the way from the dispatcher to the executor. */
+  readonly order?: (run: Executor["run"]) => Executor["run"];
   readonly admission?: (gate: WakeAdmission) => WakeAdmission;
   readonly limits?: (limits: QueueSlotLimits) => QueueSlotLimits;
   readonly signal?: (signal: Signal) => Signal;

@@ -31,7 +31,7 @@ export const ROOM_MUTATIONS: readonly Mutation[] = [
     admission: (gate) => {
       let settled = 0;
       return {
-        reserve: (entry) => gate.reserve(entry),
+        reserve: (run) => gate.reserve(run),
         wakeEnded: (entry) => ++settled % 5 === 0 ? undefined : gate.wakeEnded(entry),
       };
     },
@@ -50,9 +50,9 @@ export const ROOM_MUTATIONS: readonly Mutation[] = [
     name: "slots-ignored",
     breaks: "room is given when there is none",
     admission: (gate) => ({
-      reserve: (entry) => {
-        const room = gate.reserve(entry);
-        return entry.rank > 4 ? "held" : room;
+      reserve: (run) => {
+        const room = gate.reserve(run);
+        return run[0].rank > 4 && typeof room === "string" ? 1 : room;
       },
       wakeEnded: (entry) => gate.wakeEnded(entry),
     }),

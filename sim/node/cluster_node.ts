@@ -2,18 +2,11 @@
  * ClusterNode: a process's part in its cluster, composed of the real membership, placement and remote delivery, over a
  * network in memory.
  *
- * It corresponds to node/cluster.ts; only the network and the clock differ. Attempts go to another process when
- * only that one has their handler; passing them on because a process is full is not simulated.
+ * It corresponds to node/cluster.ts; only the network and the clock differ.
  * @module
  */
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import { linkOf, type PeerLink } from "../../actors/dispatch/peer_handlers_driver.ts";
-import type {
-  AttemptAbort,
-  AttemptDispatch,
-  RemoteExecutors,
-} from "../../actors/dispatch/remote_executors.ts";
-import type { AttemptKey } from "../../actors/executor/port.ts";
+import type { Slots } from "../../actors/dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { ClaimCall } from "../../node/cluster.ts";
@@ -42,26 +35,19 @@ export interface JoiningProcess {
   readonly clock: Clock;
   readonly life: ProcessLife;
   readonly shards: number;
-  readonly slots: number;
+  readonly slots: Pick<Slots, "total" | "running">;
 }
 
 /** Parts that other nodes reach through it. */
 export interface JoinedParts {
   readonly system: NodeSystem;
-  readonly dispatcher: Dispatcher;
   readonly permits: PermitsDriver;
-  /** Runs an attempt of another node's job; false: there is no room for it. */
-  readonly accept: (dispatch: AttemptDispatch) => boolean;
 }
 
-const RUN = "attempt/run";
-const ABORT = "attempt/abort";
-const CONFIRM = "attempt/confirm";
 const CLAIM = "limiter/claim";
 
 export class ClusterNode {
   readonly cluster: Cluster;
-  readonly away: RemoteExecutors;
   readonly link: PeerLink;
   readonly #transport: Transport;
 
@@ -85,7 +71,7 @@ export class ClusterNode {
           http: "",
           roles: ["gateway", "worker"],
           weight: 1,
-          slots,
+          slots: slots.total,
           version: "0.0.0",
           protocol: { min: PROTOCOL.oldest, max: PROTOCOL.newest },
           draining: false,
@@ -94,33 +80,16 @@ export class ClusterNode {
       },
       seeds,
       resolve: (host) => Promise.resolve([host]),
-      load: () => ({ running: 0, waiting: 0 }),
+      load: () => ({ running: slots.running, waiting: 0 }),
       log: () => {},
     });
     this.link = linkOf(this.cluster);
-    this.away = {
-      boot,
-      pick: () => undefined,
-      run: (at, dispatch, refused) =>
-        void this.cluster.calls.ask(at, RUN, dispatch).then(
-          (taken) => taken === true || refused(),
-          () => this.away.confirm(at, dispatch.order.key),
-        ),
-      abort: (at, key) => this.cluster.calls.tell(at, ABORT, key),
-      confirm: (at, key) => void this.cluster.calls.askUntilHandled(at, CONFIRM, key),
-    };
   }
 
   /** Connects it with the process's other parts. */
-  join({ system, dispatcher, permits, accept }: JoinedParts): void {
+  join({ system, permits }: JoinedParts): void {
     this.cluster.join(system);
     const { calls } = this.cluster;
-    calls.serve(RUN, (dispatch) => accept(dispatch as AttemptDispatch));
-    calls.serve(ABORT, (body) => {
-      const { token, reason } = body as AttemptAbort;
-      dispatcher.abort(token, reason);
-    });
-    calls.serve(CONFIRM, (key) => dispatcher.confirm(key as AttemptKey));
     calls.serve(CLAIM, (call) => {
       const { queue, gates } = call as ClaimCall;
       permits.called(laneOf(queue), gates);

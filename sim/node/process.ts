@@ -12,10 +12,9 @@ import { deadlineBehaviour, DEADLINES } from "../../actors/deadline/behaviour.ts
 import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { JobEvents } from "../../actors/job/events.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
-import { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
+import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
+import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
-import { HandlerLanes } from "../../actors/dispatch/handler_lanes_driver.ts";
-import type { AttemptDispatch } from "../../actors/dispatch/remote_executors.ts";
 import { type QueueSlotLimits, Slots } from "../../actors/dispatch/slots.ts";
 import { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
@@ -23,13 +22,12 @@ import type { RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts
 import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import {
-  capacityFreedFor,
+  dispatchOf,
   observersOn,
   performDeadlines,
   performFlows,
   performKeys,
   permitsOf,
-  remoteWorkersOf,
   scheduleParts,
 } from "../../node/actors.ts";
 import { childNewsOn } from "../../node/child_news.ts";
@@ -107,7 +105,7 @@ export class SimProcess {
   readonly workers: RemoteWorkers | undefined;
   readonly #clusterNode: ClusterNode | null;
   readonly #dispatcher: Dispatcher;
-  readonly #lanes: HandlerLanes;
+  readonly #attempts: Attempts;
   readonly #permits: PermitsDriver;
   readonly #deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => this.system.capacityFreed());
   readonly #options: SimProcessOptions;
@@ -134,7 +132,7 @@ export class SimProcess {
       clock: this.clock,
       life: this.life,
       shards: options.shards,
-      slots: options.slots,
+      slots: this.slots,
     });
     const orderedKeys = orderedKeysOn(() => this.system, this.clock);
     const childNews = childNewsOn(() => this.system, { clock: this.clock });
@@ -156,38 +154,29 @@ export class SimProcess {
     });
     orderedKeys.register(mutation?.orderedKey?.(orderedKeyBehaviour));
     childNews.register();
-    this.#dispatcher = new Dispatcher({
+    const { dispatcher, attempts, workers } = dispatchOf({
       clock,
-      slots: this.slots,
-      system: this.system,
-      signal: mutation?.signal?.(this.#signal) ?? this.#signal,
-      capacityFreed: (lane) => capacityFreedFor(this.system, lane),
-      remote: this.#clusterNode?.away,
-      events: new JobEvents([observersOn(() => this.system), turnEndsOn(() => this.system)]),
       log,
-    });
-    this.executor = this.#makeExecutor(this.#dispatcher);
-    this.#dispatcher.join(this.executor);
-    this.workers = options.hasRemoteWorkers
-      ? remoteWorkersOf({
-        clock,
-        log,
-        self: claimant,
-        slots: this.slots,
-        link: this.#clusterNode?.link,
-        system: () => this.system,
-        permits: () => this.#permits,
-      })
-      : undefined;
-    this.#lanes = new HandlerLanes({
-      remoteWorkers: this.workers,
-      clock,
       chance: () => random.next(),
+      self: claimant,
       slots: this.slots,
-      dispatcher: this.#dispatcher,
-      system: () => this.system,
+      signal: mutation?.signal?.(this.#signal) ?? this.#signal,
       link: this.#clusterNode?.link,
+      events: new JobEvents([observersOn(() => this.system), turnEndsOn(() => this.system)]),
+      system: () => this.system,
+      permits: () => this.#permits,
     });
+    this.#dispatcher = dispatcher;
+    this.#attempts = attempts;
+    this.workers = options.hasRemoteWorkers ? workers : undefined;
+    const executor = this.executor = this.#makeExecutor(attempts);
+    const run = executor.run.bind(executor);
+    dispatcher.here.join({
+      run: mutation?.order?.(run) ?? run,
+      abort: (token, reason) => executor.abort(token, reason),
+      knows: (name) => executor.knows(name),
+    });
+    this.#observeStarts();
     this.#permits = permitsOf(this.system, {
       clock: this.clock,
       boot,
@@ -196,13 +185,7 @@ export class SimProcess {
       workers: this.workers,
       behaviour: mutation?.limiter?.(limiterBehaviour) ?? limiterBehaviour,
     });
-    const [system, permits, dispatcher] = [this.system, this.#permits, this.#dispatcher];
-    this.#clusterNode?.join({
-      system,
-      permits,
-      dispatcher,
-      accept: (order) => this.#accept(order),
-    });
+    this.#clusterNode?.join({ system: this.system, permits: this.#permits });
     this.#register();
     this.#registerOthers();
     this.#applySharedLimits();
@@ -238,7 +221,7 @@ export class SimProcess {
 
   /** Notifies waiting jobs that the handlers were loaded again. */
   tellHandlers(): void {
-    this.#lanes.loaded(HANDLERS.filter(this.#options.knows));
+    this.#dispatcher.loaded(HANDLERS.filter(this.#options.knows));
   }
 
   /** How many processes it knows to be alive, itself included. */
@@ -263,8 +246,8 @@ export class SimProcess {
     let looks = 0;
     const look = () => {
       // Each time again, because a start that was being committed may be running by now.
-      this.#dispatcher.interrupt();
-      if (this.slots.taken + this.#dispatcher.unacknowledged > 0 && ++looks < LEAVE_LOOKS_MAX) {
+      this.#attempts.interrupt();
+      if (this.slots.taken + this.#attempts.unacknowledged > 0 && ++looks < LEAVE_LOOKS_MAX) {
         return void this.clock.after(LEAVE_LOOK_MS, look);
       }
       this.#permits.close();
@@ -290,39 +273,45 @@ export class SimProcess {
   };
 
   #register(): void {
-    const { mutation, observe } = this.#options;
-    mutation?.directory?.(Reflect.get(this.system.router, "options").directory);
-    const { boot } = this;
+    const { mutation } = this.#options;
     const real: Perform<JobEffect> = (effect, snapshot) => {
-      if (!this.life.cross() || this.workers?.perform(effect, snapshot)) return;
-      if (effect.kind === "run" && effect.boot === boot) {
-        const { id, index: { lane } } = snapshot;
-        const { key } = effect.order;
-        this.#preparing.set(key.token, key);
-        observe({ kind: "starting", boot, id, token: key.token, lane });
-      } else if (effect.kind === "abort" && effect.reason === "cancelled") {
+      if (!this.life.cross()) return;
+      if (effect.kind === "abort" && effect.reason === "cancelled") {
         this.#endUnordered(effect.key.token, { kind: "cancelled" });
       }
       this.#dispatcher.perform(effect, snapshot);
     };
     const perform = mutation?.perform?.(real) ?? real;
     const jobs = jobBehaviour({
-      executorOf: (id) => this.#lanes.executorOf(id),
-      workerOf: (id) => this.workers?.workerOf(id),
-      hasHandler: (name, executor) => this.#lanes.hasHandler(name, executor),
-      mayStartProvisionally: (_id, lane) => this.#dispatcher.mayStartProvisionally(lane),
+      startOf: (id) => this.#dispatcher.startOf(id),
+      hasHandler: (name, executor) => this.#dispatcher.hasHandler(name, executor),
     });
     const behaviour = withTurns(jobs, (queue) => queue === ORDERED_QUEUE);
-    this.system.register(mutation?.behaviour?.(behaviour, perform) ?? behaviour, perform);
+    this.system.register(
+      mutation?.behaviour?.(behaviour, perform) ?? behaviour,
+      perform,
+      () => this.#dispatcher.publish(),
+    );
   }
 
-  /** Runs an attempt of another process's job, if there is room. */
-  #accept(dispatch: AttemptDispatch): boolean {
-    const { lane, order: { key: { jobId, token } } } = dispatch;
-    if (this.slots.has(token)) return true;
-    if (!this.system.mayWork || !this.#dispatcher.accept(dispatch)) return false;
-    this.#options.observe({ kind: "starting", boot: this.boot, id: actorId(jobId), token, lane });
-    return true;
+  /** Of the attempts that run in this process, whoever owns their jobs. */
+  #observeStarts(): void {
+    const begin = this.#attempts.begin.bind(this.#attempts);
+    this.#attempts.begin = (dispatch, execution) => {
+      const { lane, order: { key } } = dispatch;
+      if (execution.supervisor === undefined) {
+        const { token, jobId } = key;
+        this.#preparing.set(token, key);
+        this.#options.observe({
+          kind: "starting",
+          boot: this.boot,
+          id: actorId(jobId),
+          token,
+          lane,
+        });
+      }
+      begin(dispatch, execution);
+    };
   }
 
   #registerOthers(): void {
@@ -356,18 +345,19 @@ export class SimProcess {
     const { mutation, observe } = this.#options;
     const { boot } = this;
     const real: WakeAdmission = {
-      reserve: (entry) => this.#lanes.reserve(entry),
-      wakeEnded: (entry) => this.#lanes.wakeEnded(entry),
+      reserve: (run) => this.#dispatcher.reserve(run),
+      wakeEnded: (entry) => this.#dispatcher.wakeEnded(entry),
     };
     const gate = mutation?.admission?.(real) ?? real;
     return {
-      reserve: (entry) => {
-        const room = this.life.dead ? "no-queue" : gate.reserve(entry);
-        const inQueue = { ...entry, lane: baseLane(entry.lane) };
-        if (room === "held") observe({ kind: "reserved", boot, entry: inQueue });
+      reserve: (run) => {
+        const room = this.life.dead ? "no-queue" : gate.reserve(run);
+        for (const entry of typeof room === "string" ? [] : run.slice(0, room)) {
+          observe({ kind: "reserved", boot, entry: { ...entry, lane: baseLane(entry.lane) } });
+        }
         return room;
       },
-      beforeWake: (entry) => this.#lanes.beforeWake(entry),
+      beforeWake: (entry) => this.#dispatcher.beforeWake(entry),
       wakeEnded: (entry) => {
         if (this.life.dead) return;
         observe({ kind: "wake-over", boot, entry });

@@ -12,7 +12,6 @@ import type { ShardId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store, Transition, Write } from "../../runtime/store/port.ts";
 import type { ActorCommit, Observe } from "./events.ts";
-import { withStart } from "./concluded.ts";
 import type { Ledger } from "./ledger.ts";
 import type { VirtualTime } from "../world/virtual_time.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
@@ -112,8 +111,7 @@ export class Recorder {
       return observe({ kind: "actor-moved", ...change, made: made.map(({ id }) => id) });
     }
     const after = { ...commit, job: decodeJob(snapshot) };
-    const found = before && withStart(before, after, ledger.jobHistory(id));
-    observe({ kind: "moved", id, transition, epoch, before: found, after });
+    observe({ kind: "moved", id, transition, epoch, before, after });
   }
 
   #commit(boot: string, snapshot: Snapshot): ActorCommit {

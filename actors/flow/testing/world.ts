@@ -250,7 +250,7 @@ export class FlowWorld {
   #performJob(jobId: ActorId, effect: JobEffect): void {
     if (effect.kind === "changed") {
       const { before, after } = effect;
-      this.#jobs.publish({ id: jobId, version: 1, atMs: this.clock.wallMs(), before, after });
+      this.#jobs.publish([{ id: jobId, version: 1, atMs: this.clock.wallMs(), before, after }]);
     }
     // A running job stops at once.
     if (effect.kind === "abort") {

@@ -23,6 +23,6 @@ export function recordRun(recorder: Recorder, run: Run): void {
   const outcome = state === "completed" ? "ok" : "error";
   const attempt = { outcome, startedAtMs: lagMs, finishedAtMs: lagMs + runMs };
   const running = job("running", attempt, []);
-  recorder.changed({ atMs, before: job("pending", null, []), after: running });
-  recorder.changed({ atMs, before: running, after: job(state, null, [attempt]) });
+  recorder.changed([{ atMs, before: job("pending", null, []), after: running }]);
+  recorder.changed([{ atMs, before: running, after: job(state, null, [attempt]) }]);
 }

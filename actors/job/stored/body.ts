@@ -9,6 +9,7 @@
  * @module
  */
 import type { ActorId } from "../../../runtime/ids.ts";
+import type { Mutable } from "../../../runtime/mutable.ts";
 import type { Expiry, JobLimits, JobSpec, RetryPolicy } from "../spec.ts";
 import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT } from "../spec.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
@@ -38,33 +39,31 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   const { retry, sla, retention } = spec;
   const kept = retention.completedMs === RETENTION_DEFAULT.completedMs &&
     retention.failedMs === RETENTION_DEFAULT.failedMs;
-  const options = JSON.stringify({
-    n: spec.name,
-    q: unless(spec.queue, QUEUE_DEFAULT),
-    p: unless(spec.priority, 0),
-    r: spec.runAtMs - createdAtMs || undefined,
-    y: retry === RETRY_DEFAULT ? undefined : encodeRetry(retry),
-    t: spec.timeoutMs ?? undefined,
-    s: sla.startWithinMs ?? undefined,
-    z: sla.finishWithinMs ?? undefined,
-    o: spec.delivery === "at-most-once" ? 1 : undefined,
-    g: filled(spec.tags),
-    k: kept ? undefined : [retention.completedMs, retention.failedMs],
-    c: spec.concurrencyKey ?? undefined,
-    x: spec.traceId ?? undefined,
-    f: spec.fingerprint ?? undefined,
-    e: spec.scheduleId,
-    d: spec.nominalAtMs === undefined ? undefined : spec.runAtMs - spec.nominalAtMs,
-    w: spec.observer,
-    l: spec.flowId,
-    a: spec.parents,
-    v: sla.succeedWithinMs,
-    i: spec.parentSpanId,
-    ...encodeExpiry(spec.expiry),
-    b: spec.submittedBy,
-    L: spec.limits && [spec.limits.waitingMax, spec.limits.handlers],
-  });
-  const annotated = annotate(options, {
+  const options: Record<string, unknown> = { n: spec.name };
+  if (spec.queue !== QUEUE_DEFAULT) options.q = spec.queue;
+  if (spec.priority !== 0) options.p = spec.priority;
+  if (spec.runAtMs - createdAtMs) options.r = spec.runAtMs - createdAtMs;
+  if (retry !== RETRY_DEFAULT) options.y = encodeRetry(retry);
+  if (spec.timeoutMs !== null) options.t = spec.timeoutMs;
+  if (sla.startWithinMs !== null) options.s = sla.startWithinMs;
+  if (sla.finishWithinMs !== null) options.z = sla.finishWithinMs;
+  if (spec.delivery === "at-most-once") options.o = 1;
+  if (spec.tags.length > 0) options.g = spec.tags;
+  if (!kept) options.k = [retention.completedMs, retention.failedMs];
+  if (spec.concurrencyKey !== null) options.c = spec.concurrencyKey;
+  if (spec.traceId !== null) options.x = spec.traceId;
+  if (spec.fingerprint !== null) options.f = spec.fingerprint;
+  if (spec.scheduleId !== undefined) options.e = spec.scheduleId;
+  if (spec.nominalAtMs !== undefined) options.d = spec.runAtMs - spec.nominalAtMs;
+  if (spec.observer !== undefined) options.w = spec.observer;
+  if (spec.flowId !== undefined) options.l = spec.flowId;
+  if (spec.parents !== undefined) options.a = spec.parents;
+  if (sla.succeedWithinMs !== undefined) options.v = sla.succeedWithinMs;
+  if (spec.parentSpanId !== undefined) options.i = spec.parentSpanId;
+  if (spec.expiry !== undefined) Object.assign(options, encodeExpiry(spec.expiry));
+  if (spec.submittedBy !== undefined) options.b = spec.submittedBy;
+  if (spec.limits !== undefined) options.L = [spec.limits.waitingMax, spec.limits.handlers];
+  const annotated = annotate(JSON.stringify(options), {
     m: spec.namespaces,
     j: spec.submitter,
     h: retry.asked === false ? 1 : undefined,
@@ -90,7 +89,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const limits = decodeLimits(fields);
   const runAtMs = createdAtMs + fields.number("r", 0);
   const lateMs = fields.number("d", undefined);
-  return {
+  const spec: Mutable<JobSpec> = {
     name,
     payload,
     queue: fields.text("q", QUEUE_DEFAULT),
@@ -105,18 +104,19 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
     concurrencyKey: fields.text("c", null),
     traceId: fields.text("x", null),
     fingerprint: fields.text("f", null),
-    ...(scheduleId !== undefined && { scheduleId }),
-    ...(lateMs !== undefined && { nominalAtMs: runAtMs - lateMs }),
-    ...(observer !== undefined && { observer: observer as ActorId }),
-    ...(flowId !== undefined && { flowId }),
-    ...(parents !== undefined && { parents }),
-    ...(parentSpanId !== undefined && { parentSpanId }),
-    ...(expiry !== undefined && { expiry }),
-    ...(submittedBy !== undefined && { submittedBy: submittedBy as ActorId }),
-    ...(namespaces !== undefined && { namespaces }),
-    ...(submitter !== undefined && { submitter }),
-    ...(limits !== undefined && { limits }),
   };
+  if (scheduleId !== undefined) spec.scheduleId = scheduleId;
+  if (lateMs !== undefined) spec.nominalAtMs = runAtMs - lateMs;
+  if (observer !== undefined) spec.observer = observer as ActorId;
+  if (flowId !== undefined) spec.flowId = flowId;
+  if (parents !== undefined) spec.parents = parents;
+  if (parentSpanId !== undefined) spec.parentSpanId = parentSpanId;
+  if (expiry !== undefined) spec.expiry = expiry;
+  if (submittedBy !== undefined) spec.submittedBy = submittedBy as ActorId;
+  if (namespaces !== undefined) spec.namespaces = namespaces;
+  if (submitter !== undefined) spec.submitter = submitter;
+  if (limits !== undefined) spec.limits = limits;
+  return spec;
 }
 
 function namespacesIn(fields: Fields): readonly string[] | undefined {
@@ -173,11 +173,11 @@ function isEmpty(value: unknown): boolean {
 
 function decodeSla(fields: Fields): JobSpec["sla"] {
   const succeedWithinMs = fields.number("v", undefined);
-  return {
-    startWithinMs: fields.number("s", null),
-    finishWithinMs: fields.number("z", null),
-    ...(succeedWithinMs !== undefined && { succeedWithinMs }),
-  };
+  const startWithinMs = fields.number("s", null);
+  const finishWithinMs = fields.number("z", null);
+  return succeedWithinMs === undefined
+    ? { startWithinMs, finishWithinMs }
+    : { startWithinMs, finishWithinMs, succeedWithinMs };
 }
 
 function decodeLimits(fields: Fields): JobLimits | undefined {
@@ -191,8 +191,7 @@ function decodeLimits(fields: Fields): JobLimits | undefined {
 }
 
 /** An absolute time is stored as it is, because a flow's job has no creation time yet. */
-function encodeExpiry(expiry: Expiry | undefined): { readonly u?: number; readonly h?: number } {
-  if (expiry === undefined) return {};
+function encodeExpiry(expiry: Expiry): { readonly u?: number; readonly h?: number } {
   return "atMs" in expiry ? { h: expiry.atMs } : { u: expiry.afterMs };
 }
 

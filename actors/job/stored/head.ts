@@ -9,6 +9,7 @@
  * @module
  */
 import type { InstanceId } from "../../../runtime/ids.ts";
+import type { Mutable } from "../../../runtime/mutable.ts";
 import type { JobStateName } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
@@ -57,33 +58,29 @@ const WAITS: readonly JobState["waiting"][] = ["handler", "key"];
 /** Writes the changing part of `job` (job.C2). */
 export function encodeHead(job: JobState): string {
   const birthMs = job.createdAtMs;
-  const text = JSON.stringify({
-    s: STATES.indexOf(job.state),
-    w: job.runAtMs - job.spec.runAtMs || undefined,
-    c: job.counted || undefined,
-    l: job.lost || undefined,
-    m: job.maxAttempts === job.spec.retry.attempts ? undefined : job.maxAttempts,
-    b: job.startedAtMs === null ? undefined : job.startedAtMs - birthMs,
-    f: job.finishedAtMs === null ? undefined : job.finishedAtMs - birthMs,
-    r: job.running === null ? undefined : encodeRunning(job.running, birthMs),
-    h: job.waiting === null ? undefined : WAITS.indexOf(job.waiting) + 1,
-    p: job.progress ?? undefined,
-    k: job.checkpoint === "null" ? undefined : job.checkpoint,
-    v: job.result === "null" ? undefined : job.result,
-    e: job.error === null ? undefined : encodeError(job.error),
-    a: job.attempts.length === 0
-      ? undefined
-      : job.attempts.map((attempt) => encodeAttempt(attempt, birthMs)),
-    x: job.breached.length === 0 ? undefined : job.breached,
-    n: job.newsVersion,
-    g: job.run,
-    z: job.purged && 1,
-    u: job.submitted,
-    y: job.waits,
-    o: job.turn && (job.turn.isHeld ? "-" : "") + job.turn.ticket,
-  });
+  const head: Record<string, unknown> = { s: STATES.indexOf(job.state) };
+  if (job.runAtMs !== job.spec.runAtMs) head.w = job.runAtMs - job.spec.runAtMs;
+  if (job.counted) head.c = job.counted;
+  if (job.lost) head.l = job.lost;
+  if (job.maxAttempts !== job.spec.retry.attempts) head.m = job.maxAttempts;
+  if (job.startedAtMs !== null) head.b = job.startedAtMs - birthMs;
+  if (job.finishedAtMs !== null) head.f = job.finishedAtMs - birthMs;
+  if (job.running !== null) head.r = encodeRunning(job.running, birthMs);
+  if (job.waiting !== null) head.h = WAITS.indexOf(job.waiting) + 1;
+  if (job.progress !== null) head.p = job.progress;
+  if (job.checkpoint !== "null") head.k = job.checkpoint;
+  if (job.result !== "null") head.v = job.result;
+  if (job.error !== null) head.e = encodeError(job.error);
+  if (job.attempts.length > 0) head.a = job.attempts.map((one) => encodeAttempt(one, birthMs));
+  if (job.breached.length > 0) head.x = job.breached;
+  if (job.newsVersion !== undefined) head.n = job.newsVersion;
+  if (job.run !== undefined) head.g = job.run;
+  if (job.purged) head.z = 1;
+  if (job.submitted !== undefined) head.u = job.submitted;
+  if (job.waits !== undefined) head.y = job.waits;
+  if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
-  return annotate(text, {
+  return annotate(JSON.stringify(head), {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
     j: job.lastJoin,
@@ -111,7 +108,7 @@ export function decodeHead(
   const level = annotations.number("l", null);
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
-  return {
+  const job: Mutable<JobState> = {
     spec,
     createdAtMs,
     state,
@@ -133,27 +130,28 @@ export function decodeHead(
       decodeAttempt(attempt, createdAtMs, annotations.list("a")[at])
     ),
     breached: fields.list("x").map(decodeBreach),
-    ...(newsVersion !== null && { newsVersion }),
-    ...(run !== null && { run }),
-    ...(turn !== null && { turn: { ticket: turn.replace("-", ""), isHeld: turn[0] === "-" } }),
-    ...(fields.number("z", 0) === 1 && { purged: true }),
-    ...(fields.raw("u") !== undefined && { submitted: fields.texts("u") }),
-    ...(fields.raw("y") !== undefined && { waits: readWaits(fields.raw("y")) }),
-    ...(lastJoin !== null && { lastJoin }),
-    ...(level !== null && { suspicion: { level, trialMs: annotations.number("t", 0) } }),
-    ...(changedBy !== null && { changedBy }),
-    ...(cancelledBy !== null && { cancelledBy }),
   };
+  if (newsVersion !== null) job.newsVersion = newsVersion;
+  if (run !== null) job.run = run;
+  if (turn !== null) job.turn = { ticket: turn.replace("-", ""), isHeld: turn[0] === "-" };
+  if (fields.number("z", 0) === 1) job.purged = true;
+  if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
+  if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
+  if (lastJoin !== null) job.lastJoin = lastJoin;
+  if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
+  if (changedBy !== null) job.changedBy = changedBy;
+  if (cancelledBy !== null) job.cancelledBy = cancelledBy;
+  return job;
 }
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {
   const { number, token, node, boot, startedAtMs, cancelling, worker } = running;
-  const known = [number, token, node, boot, startedAtMs - birthMs];
+  const known: unknown[] = [number, token, node, boot, startedAtMs - birthMs];
   if (worker !== undefined) {
     const { id, leaseMs, poll, isLimited } = worker;
-    return [...known, Number(cancelling), [id, leaseMs, poll, Number(isLimited)]];
-  }
-  return cancelling ? [...known, 1] : known;
+    known.push(cancelling ? 1 : 0, [id, leaseMs, poll, isLimited ? 1 : 0]);
+  } else if (cancelling) known.push(1);
+  return known;
 }
 
 function decodeRunning(list: readonly unknown[], birthMs: number): RunningAttempt {

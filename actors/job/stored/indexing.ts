@@ -74,7 +74,10 @@ export function levelOfLane(lane: string): number {
   return at < 0 ? 0 : Number(name.slice(at + SUSPECTS.length));
 }
 
-function handlerLaneOf(base: string, { spec: { name, delivery }, suspicion }: JobState): string {
+function laneOfJob({ spec, waiting, suspicion }: JobState): string {
+  const { name, delivery } = spec;
+  const base = laneOf(spec.queue, spec.concurrencyKey);
+  if (waiting !== "handler") return base;
   if (delivery === "at-most-once") return subLane(base, escaped(name) + AT_MOST_ONCE);
   return subLane(base, escaped(name) + (suspicion ? SUSPECTS + suspicion.level : ""));
 }
@@ -120,10 +123,11 @@ export function indexingOf(job: JobState): Indexing {
   const more = furtherLabelsOf(job);
   const exponent = sizeExponentOf(job);
   const waits = isAwaiting(job);
-  const base = spec.concurrencyKey === null ? lane : laneOf(spec.queue, spec.concurrencyKey);
+  const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
+    job.suspicion === undefined;
   return {
     wakeAtMs: wakeAtMs(job),
-    lane: job.waiting === "handler" ? handlerLaneOf(base, job) : base,
+    lane: isCommon ? lane : laneOfJob(job),
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],
@@ -133,21 +137,30 @@ export function indexingOf(job: JobState): Indexing {
   };
 }
 
-/** What follows from a job's state, name and queue alone, if it is small and doesn't wait. */
+/** What follows from a job's state, name and queue, and from whether it is in its handler's lane. */
 interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
   readonly name: string;
   readonly queue: string;
+  readonly waiting: JobState["waiting"];
+  readonly isHeld: boolean;
 }
 
 /** Of the last job of each state: jobs that share them take less memory, and a commit compares them at once. */
 const lastTexts = new Map<JobStateName, CommonTexts>();
 
-function commonTextsOf({ spec: { name, queue }, state }: JobState): CommonTexts {
+function commonTextsOf({ spec: { name, queue }, state, waiting, turn }: JobState): CommonTexts {
   const last = lastTexts.get(state);
-  if (last?.name === name && last.queue === queue) return last;
+  const isHeld = turn?.isHeld === true;
+  const isSame = last?.name === name && last.queue === queue && last.waiting === waiting;
+  if (isSame && last.isHeld === isHeld) return last;
   const labels = [label.state(state), label.name(name), label.queue(queue)];
+  if (waiting === "handler" && !isHeld) {
+    labels.push(LABEL_WAITS_FOR_HANDLER);
+    if (state === "pending") labels.push(label.handlerLane(name, queue));
+  }
+  const lane = waiting === "handler" ? subLane(laneOf(queue), escaped(name)) : laneOf(queue);
   const tally = tallyOf(queue, state) + markOf(state, SMALL_EXPONENT, false);
-  const texts = { name, queue, lane: laneOf(queue), labels, tally };
+  const texts = { name, queue, waiting, isHeld, lane, labels, tally };
   lastTexts.set(state, texts);
   return texts;
 }
@@ -248,15 +261,11 @@ export function failureIn({ labels }: Indexing): string | undefined {
 }
 
 function furtherLabelsOf(job: JobState): readonly string[] {
-  const { spec, state, waiting, running } = job;
+  const { spec, running } = job;
   const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
-  if (waiting === "handler" && !job.turn?.isHeld) {
-    labels.push(LABEL_WAITS_FOR_HANDLER);
-    if (state === "pending") labels.push(label.handlerLane(spec.name, spec.queue));
-  }
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {

@@ -1,78 +1,99 @@
 /**
- * Inserter: creates actors, and tells the node that must wake them.
- *
- * Invariant: system.IN1. An actor that another node inserted counts as fresh only if this node has owned its shard under
- * one epoch since before the insert was sent: then no other node can have had it.
+ * Inserter: creates actors, and tells the nodes that must wake them.
  * @module
  */
 import type { Clock } from "../../clock.ts";
 import { Fault } from "../../fault.ts";
-import type { ShardId } from "../../ids.ts";
+import { shardOf } from "../../ids.ts";
 import { WINDOW_RESCAN_MS } from "../../limits.ts";
 import type { ShardOwnership } from "../../shards/shard_ownership_driver.ts";
-import { insertedEntry, type Snapshot } from "../../snapshot.ts";
+import { type DueEntry, insertedEntry, type Snapshot } from "../../snapshot.ts";
 import type { GroupCommit } from "../../store/group_commit.ts";
+import type { Insert } from "../../store/port.ts";
 import type { WakeupsDriver } from "../../wakeups/wakeups_driver.ts";
 import type { CreateOutcome, NewActor } from "../actor_system.ts";
-import type { InsertNotice, RemoteNodes } from "../remote_nodes.ts";
+import type { RemoteNodes } from "../remote_nodes.ts";
+import type { UnreadableRecords } from "../unreadable_records.ts";
 import type { SnapshotLoader } from "./snapshot_loader.ts";
 
 /** What the inserter needs of its node. */
 export interface InserterOptions {
   readonly clock: Pick<Clock, "wallMs">;
-  readonly commits: Pick<GroupCommit, "submit">;
-  readonly loader: SnapshotLoader;
+  /** Number of shards of the cluster. */
+  readonly shards: number;
+  readonly commits: Pick<GroupCommit, "submitAll">;
+  readonly loader: Pick<SnapshotLoader, "expect" | "unexpect" | "remember">;
+  readonly unreadable: Pick<UnreadableRecords, "assertInsertable">;
   readonly ownership: Pick<ShardOwnership, "epochOf">;
   readonly wakeups: Pick<WakeupsDriver, "scheduled">;
-  readonly remoteNodes: Pick<RemoteNodes, "epochOf" | "scheduled"> | undefined;
+  readonly remoteNodes: Pick<RemoteNodes, "scheduled"> | undefined;
+}
+
+/** An actor on its way to the store, and its place in its batch. */
+interface Pending {
+  readonly at: number;
+  readonly snapshot: Snapshot;
 }
 
 /** One per node. */
 export class Inserter {
   constructor(private readonly options: InserterOptions) {}
 
-  /** See `ActorSystem.create`. */
-  insert(draft: NewActor, shard: ShardId): Promise<CreateOutcome> {
-    const { id, kind, createdAtMs, head, body, index, receipt } = draft;
-    const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
-    const { loader, commits, remoteNodes } = this.options;
-    const epoch = remoteNodes?.epochOf(shard) ?? 0; // Before it is sent (system.IN1).
-    loader.expect(draft.id);
-    const write = { kind: "insert", draft: snapshot } as const;
-    return new Promise((resolve, reject) => {
-      commits.submit(receipt === undefined ? write : { ...write, receipt }, (outcome) => {
-        if (outcome instanceof Fault || outcome.kind !== "applied") loader.unexpect(draft.id);
-        if (outcome instanceof Fault) return reject(outcome);
-        if (outcome.kind !== "applied") return resolve({ kind: "exists" });
-        this.#inserted(snapshot, epoch);
-        resolve({ kind: "created", snapshot });
+  /** See `ActorSystem.createAll`. */
+  insert(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]> {
+    const { commits, loader, shards, unreadable } = this.options;
+    const results = new Array<CreateOutcome | Error>(drafts.length);
+    const pending: Pending[] = [];
+    const writes: Insert[] = [];
+    drafts.forEach((actor, at) => {
+      const { id, kind, createdAtMs, head, body, index, receipt } = actor;
+      const shard = shardOf(id, shards);
+      try {
+        unreadable.assertInsertable(actor, shard);
+      } catch (error) {
+        results[at] = error as Error;
+        return;
+      }
+      const draft: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
+      loader.expect(id);
+      pending.push({ at, snapshot: draft });
+      writes.push(
+        receipt === undefined ? { kind: "insert", draft } : { kind: "insert", draft, receipt },
+      );
+    });
+    let left = writes.length;
+    return new Promise((resolve) => {
+      if (left === 0) return resolve(results);
+      commits.submitAll(pending, writes, (answered, outcomes) => {
+        const created: Snapshot[] = [];
+        answered.forEach(({ at, snapshot }, place) => {
+          const outcome = outcomes[place]!;
+          if (!(outcome instanceof Fault) && outcome.kind === "applied") {
+            results[at] = { kind: "created", snapshot };
+            return void created.push(snapshot);
+          }
+          results[at] = outcome instanceof Fault ? outcome : { kind: "exists" };
+          loader.unexpect(snapshot.id);
+        });
+        this.#inserted(created);
+        if ((left -= answered.length) === 0) resolve(results);
       });
     });
   }
 
-  /** Another node inserted an actor in `shard`, which it takes for one of this node. */
-  insertedElsewhere(notice: InsertNotice, shard: ShardId): void {
-    const { ownership, loader, wakeups } = this.options;
-    const epoch = ownership.epochOf(shard);
-    if (epoch === undefined) return;
-    if (epoch === notice.epoch && this.#isSoon(notice.wakeAtMs)) loader.rememberId(notice.id);
-    wakeups.scheduled(notice);
-  }
-
-  #inserted(snapshot: Snapshot, epoch: number): void {
-    const { loader, ownership, wakeups, remoteNodes } = this.options;
-    const { id, shard, index: { wakeAtMs } } = snapshot;
-    if (wakeAtMs === null) return loader.unexpect(id);
-    if (remoteNodes !== undefined && ownership.epochOf(shard) === undefined) {
-      loader.unexpect(id);
-      return remoteNodes.scheduled({ ...insertedEntry(snapshot, wakeAtMs), epoch }, shard);
+  #inserted(snapshots: readonly Snapshot[]): void {
+    const { clock, loader, ownership, wakeups, remoteNodes } = this.options;
+    const soonMs = clock.wallMs() + WINDOW_RESCAN_MS;
+    const own: DueEntry[] = [];
+    for (const snapshot of snapshots) {
+      const { id, shard, index: { wakeAtMs } } = snapshot;
+      const isOwn = remoteNodes === undefined || ownership.epochOf(shard) !== undefined;
+      if (isOwn && (wakeAtMs ?? Infinity) < soonMs) loader.remember(snapshot);
+      else loader.unexpect(id);
+      if (wakeAtMs === null) continue;
+      if (isOwn) own.push(insertedEntry(snapshot, wakeAtMs));
+      else remoteNodes.scheduled(insertedEntry(snapshot, wakeAtMs), shard);
     }
-    if (this.#isSoon(wakeAtMs)) loader.remember(snapshot);
-    else loader.unexpect(id);
-    wakeups.scheduled(insertedEntry(snapshot, wakeAtMs));
-  }
-
-  #isSoon(wakeAtMs: number): boolean {
-    return wakeAtMs < this.options.clock.wallMs() + WINDOW_RESCAN_MS;
+    wakeups.scheduled(own);
   }
 }

@@ -5,7 +5,6 @@
  * event loop go out together, `LOAD_IDS_MAX` per call.
  * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent, or
  *   by the actor itself when it leaves.
- * system.L3. An actor of which only the id is remembered is fresh for one read, if that finds it as it was inserted.
  * system.L5. A snapshot that was read ahead is only used if its actor was not activated since that read was sent.
  * @module
  */
@@ -18,8 +17,6 @@ import type { HostedCell } from "../cell_host.ts";
 import { IdleActors } from "./idle_actors.ts";
 import { SnapshotCache } from "./snapshot_cache.ts";
 
-/** Ids of fresh actors that are remembered: ~8 MB. */
-const FRESH_IDS_MAX = 131_072;
 /** Characters of the snapshots that were read ahead, and of those that are being read. */
 const PREFETCHED_CHARS_MAX = 8 * 1024 * 1024;
 const PREFETCHING_CHARS_MAX = PREFETCHED_CHARS_MAX / 8;
@@ -34,9 +31,6 @@ export class SnapshotLoader {
   readonly #prefetching = new ChurnMap<ActorId, readonly ActorId[]>();
   /** The mean size of the snapshots of the latest read. */
   #charsEach = 1_024;
-  /** Ids of fresh actors that other nodes inserted, in two generations as well (system.L3). */
-  #youngIds = new Set<ActorId>();
-  #oldIds = new Set<ActorId>();
   /** Inserts under way whose actors were not read yet. */
   readonly #expected = new ChurnMap<ActorId, true>();
 
@@ -48,10 +42,9 @@ export class SnapshotLoader {
     this.#prefetching.delete(cell.id);
     const prefetched = this.#prefetched.take(cell.id);
     const idle = this.idle.take(cell.id);
-    if (idle) return cell.loaded(idle.snapshot, false, idle.state);
-    const fresh = this.#fresh.take(cell.id);
-    if (fresh) return cell.loaded(fresh, fresh.version === 1);
-    if (prefetched) return this.#answer(cell, prefetched);
+    if (idle) return cell.loaded(idle.snapshot, idle.state);
+    const cached = this.#fresh.take(cell.id) ?? prefetched;
+    if (cached) return cell.loaded(cached);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
   }
 
@@ -82,17 +75,9 @@ export class SnapshotLoader {
     if (this.#expected.delete(snapshot.id)) this.#fresh.put(snapshot);
   }
 
-  /** Caches the snapshot of an actor that leaves memory, and will be woken soon. It doesn't count as fresh. */
+  /** Caches the snapshot of an actor that leaves memory, and will be woken soon. */
   keep(snapshot: Snapshot): void {
     if (snapshot.version > 1) this.#fresh.put(snapshot);
-  }
-
-  /** Notes that no other node can have had the actor `id` since its insert (system.L3). */
-  rememberId(id: ActorId): void {
-    this.#oldIds.delete(id);
-    if (this.#youngIds.add(id).size < FRESH_IDS_MAX / 2) return;
-    this.#oldIds = this.#youngIds;
-    this.#youngIds = new Set();
   }
 
   /** Drops the cache, because other nodes may change these actors from now on, or have done so. */
@@ -102,8 +87,6 @@ export class SnapshotLoader {
     this.#fresh.clear();
     this.#prefetched.clear();
     this.#prefetching.clear();
-    this.#youngIds.clear();
-    this.#oldIds.clear();
   }
 
   #forget(id: ActorId): void {
@@ -131,13 +114,8 @@ export class SnapshotLoader {
       const snapshot = snapshots[at];
       // Its insert may have been sent after this read, and be answered before or after it (system.L2).
       if (snapshot !== undefined) this.#forget(cell.id);
-      this.#answer(cell, snapshot);
+      cell.loaded(snapshot);
     }
-  }
-
-  #answer(cell: HostedCell, snapshot: Snapshot | undefined): void {
-    const isRemembered = this.#youngIds.delete(cell.id) || this.#oldIds.delete(cell.id);
-    cell.loaded(snapshot, isRemembered && snapshot?.version === 1);
   }
 
   async #readAhead(ids: readonly ActorId[]): Promise<void> {

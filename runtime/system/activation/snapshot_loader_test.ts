@@ -24,7 +24,6 @@ function setup(answer = (ids: readonly ActorId[]) => Promise.resolve(ids.map(sna
       loadFailed: () => void answers.push(`${id} failed`),
       drop: () => {},
       retire: () => {},
-      commitOwed: () => {},
     });
   /** An insert of `id` that was sent and answered. */
   const inserted = (id: string, overrides: Partial<Snapshot> = {}) => {

@@ -1,0 +1,120 @@
+/**
+ * NodeRunner: runs jobs on this node's executor: in its sandboxes, inline or built in.
+ *
+ * A job needs a slot, a sandbox worker and room for its history. One that lacks one of the last two, or its handler,
+ * moves to its handler's lane of its queue, where it stays due and holds up no other job.
+ *
+ * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
+ * @module
+ */
+import { baseLane } from "../../runtime/snapshot.ts";
+import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import type { AttemptKey, AttemptOrder, Executor } from "../executor/port.ts";
+import type { Attempts, Execution } from "./attempts_driver.ts";
+import type { HistoryGate } from "./history_gate_driver.ts";
+import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
+import type { Slots } from "./slots.ts";
+import { WorkerGate } from "./worker_gate_driver.ts";
+
+export interface NodeRunnerOptions {
+  readonly slots: Slots;
+  readonly attempts: Attempts;
+  /** Absent: jobs never wait for room for their histories. */
+  readonly histories?: HistoryGate | undefined;
+  /** A slot is free again in this lane. */
+  readonly capacityFreed: (lane: string) => void;
+  /** A lane that was refused may have room now. */
+  readonly open: (lane: string) => void;
+}
+
+export type JoinedExecutor = Pick<Executor, "run" | "abort" | "knows" | "workers">;
+
+/** One per node. */
+export class NodeRunner implements Runner {
+  readonly workers: WorkerGate;
+  readonly #options: NodeRunnerOptions;
+  readonly #execution: Execution;
+  #executor: JoinedExecutor | undefined;
+
+  constructor(options: NodeRunnerOptions) {
+    this.#options = options;
+    this.workers = new WorkerGate(options.open);
+    this.#execution = {
+      slots: options.slots,
+      histories: options.histories,
+      run: (order: AttemptOrder) => this.#executor?.run(order),
+      abort: (token, reason) => this.#executor?.abort(token, reason),
+      // It may have ended before it reached the worker that was held for it.
+      ended: ({ jobId }: AttemptKey) => this.#executor?.workers?.release(jobId),
+    };
+  }
+
+  /** Connects the executor, which reports to the node's attempts. */
+  join(executor: JoinedExecutor): void {
+    this.#executor = executor;
+    this.workers.join(executor.workers);
+  }
+
+  knows(name: string): boolean {
+    return this.#executor?.knows(name) === true;
+  }
+
+  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
+    const { slots, histories } = this.#options;
+    const [first] = run;
+    if (handler === undefined) {
+      const count = slots.reserve(first.lane, run.length);
+      return typeof count === "string" ? count : this.#reservation(first.lane, count);
+    }
+    if (!this.knows(handler)) return undefined;
+    if (this.workers.refuses(first.lane, handler)) return "no-lane";
+    // Each of these jobs may be the one that gets the last worker.
+    const lane = baseLane(first.lane);
+    const count = slots.reserve(lane);
+    if (typeof count === "string") return count;
+    if (histories?.admits(first, handler) === false) {
+      slots.settled(lane);
+      return "no-lane";
+    }
+    this.workers.admitted(first, handler);
+    return this.#reservation(first.lane, count);
+  }
+
+  /** Runs an attempt for which nothing is reserved; false: there is no slot for it. */
+  runIfFree(dispatch: AttemptDispatch): boolean {
+    const { slots, attempts } = this.#options;
+    if (typeof slots.reserve(dispatch.lane) === "string") return false;
+    attempts.begin(dispatch, this.#execution);
+    return true;
+  }
+
+  abort({ key, reason }: Pick<AbortEffect, "key" | "reason">): void {
+    this.#options.attempts.abort(key.token, reason);
+  }
+
+  confirm({ key }: Pick<ConfirmEffect, "key">): void {
+    this.#options.attempts.confirm(key);
+  }
+
+  #reservation(dueIn: string, count: number): Reservation {
+    const { slots, attempts, histories, capacityFreed } = this.#options;
+    const lane = baseLane(dueIn);
+    return {
+      count,
+      start: { kind: "start", lane: dueIn },
+      afterWake: (entry) => this.workers.afterWake(entry),
+      run: ({ order, repeated }) => {
+        const { jobId } = order.key;
+        attempts.begin({ order, lane, repeated }, this.#execution);
+        histories?.settled(jobId);
+        this.workers.wakeEnded(jobId, { started: true });
+      },
+      release: ({ id }) => {
+        histories?.settled(id);
+        this.workers.wakeEnded(id, { started: false });
+        slots.settled(lane);
+        capacityFreed(lane);
+      },
+    };
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Rounds: handles the messages of a node's actors a batch at a time.
+ *
+ * Intuition: every actor that has a message joins the next round, which begins when the running code has ended. A round
+ * takes all its actors through one step before the next: decode, decide, encode, commit; and when the store has
+ * answered: wake-ups, effects, replies. So whoever is called gets a list, and each piece of code runs many times in a
+ * row. An actor still handles one message at a time, and one that fails only leaves its round.
+ *
+ * Invariants: system.R1. Actors take each step in the order in which they joined. system.R2. The effects of all actors
+ * that were committed together are performed before the first of their replies, and before a refused write of that
+ * commit can drop any of them.
+ * @module
+ */
+import type { Clock } from "../clock.ts";
+import { Fault } from "../fault.ts";
+import type { Draft, Snapshot } from "../snapshot.ts";
+import type { GroupCommit } from "../store/group_commit.ts";
+import type { Transition, WriteOutcome } from "../store/port.ts";
+
+/** A committed transition, and the actors that it has inserted unless they existed. */
+export interface Move {
+  readonly before: Snapshot;
+  readonly after: Snapshot;
+  readonly inserted: readonly Draft[] | undefined;
+}
+
+/** Why the store did not apply a write. */
+export type Refusal = Exclude<WriteOutcome, { readonly kind: "applied" }>;
+
+/** The steps of an actor in a round, in their order. None throws. */
+export interface RoundMember {
+  /** Reads its state, unless it has it. */
+  decode(): void;
+  /** Passes its next message through its reducer; false: it leaves the round. */
+  decide(nowMs: number): boolean;
+  /** The write of what was decided; undefined: it leaves the round. */
+  encode(): Transition | "unchanged" | undefined;
+  /** The store has applied its write; undefined: it leaves the round. */
+  applied(): Move | undefined;
+  /** Instead, and it leaves the round. */
+  refused(outcome: Refusal | Fault): void;
+  perform(): void;
+  reply(): void;
+}
+
+export interface RoundsOptions {
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly commits: Pick<GroupCommit, "submitAll">;
+  readonly moved: (moves: readonly Move[]) => void;
+  /** The effects of a batch have been performed. */
+  readonly performed: () => void;
+}
+
+/** One per node. */
+export class Rounds {
+  #next: RoundMember[] = [];
+
+  constructor(private readonly options: RoundsOptions) {}
+
+  /** Lets an actor join the next round. */
+  add(member: RoundMember): void {
+    if (this.#next.push(member) === 1) queueMicrotask(() => this.run());
+  }
+
+  /** Begins the next round now. */
+  run(): void {
+    const members = this.#next;
+    this.#next = [];
+    for (const member of members) member.decode();
+    const nowMs = this.options.clock.wallMs();
+    const decided = members.filter((member) => member.decide(nowMs));
+    const unchanged: RoundMember[] = [];
+    const changed: RoundMember[] = [];
+    const writes: Transition[] = [];
+    for (const member of decided) {
+      const write = member.encode();
+      if (write === undefined) continue;
+      if (write === "unchanged") unchanged.push(member);
+      else {
+        changed.push(member);
+        writes.push(write);
+      }
+    }
+    this.commit(changed, writes);
+    this.#conclude(unchanged);
+  }
+
+  /** Sends each member's write to the store. */
+  commit(members: readonly RoundMember[], writes: readonly Transition[]): void {
+    this.options.commits.submitAll(members, writes, this.#answered);
+  }
+
+  /** The store has the writes of these members. */
+  applied(members: readonly RoundMember[]): void {
+    const moves: Move[] = [];
+    const moved = members.filter((member) => {
+      const move = member.applied();
+      return move !== undefined && moves.push(move) > 0;
+    });
+    this.options.moved(moves);
+    this.#conclude(moved);
+  }
+
+  /** (system.R2) */
+  readonly #answered = (
+    members: readonly RoundMember[],
+    outcomes: readonly (WriteOutcome | Fault)[],
+  ): void => {
+    this.applied(members.filter((_, at) => isApplied(outcomes[at]!)));
+    outcomes.forEach((outcome, at) => isApplied(outcome) || members[at]!.refused(outcome));
+  };
+
+  #conclude(members: readonly RoundMember[]): void {
+    if (members.length === 0) return;
+    for (const member of members) member.perform();
+    this.options.performed();
+    for (const member of members) member.reply();
+  }
+}
+
+function isApplied(outcome: WriteOutcome | Fault): outcome is { readonly kind: "applied" } {
+  return !(outcome instanceof Fault) && outcome.kind === "applied";
+}
