@@ -19,7 +19,6 @@ function setup() {
     /** Appends are applied in spite of the fault. */
     applies: false,
     appendMs: 0,
-    provisional: false,
     hasOldNodes: false,
   };
   const journals: Record<string, string[]> = { step: [], log: [] };
@@ -46,7 +45,6 @@ function setup() {
         const reply = { kind: job === "current" ? "done" : "refused" };
         settle({ kind: "handled", reply } as MessageOutcome<JobReply>);
       },
-      isProvisional: () => world.provisional,
       mayEndWithLog: () => !world.hasOldNodes,
       outdated: () => seen.outdated++,
       logLost: () => seen.logsLost++,
@@ -71,14 +69,14 @@ Deno.test("steps and log lines wait through every passing fault of the store, ho
   }
 });
 
-Deno.test("writes wait for the job's next owner, also with a provisional start, and the last checkpoint wins (dispatch.AW5)", async () => {
+Deno.test("writes wait for the job's next owner, and the last checkpoint wins (dispatch.AW1)", async () => {
   for (const job of ["busy", "unknown"] as const) {
     const { clock, world, journals, seen, writer } = setup();
-    Object.assign(world, { job, provisional: true });
+    world.job = job;
     const stored = Promise.all([writer.step("a"), writer.checkpoint("1")]);
     writer.log(["1"]);
     await clock.pass(30_000);
-    assert.deepEqual(journals, { step: [], log: [] });
+    assert.deepEqual(journals, { step: [], log: job === "busy" ? [] : ["1"] });
     world.job = "current";
     await Promise.all([writer.checkpoint("2"), clock.pass(1_000), stored]);
     assert.deepEqual([journals, seen.checkpoint], [{ step: ["a"], log: ["1"] }, "2"]);

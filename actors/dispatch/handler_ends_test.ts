@@ -1,34 +1,14 @@
 import assert from "node:assert/strict";
-import type { InstanceId } from "../../runtime/ids.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
-import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import type { AttemptOutcome, Executor } from "../executor/port.ts";
-import { JobEvents } from "../job/events.ts";
-import { start } from "../job/start.ts";
-import { contextOf, jobIn } from "../job/testing/samples.ts";
-import { Dispatcher } from "./dispatcher_driver.ts";
-import { Slots } from "./slots.ts";
+import type { AttemptOutcome } from "../executor/port.ts";
+import { KEY, setup } from "./testing/dispatch_fixture.ts";
 
 /** The messages that a job gets from an attempt that reports its progress and ends at once. */
 function told(outcome: AttemptOutcome): readonly string[] {
-  const kinds: string[] = [];
-  const dispatcher = new Dispatcher({
-    clock: new VirtualClock(),
-    slots: new Slots(1),
-    system: { append: () => Promise.resolve(true), journal: () => Promise.resolve([]) },
-    signal: (_id, { kind }) => void kinds.push(kind),
-    capacityFreed: () => {},
-    events: new JobEvents([]),
-    log: () => {},
-  });
-  dispatcher.join({ run: () => {} } as Partial<Executor> as Executor);
-  const context = contextOf({ boot: "boot-1" as InstanceId });
-  const [run] = start(jobIn("pending"), context, { armAheadMs: 0 }).effects;
-  assert.ok(run?.kind === "run");
-  dispatcher.perform(run, { index: { lane: "job/default" } } as Snapshot);
-  dispatcher.progress(run.order.key, 40);
-  dispatcher.ended(run.order.key, outcome);
-  return kinds;
+  const { attempts, run, sent } = setup();
+  run();
+  attempts.progress(KEY, 40);
+  attempts.ended(KEY, outcome);
+  return sent.map(({ message }) => message.kind);
 }
 
 Deno.test("progress is sent before an attempt postpones its job, which goes on from there", () => {

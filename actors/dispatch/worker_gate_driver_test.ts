@@ -43,6 +43,6 @@ Deno.test("WorkerGate lets a job wait once with its slot, then returns it to its
   const entry = entryOf("handler", "at-least-once");
   assert.deepEqual([gate.claim(JOB), await gate.afterWake(entry)], ["soon", "wake"]);
   assert.deepEqual([gate.claim(JOB), await gate.afterWake(entry)], ["none", "again"]);
-  gate.wakeEnded(entry, { started: false });
+  gate.wakeEnded(entry.id, { started: false });
   assert.deepEqual([released, gate.claim(JOB)], [[JOB.jobId], "soon"]);
 });

@@ -13,13 +13,13 @@ const error = { name: "Error", message: "no" };
 Deno.test("every subscriber hears of a change, and of an end once", () => {
   const heard: string[] = [];
   const named = (name: string): JobSubscriber => ({
-    changed: ({ after }) => void heard.push(`${name} ${after.state}`),
+    changed: (all) => void heard.push(`${name} ${all.map(({ after }) => after.state)}`),
     ended: () => void heard.push(`${name} end`),
   });
   const events = new JobEvents([named("one"), {}, named("two")]);
-  events.publish(jobEventOf({ before: jobIn("running"), after: jobIn("completed") }));
+  events.publish([jobEventOf({ before: jobIn("running"), after: jobIn("completed") })]);
   assert.deepEqual(heard.splice(0), ["one completed", "two completed", "one end", "two end"]);
-  events.publish(jobEventOf({ before: jobIn("completed"), after: jobIn("completed") }));
+  events.publish([jobEventOf({ before: jobIn("completed"), after: jobIn("completed") })]);
   assert.deepEqual(heard, ["one completed", "two completed"]);
 });
 
@@ -62,7 +62,7 @@ Deno.test("whoever observes a job is told when it is over, and only then (job.J1
     const heard: unknown[] = [];
     const events = new JobEvents([observersBy((to, message) => heard.push([to, message]))]);
     for (const effect of ended(job, { token: TOKEN, outcome }, contextOf()).effects) {
-      if (effect.kind === "changed") events.publish(jobEventOf(effect));
+      if (effect.kind === "changed") events.publish([jobEventOf(effect)]);
     }
     return heard;
   };

@@ -30,6 +30,8 @@ Deno.test("start() runs a due job under a token of its own", () => {
         scheduledForMs: NOW_MS,
         maxAttempts: 3,
         spentBefore: 0,
+        steps: [],
+        revision: undefined,
         fence: 2,
         checkpoint: "null",
         exclusive: false,

@@ -26,7 +26,7 @@ function setup() {
     metrics,
     /** Counts the effects of a step. */
     step: ({ effects }: JobStep) => {
-      for (const effect of effects) if (effect.kind === "changed") metrics.changed(effect);
+      for (const effect of effects) if (effect.kind === "changed") metrics.changed([effect]);
     },
     value: async (name: string, labels: Record<string, string>) =>
       valueOf(readExposition((await exposition.render()).text), name, labels),

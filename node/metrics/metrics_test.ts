@@ -32,7 +32,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
   );
   metrics.join({
     memory: new MemoryBudget(clock),
-    lanes: { isMissing: () => false },
+    dispatcher: { isMissing: () => false },
     listWorkers: () => {
       const worker = { name: "billing", concurrency: 5, handlers: [{ name: "send" }] };
       const workers = [{ worker, running: 2 }, { worker, running: 1 }] as never;
@@ -66,7 +66,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
       owned: () => [],
       deadLetters: new DeadLetters(),
     },
-    dispatcher: { unacknowledged: 0 },
+    attempts: { unacknowledged: 0, laneOf: () => laneOf(specOf().queue) },
     alerts: { raised: new Map() },
     queues: {
       isPaused: () => false,
@@ -93,9 +93,10 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
   });
   metrics.jobs.submitted(Promise.resolve({ kind: "taken", id: "a" }));
   const { effects } = start(jobIn("pending"), contextOf(), { armAheadMs: 0 });
-  for (const effect of effects) if (effect.kind === "changed") metrics.jobs.changed(effect);
+  for (const effect of effects) if (effect.kind === "changed") metrics.jobs.changed([effect]);
   const order = { key: { token: "t" }, name: "noop", notBeforeMs: NOW_MS } as AttemptOrder;
-  slots.began("j", { token: "t", lane: laneOf(specOf().queue) });
+  slots.reserve(laneOf(specOf().queue));
+  slots.began();
   metrics.attempts.began(order);
   metrics.attempts.before({ ended: () => {} } as never).ended(order.key, { kind: "cancelled" });
   await store.apply([insert("a")]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Slots } from "../../actors/dispatch/slots.ts";
-import { actorId, type InstanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
+import { type InstanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
 import { DeadLetters } from "../../runtime/supervision/dead_letters.ts";
 import { Exposition } from "../../runtime/telemetry/exposition.ts";
@@ -25,12 +25,12 @@ const SYSTEM: ReadParts["system"] = {
 
 function partsOf(more: Partial<ReadParts> = {}): ReadParts {
   const slots = new Slots(4);
-  slots.reserve({ id: actorId("a"), wakeAtMs: 0, lane: "job/default", rank: 0 });
-  slots.began("b", { token: "t", lane: "job/default" });
+  slots.reserve("job/default", 2);
+  slots.began();
   return {
     system: SYSTEM,
     slots,
-    dispatcher: { unacknowledged: 2 },
+    attempts: { unacknowledged: 2, laneOf: () => undefined },
     alerts: { raised: new Map([["job.failed", 5]]) },
     cluster: undefined,
     shards: 8,

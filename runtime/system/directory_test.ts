@@ -93,6 +93,30 @@ Deno.test("deliver() activates an actor once, however many messages it gets (sys
   assert.equal(directory.size, 0);
 });
 
+Deno.test("the messages of one turn share a commit, in which a crash or a conflict harms no other (system.R1, system.R2)", async () => {
+  const { create, send, ends, effects, wire, directory } = await setup();
+  const ids = ["a", "crashes", "b", "deleted", "c"];
+  for (const id of ids) await create(id, { resident: true });
+  for (const id of ids) send(id, GET);
+  await settle();
+  const [deleted] = await wire.truth.load([actorId("deleted")]);
+  const { id, shard, head, index } = deleted!;
+  const write = { kind: "transition", id, shard, head, epoch: 1, expectedVersion: 1 } as const;
+  await wire.truth.apply([{ ...write, index: { ...index, expireAtMs: 0 } }]);
+  assert.equal(await wire.truth.sweep({ nowMs: 0, limit: 1 }), 1);
+  ends.length = wire.calls.length = 0;
+  directory.register({ ...counter, kind: "other" }, () => {}, () => ends.push(`after ${effects}`));
+  for (const id of ids) {
+    send(id, id === "crashes" ? { kind: "crash" } : { kind: "add", by: 1, effects: ["rang"] });
+  }
+  await settle();
+  assert.equal(wire.calls.filter((op) => op === "apply").length, 1);
+  assert.deepEqual(ends, [
+    ...["after a rang,b rang,c rang", "a handled", "b handled", "c handled"],
+    "deleted missing",
+  ]);
+});
+
 Deno.test("deliver() gives every message a unique text and the node that handles it (actor.B3)", async () => {
   const { create, send, contexts } = await setup();
   await create("c");

@@ -27,7 +27,7 @@ function setup() {
     shards: SHARDS,
     chance: () => 0.5,
     admission: {
-      reserve: () => room.free > 0 && room.free-- > 0 ? "held" : "no-queue",
+      reserve: () => room.free > 0 && room.free-- > 0 ? 1 : "no-queue",
       wakeEnded: () => void room.free++,
     },
     log: (_level, message) => void logs.push(message),

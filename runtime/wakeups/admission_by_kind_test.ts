@@ -12,15 +12,21 @@ Deno.test("each kind has capacity of its own, and gets it back when a wake-up ha
   });
   const job = entryIn("job/default");
   const schedule = entryIn("schedule/due");
-  assert.deepEqual([gates.reserve(job), gates.reserve(job)], ["held", "no-queue"]);
-  assert.deepEqual([1, 2, 3].map(() => gates.reserve(schedule)), ["held", "held", "no-queue"]);
+  assert.deepEqual([gates.reserve([job]), gates.reserve([job])], [1, "no-queue"]);
+  assert.deepEqual([1, 2, 3].map(() => gates.reserve([schedule])), [1, 1, "no-queue"]);
   gates.wakeEnded(schedule);
-  assert.deepEqual([gates.reserve(schedule), gates.reserve(job)], ["held", "no-queue"]);
+  assert.deepEqual([gates.reserve([schedule]), gates.reserve([job])], [1, "no-queue"]);
+});
+
+Deno.test("of a run, as many are admitted as there is capacity for", () => {
+  const gates = new AdmissionByKind({ schedule: new BoundedAdmission(3) });
+  const entry = entryIn("schedule/due");
+  assert.deepEqual([1, 2, 3].map(() => gates.reserve([entry, entry])), [2, 1, "no-queue"]);
 });
 
 Deno.test("a kind without an admission control is woken at once", () => {
   const gates = new AdmissionByKind({});
-  assert.equal(gates.reserve(entryIn("counter/a")), "held");
+  assert.equal(gates.reserve([entryIn("counter/a")]), 1);
   gates.wakeEnded(entryIn("counter/a"));
 });
 
@@ -31,12 +37,12 @@ Deno.test("WorkAdmission: an actor with work under way takes capacity and is not
     ...entryIn("event/due"),
     id: actorId(id),
   })) as [DueEntry, DueEntry, DueEntry];
-  assert.equal(gate.reserve(one), "held");
+  assert.equal(gate.reserve([one]), 1);
   assert.deepEqual([gate.begin(one.id), gate.begin(one.id)], [true, false]);
   gate.wakeEnded();
-  assert.deepEqual([gate.reserve(one), gate.reserve(two), gate.reserve(three)], [
+  assert.deepEqual([gate.reserve([one]), gate.reserve([two]), gate.reserve([three])], [
     "no-queue",
-    "held",
+    1,
     "no-queue",
   ]);
   gate.wakeEnded();
@@ -44,7 +50,7 @@ Deno.test("WorkAdmission: an actor with work under way takes capacity and is not
   gate.end(one.id);
   gate.end(one.id);
   assert.equal(freed, 1);
-  assert.deepEqual([gate.reserve(one), gate.reserve(three)], ["held", "held"]);
+  assert.deepEqual([gate.reserve([one]), gate.reserve([three])], [1, 1]);
 });
 
 Deno.test("WorkAdmission: an actor with work under way in a lane of its own keeps no other lane waiting", () => {
@@ -55,7 +61,7 @@ Deno.test("WorkAdmission: an actor with work under way in a lane of its own keep
     id: actorId(id),
   })) as [DueEntry, DueEntry];
   gate.begin(one.id);
-  assert.deepEqual([gate.reserve(one), gate.reserve(two)], ["no-lane", "held"]);
+  assert.deepEqual([gate.reserve([one]), gate.reserve([two])], ["no-lane", 1]);
   gate.end(one.id);
-  assert.deepEqual([gate.reserve(one), freed], ["held", ["one"]]);
+  assert.deepEqual([gate.reserve([one]), freed], [1, ["one"]]);
 });

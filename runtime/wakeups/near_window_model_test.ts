@@ -149,8 +149,8 @@ class World {
   }
 
   take(count: number, closed?: string): DueEntry[] {
-    const taken = this.window.take({ nowMs: this.nowMs, count }, ({ lane }) => {
-      if (lane !== closed) return "held";
+    const taken = this.window.take({ nowMs: this.nowMs, count }, ([{ lane }, ...more]) => {
+      if (lane !== closed) return 1 + more.length;
       return hasKey(lane) ? "no-lane" : "no-queue";
     });
     if (closed !== undefined) this.feed({ kind: "opened", name: closed });

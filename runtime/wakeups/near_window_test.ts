@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import type { ActorId } from "../ids.ts";
 import { ARM_AHEAD_MS, WINDOW_AHEAD_MS } from "../limits.ts";
 import { dueEntry, DueModel } from "../testing/due_model.ts";
+import type { Run } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
 
 const NOW_MS = 1_000_000;
 const BOUNDS = { futureMax: 8, laneReadyMax: 4, queueReadyMax: 16, lanesMax: 8 };
-const OPEN = () => "held" as const;
+const OPEN = (run: Run) => run.length;
 
 /** A window over a model of the store; reads wait in `reads` until they are answered. */
 function setup() {
@@ -164,7 +165,7 @@ Deno.test("take() lets no closed lane delay others, however big its backlog", ()
     announce(dueEntry(`paused-${at}`, NOW_MS, { lane: "job/paused" }));
   }
   announce(dueEntry("open", NOW_MS));
-  const notPaused = ({ lane }: { lane: string }) => lane === "job/paused" ? "no-queue" : "held";
+  const notPaused = ([{ lane }]: Run) => lane === "job/paused" ? "no-queue" : 1;
   const taken = window.take({ nowMs: clock.nowMs, count: 9 }, notPaused);
   assert.deepEqual(taken.map(({ id }) => id), ["open"]);
   assert.ok(window.size <= 2 * BOUNDS.laneReadyMax, "the rest stays in the store (wakeups.R3)");

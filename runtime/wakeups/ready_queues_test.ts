@@ -3,7 +3,7 @@ import { fc } from "../testing/fast_check.ts";
 import { LANE_READS_MAX } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { dueEntry, firstOnly } from "../testing/due_model.ts";
-import type { AdmissionResult } from "./wake_admission.ts";
+import type { AdmissionResult, Run } from "./wake_admission.ts";
 import { ReadyQueues } from "./ready_queues.ts";
 
 const BOUNDS = { futureMax: 9, laneReadyMax: 4, queueReadyMax: 8, lanesMax: 6 };
@@ -269,7 +269,7 @@ Deno.test("many queues that take turns fast give runs, and each gets the same (w
   const runsOf = ({ queues, perSecond }: { queues: number; perSecond: number }) => {
     const { lines, announce } = setup(bounds);
     for (let queue = 0; queue < queues; queue++) announce(`job/${queue}`, 100);
-    const options = { count: queues * 8, perSecond, reserve: () => "held" as const };
+    const options = { count: queues * 8, perSecond, reserve: (run: Run) => run.length };
     const taken = lines.take({ ...options, best: (lane) => lane.peek() }).map(({ lane }) => lane);
     assert.equal(new Set(taken).size, queues);
     return taken.findIndex((lane) => lane !== taken[0]);
@@ -278,6 +278,20 @@ Deno.test("many queues that take turns fast give runs, and each gets the same (w
   assert.equal(runsOf({ queues: 100, perSecond: 400 }), 4);
   assert.equal(runsOf({ queues: 100, perSecond: 50 }), 1);
   assert.equal(runsOf({ queues: 10, perSecond: 5_000 }), 1);
+});
+
+Deno.test("a lane is admitted in runs only while no other waits for its turn (wakeups.L7)", () => {
+  const { lines, announce } = setup({ ...BOUNDS, laneReadyMax: 100, queueReadyMax: 100 });
+  announce("job/a/k", 9);
+  announce("job/a/l", 1);
+  announce("job/b", 1);
+  const runs: string[] = [];
+  const reserve = (
+    run: Run,
+  ) => (runs.push(`${run[0].lane} ${run.length}`), Math.min(4, run.length));
+  assert.equal(lines.take({ count: 10, best: (lane) => lane.peek(), reserve }).length, 10);
+  assert.deepEqual(runs.slice(0, 3), ["job/a/k 1", "job/b 1", "job/a/l 1"]);
+  assert.deepEqual(runs.slice(3), ["job/a/k 1", "job/a/k 6", "job/a/k 2"]);
 });
 
 Deno.test("the more queues have a backlog, the less of each is read (wakeups.L3)", () => {

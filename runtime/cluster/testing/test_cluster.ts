@@ -88,7 +88,7 @@ export class TestCluster {
       claimant: { node, boot },
       shards: SHARDS,
       chance,
-      admission: { reserve: () => this.#dead.has(boot) ? "no-queue" : "held", wakeEnded: () => {} },
+      admission: { reserve: () => this.#dead.has(boot) ? "no-queue" : 1, wakeEnded: () => {} },
       remoteNodes: cluster,
       log: () => {},
     });
