@@ -287,7 +287,7 @@ export function permitsOf(
  * There may be capacity in a lane. Other lanes of its queue were refused because of their own keys, for which nothing
  * has changed.
  */
-export function capacityFreedFor(system: NodeSystem, name: string): void {
+function capacityFreedFor(system: NodeSystem, name: string): void {
   system.capacityFreed(hasKey(name) ? name : undefined);
 }
 

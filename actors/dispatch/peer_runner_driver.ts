@@ -20,7 +20,6 @@ import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { PEER_FULL_MS } from "../../runtime/limits.ts";
 import { baseLane, type DueEntry, hasKey } from "../../runtime/snapshot.ts";
-import type { Span } from "../../runtime/telemetry/tracer.ts";
 import type { NoRoom, Run, WakeDecision } from "../../runtime/wakeups/wake_admission.ts";
 import type { AttemptKey, AttemptOrder, AttemptTrace } from "../executor/port.ts";
 import { handlerOfLane } from "../job/codec.ts";
@@ -71,6 +70,12 @@ export interface Wakeups {
   dequeue(id: ActorId): void;
 }
 
+/** The span of an attempt's way to another node. */
+interface DispatchSpan {
+  readonly traceparent: string;
+  end(error?: { readonly name: string; readonly message: string }): void;
+}
+
 export interface PeerRunnerOptions {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
@@ -79,9 +84,9 @@ export interface PeerRunnerOptions {
   readonly here: Pick<NodeRunner, "knows" | "reserve" | "runIfFree">;
   readonly attempts: Pick<Attempts, "laneOf" | "abort" | "confirm" | "giveBack">;
   readonly system: () => Wakeups;
-  /** Begins the span of an attempt's way to the node `to`; absent: tracing is off. */
+  /** Begins that span, for the node `to`; absent: tracing is off. */
   readonly traceDispatch?:
-    | ((order: AttemptOrder, trace: AttemptTrace & { readonly to: string }) => Span)
+    | ((order: AttemptOrder, trace: AttemptTrace & { readonly to: string }) => DispatchSpan)
     | undefined;
 }
 

@@ -128,7 +128,7 @@ export interface StopOrder {
 
 /** The token that workers get: it leads to the attempt's job, and to the node that started it. */
 export function workerToken({ token, jobId }: AttemptKey): string {
-  return `${token}/${jobId}`;
+  return [token, jobId].join("/");
 }
 
 /** Reverses {@link workerToken}. The parts of any other text lead nowhere. */

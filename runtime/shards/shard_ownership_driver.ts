@@ -264,7 +264,7 @@ export class ShardOwnership {
     }
     if ((!wasOpen || this.#forgetful) && this.count > 0) {
       const fences = await store.fences();
-      // Alone, nobody else can have had them: what lives there goes on, with starts that are not committed yet.
+      // Alone, nobody else can have had them: what lives there goes on.
       const alone = this.#options.observed === undefined;
       if (alone && this.#shards.takeOverEpochs(fences, claimant.boot)) this.#forgetful = true;
       this.#compare(fences, { doubtful: true });

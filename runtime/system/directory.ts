@@ -200,7 +200,8 @@ export class Directory {
       id,
       nowMs,
       chance: chance(),
-      unique: `${claimant.boot}.${this.#messages}`,
+      // Joined, so that it is one piece of text, which is cheaper to look up.
+      unique: [claimant.boot, this.#messages].join("."),
       node: claimant.node,
       boot: claimant.boot,
       isAlive,

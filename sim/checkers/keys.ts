@@ -13,7 +13,7 @@ import type { Checker } from "./checker.ts";
 /** A job of a key: `<hash>@<id>`. */
 const KEYED = /^([udt][A-Za-z0-9_-]{43})@/;
 
-/** unique.Q1, unique.Q4, dispatch.Q5. */
+/** unique.Q1, unique.Q4. */
 export const unique: Checker = {
   name: "unique",
   proves:

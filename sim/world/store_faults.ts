@@ -8,7 +8,7 @@ import type { FaultProfile } from "../plan.ts";
 import type { Random } from "./random.ts";
 
 /** How long a caller waits for a missing answer, ms. */
-export const PATIENCE_MS_MAX = 2_000;
+const PATIENCE_MS_MAX = 2_000;
 /** How much later than its time-out a call may still take effect, ms. */
 const LATE_MS_MAX = 3_000;
 
