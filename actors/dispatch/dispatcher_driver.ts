@@ -152,9 +152,7 @@ export class Dispatcher implements WakeAdmission {
     }
     if (here !== "no-slot") return here;
     const away = this.#peers?.reserve(run, handler);
-    if (typeof away === "object") return away;
-    // `no-slot` would also skip the lanes of handlers, whose jobs may need no slot of this node.
-    return handler === undefined && !remoteWorkers?.registry.servesAny ? here : "no-queue";
+    return typeof away === "object" ? away : here;
   }
 
   #run(id: ActorId, effect: RunEffect): void {

@@ -91,11 +91,6 @@ export class WorkerRegistry {
     this.#listeners.push(listener);
   }
 
-  /** True while a worker takes jobs of any name. */
-  get servesAny(): boolean {
-    return this.#byHandler.size > 0;
-  }
-
   /** Tells whether a worker takes jobs of this name: from `queue`, or without one, from any. */
   serves(name: string, queue?: string): boolean {
     const entries = this.#byHandler.get(name);

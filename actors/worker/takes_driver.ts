@@ -33,8 +33,8 @@ const ANNOUNCED_MS = 500;
 const TRIED_MS = 2_500;
 /** A backlog counts as long when more jobs than this were taken since it was last empty. */
 const LONG_AFTER = 32;
-/** So many long queues are opened for any take. */
-const LONG_QUEUES_MIN = 16;
+/** A take opens so many long queues at a time. */
+const LONG_QUEUES_MAX = 16;
 /**
  * A take is answered when its last job is due, and jobs are woken ahead of their time. So it takes none that is due
  * more than this after its first, ms.
@@ -343,8 +343,8 @@ export class Takes {
   }
 
   /**
-   * Opens as many lanes of each kind as the take has room for, because a queue may have thousands of keys. Likewise
-   * for long queues, of which there may be hundreds; short ones always get their chance.
+   * Opens as many lanes of each kind as the take has room for, because a queue may have thousands of keys, and only
+   * some of the long queues, of which there may be hundreds; short ones always get their chance.
    */
   #openLanes(take: Take): boolean {
     const { trials } = this.#options;
@@ -353,7 +353,7 @@ export class Takes {
     const [queues, long] = [new Set<string>(), new Set<string>()];
     for (const { queue, taken } of waiting) {
       if (taken <= LONG_AFTER) queues.add(queue);
-      else if (long.size < Math.max(take.free, LONG_QUEUES_MIN)) long.add(queue);
+      else if (long.size < LONG_QUEUES_MAX) long.add(queue);
     }
     for (const { queue, lanes } of waiting) {
       if (!queues.has(queue) && !long.has(queue)) continue;

@@ -25,7 +25,12 @@ import type {
 } from "../../runtime/store/port.ts";
 import { linesWithin } from "../../runtime/store/batch.ts";
 import { countLabels } from "../../runtime/store/memory.ts";
-import type { ActorSystem, CreateOutcome, Readiness } from "../../runtime/system/actor_system.ts";
+import type {
+  ActorSystem,
+  CreateOutcome,
+  OnCreated,
+  Readiness,
+} from "../../runtime/system/actor_system.ts";
 
 /** A behaviour whose own types are its own affair. */
 type AnyBehaviour = Behaviour<unknown, unknown, unknown, unknown>;
@@ -94,8 +99,11 @@ export class FakeSystem implements ActorSystem {
     this.#snapshots.delete(id);
   }
 
-  createAll(drafts: readonly Omit<Draft, "shard">[]): Promise<readonly (CreateOutcome | Error)[]> {
-    return Promise.all(drafts.map((draft) => this.create(draft).catch((error: Error) => error)));
+  createAll(drafts: readonly Omit<Draft, "shard">[], done: OnCreated): void {
+    drafts.forEach((draft, at) => {
+      const created = Promise.try(() => this.create(draft));
+      created.then((outcome) => done(at, outcome), (error) => done(at, error));
+    });
   }
 
   create(draft: Omit<Draft, "shard">): Promise<CreateOutcome> {

@@ -37,6 +37,10 @@ export type WritesDone<Item> = (
   outcomes: readonly (WriteOutcome | Fault)[],
 ) => void;
 
+export function isApplied(outcome: WriteOutcome | Fault): outcome is { readonly kind: "applied" } {
+  return !(outcome instanceof Fault) && outcome.kind === "applied";
+}
+
 /** Counters since the start. */
 export interface GroupCommitCounters {
   /** Batches handed to the store. */

@@ -18,6 +18,9 @@ export type CreateOutcome =
 /** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). */
 export type NewActor = Omit<Draft, "shard"> & { readonly receipt?: number | undefined };
 
+/** Called once for each actor of a batch, with its place there, and before it can be woken. It must not throw. */
+export type OnCreated = (at: number, outcome: CreateOutcome | Error) => void;
+
 /** Whether this node can do its work now, and if not, why. */
 export interface Readiness {
   readonly ready: boolean;
@@ -40,8 +43,8 @@ export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "jo
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing">;
   /** Inserts an actor; once that is durable, it is woken at its time. */
   create(draft: NewActor): Promise<CreateOutcome>;
-  /** The same for a batch, in its order. It never rejects: an actor that can't be inserted has its error instead. */
-  createAll(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]>;
+  /** The same for a batch, in its order. */
+  createAll(drafts: readonly NewActor[], done: OnCreated): void;
   /** A handle on an actor of `kind`; nothing is loaded yet. */
   ref<Message, Reply>(kind: string, id: ActorId): ActorRef<Message, Reply>;
   /** The committed snapshot of `id`. */

@@ -30,7 +30,14 @@ import { Directory, type Perform } from "./directory.ts";
 import type { JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 import { Inserter } from "./activation/inserter.ts";
 import { MessageRouter } from "./message_router.ts";
-import type { ActorSystem, CreateOutcome, NewActor, Readiness, ShardView } from "./actor_system.ts";
+import type {
+  ActorSystem,
+  CreateOutcome,
+  NewActor,
+  OnCreated,
+  Readiness,
+  ShardView,
+} from "./actor_system.ts";
 import type { Move } from "./rounds.ts";
 import { StoreHealth } from "./store_health.ts";
 import type { Content, ReadablePage, StoredKinds } from "../unreadable.ts";
@@ -227,14 +234,14 @@ export class NodeSystem implements ActorSystem {
     await this.#ownership.close();
   }
 
-  async create(draft: NewActor): Promise<CreateOutcome> {
-    const [outcome] = await this.#inserter.insert([draft]);
-    if (outcome instanceof Error) throw outcome;
-    return outcome!;
+  create(draft: NewActor): Promise<CreateOutcome> {
+    return new Promise((resolve, reject) =>
+      this.createAll([draft], (_, end) => end instanceof Error ? reject(end) : resolve(end))
+    );
   }
 
-  createAll(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]> {
-    return this.#inserter.insert(drafts);
+  createAll(drafts: readonly NewActor[], done: OnCreated): void {
+    this.#inserter.insert(drafts, done);
   }
 
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {

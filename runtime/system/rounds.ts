@@ -12,9 +12,9 @@
  * @module
  */
 import type { Clock } from "../clock.ts";
-import { Fault } from "../fault.ts";
+import type { Fault } from "../fault.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { GroupCommit } from "../store/group_commit.ts";
+import { type GroupCommit, isApplied } from "../store/group_commit.ts";
 import type { Transition, WriteOutcome } from "../store/port.ts";
 
 /** A committed transition, and the actors that it has inserted unless they existed. */
@@ -116,8 +116,4 @@ export class Rounds {
     this.options.performed();
     for (const member of members) member.reply();
   }
-}
-
-function isApplied(outcome: WriteOutcome | Fault): outcome is { readonly kind: "applied" } {
-  return !(outcome instanceof Fault) && outcome.kind === "applied";
 }

@@ -20,7 +20,7 @@
  *     a round of all backlogs, which keep at least half of their turns.
  *   wakeups.L6. A lane and its sub-lanes have one turn together, which goes to the best entry that has capacity.
  *   wakeups.L7. A turn is one entry, or as many as have capacity if no other lane waits for one. Where many queues take
- *     turns, and fast, it is a run of up to `RUN_MAX`, so that a round still takes a second at most: every queue in a
+ *     turns, and fast, it is a run of up to `RUN_MAX`, so that a round still takes `ROUND_S` at most: every queue in a
  *     commit costs the store more than a job does.
  * @module
  */
@@ -62,8 +62,9 @@ type Stop = "no-queue" | "no-slot" | "nothing";
 /** Due entries of a queue that counts as short. */
 const SHORT_QUEUE_MAX = 32;
 /** Entries of one turn, and the queues from which on it may be more than one (wakeups.L7). */
-const RUN_MAX = 8;
+const RUN_MAX = 16;
 const MANY_QUEUES_MIN = 16;
+const ROUND_S = 3;
 /** Entries that the lanes of all queues hold together, ~25 MB; but each queue may hold `SHARE_MIN`. */
 const ALL_READY_MAX = 131_072;
 const SHARE_MIN = 128;
@@ -76,6 +77,7 @@ class ReadyQueue<Entry extends DueEntry> {
   /** Lanes that may have something to take, in the order of their turns. */
   readonly turns = new Set<QueueLane<Entry>>();
   readonly shut = new Set<QueueLane<Entry>>();
+  readonly subLanes = new Set<QueueLane<Entry>>();
   /** It was refused for lack of the slots that queues share, so it is one of them. */
   sharesSlots = false;
 
@@ -88,6 +90,12 @@ class ReadyQueue<Entry extends DueEntry> {
   /** True while it has no backlog. */
   get isShort(): boolean {
     return this.backlog <= 0;
+  }
+
+  /** True while it has nothing to take without such a slot. The actors of a sub-lane may need none. */
+  get needsSlot(): boolean {
+    return this.sharesSlots &&
+      (this.subLanes.size === 0 || this.subLanes.isDisjointFrom(this.turns));
   }
 
   /** Its entries beyond those of a short queue. */
@@ -264,7 +272,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       }
       const line = extra ?? turns.next().value;
       if (line === undefined) break;
-      if (!hasSlots && line.sharesSlots) continue;
+      if (!hasSlots && line.needsSlot) continue;
       const before = taken.length;
       const most = this.#turns.size === 1 ? Infinity : Math.max(1, Math.min(run, line.backlog));
       const end = Math.min(options.count, before + most);
@@ -287,7 +295,9 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** The entries of one turn (wakeups.L7). */
   #runFor({ perSecond = 0 }: TakeOptions<Entry>): number {
     const queues = this.#lines.size;
-    return queues < MANY_QUEUES_MIN ? 1 : Math.min(RUN_MAX, Math.floor(perSecond / queues));
+    return queues < MANY_QUEUES_MIN
+      ? 1
+      : Math.min(RUN_MAX, Math.floor(ROUND_S * perSecond / queues));
   }
 
   /** The lanes whose reads must begin now (wakeups.L4); each is to be answered by `scanDone` or `scanFailed`. */
@@ -386,9 +396,9 @@ export class ReadyQueues<Entry extends DueEntry> {
     let stop: Stop = "nothing";
     for (const { lane } of isUnsure ? [] : heads) {
       const refusal = this.#takeRun(lane, options, into, isAlone);
-      if (refusal === "no-slot") return refusal;
-      if (refusal === "no-queue") stop = refusal;
-      else if (refusal === "no-lane") {
+      if (refusal === "no-slot" || refusal === "no-queue") {
+        stop = stop === "no-slot" ? stop : refusal;
+      } else if (refusal === "no-lane") {
         line.turns.delete(lane);
         line.shut.add(lane);
       } else {
@@ -448,7 +458,9 @@ export class ReadyQueues<Entry extends DueEntry> {
     if (this.#crowded) lane.markStale();
     line.lanes.add(lane);
     this.#lanes.set(name, lane);
-    if (base !== name) this.#subLanes.set(base, (this.#subLanes.get(base) ?? new Set()).add(lane));
+    if (base === name) return lane;
+    line.subLanes.add(lane);
+    this.#subLanes.set(base, (this.#subLanes.get(base) ?? new Set()).add(lane));
     return lane;
   }
 
@@ -473,7 +485,9 @@ export class ReadyQueues<Entry extends DueEntry> {
     const { base } = lane;
     const name = laneWithoutKey(base);
     const line = this.#line(name);
-    for (const set of [line.lanes, line.turns, line.shut, this.#touched, this.#wanting]) {
+    for (
+      const set of [line.lanes, line.subLanes, line.turns, line.shut, this.#touched, this.#wanting]
+    ) {
       set.delete(lane);
     }
     this.#lanes.delete(lane.name);

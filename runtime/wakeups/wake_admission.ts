@@ -6,7 +6,7 @@ import type { DueEntry } from "../snapshot.ts";
 
 /**
  * Why there is no capacity: none in this `lane`, while others of its queue may have some; none in the whole queue now;
- * or no slot, neither for this queue nor for any other that has ever got this answer.
+ * or no slot, neither for this queue nor for any other that has ever got this answer, except in their sub-lanes.
  */
 export type NoRoom = "no-lane" | "no-queue" | "no-slot";
 

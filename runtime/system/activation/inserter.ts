@@ -8,10 +8,10 @@ import { shardOf } from "../../ids.ts";
 import { WINDOW_RESCAN_MS } from "../../limits.ts";
 import type { ShardOwnership } from "../../shards/shard_ownership_driver.ts";
 import { type DueEntry, insertedEntry, type Snapshot } from "../../snapshot.ts";
-import type { GroupCommit } from "../../store/group_commit.ts";
+import { type GroupCommit, isApplied } from "../../store/group_commit.ts";
 import type { Insert } from "../../store/port.ts";
 import type { WakeupsDriver } from "../../wakeups/wakeups_driver.ts";
-import type { CreateOutcome, NewActor } from "../actor_system.ts";
+import type { NewActor, OnCreated } from "../actor_system.ts";
 import type { RemoteNodes } from "../remote_nodes.ts";
 import type { UnreadableRecords } from "../unreadable_records.ts";
 import type { SnapshotLoader } from "./snapshot_loader.ts";
@@ -40,9 +40,8 @@ export class Inserter {
   constructor(private readonly options: InserterOptions) {}
 
   /** See `ActorSystem.createAll`. */
-  insert(drafts: readonly NewActor[]): Promise<readonly (CreateOutcome | Error)[]> {
+  insert(drafts: readonly NewActor[], done: OnCreated): void {
     const { commits, loader, shards, unreadable } = this.options;
-    const results = new Array<CreateOutcome | Error>(drafts.length);
     const pending: Pending[] = [];
     const writes: Insert[] = [];
     drafts.forEach((actor, at) => {
@@ -51,8 +50,7 @@ export class Inserter {
       try {
         unreadable.assertInsertable(actor, shard);
       } catch (error) {
-        results[at] = error as Error;
-        return;
+        return done(at, error as Error);
       }
       const draft: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
       loader.expect(id);
@@ -61,22 +59,17 @@ export class Inserter {
         receipt === undefined ? { kind: "insert", draft } : { kind: "insert", draft, receipt },
       );
     });
-    let left = writes.length;
-    return new Promise((resolve) => {
-      if (left === 0) return resolve(results);
-      commits.submitAll(pending, writes, (answered, outcomes) => {
-        const created: Snapshot[] = [];
-        answered.forEach(({ at, snapshot }, place) => {
-          const outcome = outcomes[place]!;
-          if (!(outcome instanceof Fault) && outcome.kind === "applied") {
-            results[at] = { kind: "created", snapshot };
-            return void created.push(snapshot);
-          }
-          results[at] = outcome instanceof Fault ? outcome : { kind: "exists" };
-          loader.unexpect(snapshot.id);
-        });
-        this.#inserted(created);
-        if ((left -= answered.length) === 0) resolve(results);
+    commits.submitAll(pending, writes, (answered, outcomes) => {
+      const created: Snapshot[] = [];
+      answered.forEach(({ snapshot }, place) => {
+        if (isApplied(outcomes[place]!)) created.push(snapshot);
+        else loader.unexpect(snapshot.id);
+      });
+      this.#inserted(created);
+      answered.forEach(({ at, snapshot }, place) => {
+        const outcome = outcomes[place]!;
+        if (outcome instanceof Fault) done(at, outcome);
+        else done(at, isApplied(outcome) ? { kind: "created", snapshot } : { kind: "exists" });
       });
     });
   }

@@ -3,6 +3,7 @@ import { Fault } from "../../fault.ts";
 import { shardOf } from "../../ids.ts";
 import type { WriteOutcome } from "../../store/port.ts";
 import { counterDraft } from "../../testing/counter.ts";
+import type { CreateOutcome } from "../actor_system.ts";
 import { Inserter } from "./inserter.ts";
 
 Deno.test("each actor of a batch has its own outcome, and its owner is told to wake it", async () => {
@@ -31,7 +32,9 @@ Deno.test("each actor of a batch has its own outcome, and its owner is told to w
     wakeups: { scheduled: (entries) => void woken.push(...entries.map(({ id }) => id)) },
     remoteNodes: { scheduled: ({ id }) => void told.push(id) },
   });
-  const outcomes = await inserter.insert(drafts);
+  const outcomes: (CreateOutcome | Error)[] = [];
+  inserter.insert(drafts, (at, outcome) => outcomes[at] = outcome);
+  await Promise.resolve();
   assert.deepEqual(
     outcomes.map((one) => one instanceof Error ? one === full ? "full" : "error" : one.kind),
     ["created", "error", "exists", "full", "created", "created"],
