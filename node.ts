@@ -18,10 +18,14 @@ import type { RemoteWorkers } from "./actors/worker/remote_workers_driver.ts";
 import { OPEN_GATE } from "./actors/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
 import type { Config } from "./config/schema.ts";
+import type { JobSpec } from "./actors/job/spec.ts";
+import { decorate } from "./services/decorate.ts";
 import { feeding } from "./services/events/buffered_feed.ts";
 import { createGateway, type Gateway, type GatewayServices } from "./gateway/gateway.ts";
 import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
+import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/service.ts";
+import { submitOne } from "./services/jobs/submit/lists.ts";
 import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
 import { hostActors } from "./node/actors.ts";
@@ -74,6 +78,10 @@ export interface NodeOptions {
 
 /** A running node and the services behind its API, for programs that embed a node. */
 export interface RunningNode extends Omit<GatewayServices, "node"> {
+  readonly jobs: JobService & {
+    /** Submits one job, and rejects with its error. */
+    submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome>;
+  };
   /** URL of its API, e.g. `http://127.0.0.1:8080`. */
   readonly url: string;
   /** Resolves when the node is ready to work. */
@@ -159,6 +167,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   return {
     url: served.url,
     ...parts.services,
+    jobs: {
+      ...decorate(parts.services.jobs, {}),
+      submit: (spec, naming) => submitOne(parts.services.jobs, { spec, naming }),
+    },
     ready,
     reopenAudit: () => parts.guard.reopen(),
     readKeys: () => parts.guard.readKeys(),
@@ -321,7 +333,7 @@ function assemble(
     events,
     log,
     inbox: store.inbox,
-    submit: (spec, naming) => made.jobs.submit(spec, naming),
+    submit: (submission) => submitOne(made.jobs, submission),
     defaults: submissions.defaults,
   });
   const executor = executorOf({

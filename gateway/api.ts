@@ -109,15 +109,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
   return [
     submitRoute({ clock, bodies, submissions, bodyBytesMax, schedules: reader }),
     bulkRoute({ clock, bodies, submissions, ...bulk, traceOf }),
-    batchRoute({
-      clock,
-      bodies,
-      submissions,
-      bodyBytesMax,
-      unexpected,
-      audit,
-      inTrace: parts.inTrace,
-    }),
+    batchRoute({ clock, bodies, submissions, bodyBytesMax, unexpected, audit }),
     waitRoute({ clock, streams, audit, unexpected }),
     ...jobListRoutes(clock),
     ...jobRoutes(clock),

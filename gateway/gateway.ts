@@ -36,7 +36,6 @@ import { mount, type MountOptions } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
 import type { QueueOf } from "./jobs/job_request.ts";
-import type { InTrace } from "./jobs/submit/submit_batch.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
 import { healthRoutes } from "./routes/operations.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
@@ -95,8 +94,6 @@ export interface GatewayOptions {
   readonly routed?: MountOptions["routed"];
   /** Where the request that is being answered stands in a trace; absent: nowhere. */
   readonly traceOf?: () => JobTrace | undefined;
-  /** For the submissions of a batch, each of which has its own trace; absent: tracing is off. */
-  readonly inTrace?: InTrace;
 }
 
 /** The services that a gateway stands before. */

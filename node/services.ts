@@ -20,7 +20,7 @@ import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import type { GatewayServices } from "../gateway/gateway.ts";
-import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
+import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
@@ -104,8 +104,6 @@ function ungatedServices(options: ServicesOptions): NodeServices {
   const isMissing = (name: string, queue?: string) => options.dispatcher.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
-  const submitted: JobServiceDeps["submitted"] = metrics &&
-    ((outcome) => metrics.jobs.submitted(outcome));
   return {
     jobs: createJobService({
       system,
@@ -118,7 +116,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       missing,
       refusalOf,
       workerShortageOf: (need) => options.dispatcher.here.workers.shortageOf(need),
-      submitted,
+      submitting: metrics && (() => metrics.jobs.submitting()),
       versions: others?.versions,
       isForWorkers: ({ name, queue }) =>
         options.workers.registry.serves(name, queue) && !options.dispatcher.hasHandler(name),

@@ -17,6 +17,7 @@ import type { BulkResult } from "../../services/jobs/bulk.ts";
 import type { PurgeOutcome } from "../../services/jobs/purge.ts";
 import { TAKEN_BY_OTHERS } from "../../services/jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../../services/jobs/submit/fingerprint.ts";
+import { answerWith } from "../../services/jobs/submit/lists.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import type {
   BulkRequest,
@@ -31,6 +32,8 @@ import type {
   QueueSettings,
   QueueUse,
   RetryOptions,
+  Submission,
+  SubmitAnswer,
   SubmitOutcome,
 } from "../../services/jobs/service.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -74,7 +77,11 @@ export class FakeJobService implements JobService {
 
   constructor(private readonly clock: Clock) {}
 
-  async submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
+  submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void {
+    submissions.forEach((submission, at) => answerWith(this.#submit(submission), at, answer));
+  }
+
+  async #submit({ spec, naming }: Submission): Promise<SubmitOutcome> {
     this.inFlightPeak = Math.max(this.inFlightPeak, ++this.inFlight);
     try {
       await this.submitBarrier;

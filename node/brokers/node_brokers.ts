@@ -23,6 +23,7 @@ import { Source } from "../../services/brokers/source.ts";
 import type { ConnectionStatus } from "../../services/brokers/status.ts";
 import { TARGET_RETRY, targetHandler, targetHosts } from "../../services/brokers/target.ts";
 import type { JobService } from "../../services/jobs/service.ts";
+import { submitOne } from "../../services/jobs/submit/lists.ts";
 import type { NodeTraces } from "../traces/node_traces.ts";
 
 export interface NodeBrokersOptions {
@@ -150,9 +151,9 @@ export class NodeBrokers {
       afterLargeBatch: this.#boundHeap,
       counts: () => maker.jobs.counts(),
       submit: traces === undefined
-        ? (spec, naming) => maker.jobs.submit(spec, naming)
+        ? (spec, naming) => submitOne(maker.jobs, { spec, naming })
         : (spec, naming, parent) =>
-          traces.tracer.runInSpan(parent, () => maker.jobs.submit(spec, naming)),
+          traces.tracer.runInSpan(parent, () => submitOne(maker.jobs, { spec, naming })),
       clock,
       log,
     });

@@ -86,12 +86,12 @@ export class JobMetrics {
     }
   }
 
-  /** Measures a submission that has just begun. */
-  submitted(submission: Promise<SubmitOutcome>): void {
+  /** Measures submissions that begin now: the function that it returns takes the result of each. */
+  submitting(): (result: SubmitOutcome | Error) => void {
     const beganMs = this.#clock.monotonicMs();
-    const over = (outcome: SubmitOutcome["kind"] | "fault"): void =>
-      this.#submitOf(outcome).observe((this.#clock.monotonicMs() - beganMs) / 1_000);
-    submission.then(({ kind }) => over(kind), () => over("fault"));
+    return (result) =>
+      this.#submitOf(result instanceof Error ? "fault" : result.kind)
+        .observe((this.#clock.monotonicMs() - beganMs) / 1_000);
   }
 
   metrics(): Metric[] {

@@ -6,7 +6,6 @@ import { checkpoint } from "../../actors/job/reports.ts";
 import { start } from "../../actors/job/start.ts";
 import type { JobStep } from "../../actors/job/step.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "../../actors/job/testing/samples.ts";
-import type { SubmitOutcome } from "../../services/jobs/service.ts";
 import { actorId, type ShardId } from "../../runtime/ids.ts";
 import { Exposition } from "../../runtime/telemetry/exposition.ts";
 import { readExposition, valueOf } from "../../runtime/telemetry/testing/exposition_reader.ts";
@@ -103,16 +102,12 @@ Deno.test("created() tells the origins of jobs apart, and counts no other kind o
   assert.equal(await value(name, { ...OF, origin: "schedule" }), 1);
 });
 
-Deno.test("submitted() measures a submission by its outcome, failures too", async () => {
+Deno.test("submitting() measures a submission by its outcome, failures too", async () => {
   const { metrics, clock, value } = setup();
-  const taken = Promise.withResolvers<SubmitOutcome>();
-  const failed = Promise.withResolvers<SubmitOutcome>();
-  metrics.submitted(taken.promise);
-  metrics.submitted(failed.promise);
+  const ended = metrics.submitting();
   clock.advance(30);
-  taken.resolve({ kind: "taken", id: "a" });
-  failed.reject(new Error("away"));
-  await Promise.allSettled([taken.promise, failed.promise]);
+  ended({ kind: "taken", id: "a" });
+  ended(new Error("away"));
   const name = "orrery_job_submit_seconds";
   assert.equal(await value(`${name}_bucket`, { outcome: "taken", le: "0.02" }), 0);
   assert.equal(await value(`${name}_bucket`, { outcome: "taken", le: "0.05" }), 1);

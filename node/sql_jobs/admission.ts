@@ -29,7 +29,7 @@ import { isActorId } from "../../runtime/ids.ts";
 import type { InboxRow } from "../../runtime/store/inbox.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import type { JobService } from "../../services/jobs/service.ts";
+import type { Submission, SubmitOutcome } from "../../services/jobs/service.ts";
 import { Refused } from "../../services/refused.ts";
 
 /** The name of the error of a job that was refused. */
@@ -40,7 +40,7 @@ export interface AdmissionDeps {
   readonly system: Pick<ActorSystem, "create" | "read">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly events: Pick<JobEvents, "withMessages" | "publish">;
-  readonly submit: JobService["submit"];
+  readonly submit: (submission: Submission) => Promise<SubmitOutcome>;
   readonly defaults: JobDefaults;
   readonly log: Log;
 }
@@ -113,12 +113,12 @@ export class Admission {
     const { submit, clock } = this.deps;
     const taking = receipt === undefined ? {} : { receipt };
     if (submission.kind === "job") {
-      return submit(submission.spec, { ...submission.naming, ...taking });
+      return submit({ spec: submission.spec, naming: { ...submission.naming, ...taking } });
     }
     // A key's job is created by the owner of the key's shard, so a relay takes the row's place until then.
     const { spec, id, gate, relayId } = submission;
     const relay = relayJob(spec, { id, gate, nowMs: clock.wallMs() });
-    return submit(relay, { kind: "own", id: relayId, ...taking });
+    return submit({ spec: relay, naming: { kind: "own", id: relayId, ...taking } });
   }
 
   /** Inserts a failed job: under the id that the caller was given, if that is free. */

@@ -168,9 +168,6 @@ export class NodeTraces {
       const active = this.tracer.active();
       return active && traceOf(active);
     },
-    /** Calls `run` below a span of the client. */
-    inTrace: <Result>(traceparent: string, run: () => Result): Result =>
-      this.tracer.runInSpan(traceparent, run),
   };
 }
 

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { orderOf } from "../../executor/testing/orders.ts";
 import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/executor/port.ts";
+import type { JobSpec } from "../../actors/job/spec.ts";
 import { jobEventOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
-import type { JobService, SubmitOutcome } from "../../services/jobs/service.ts";
+import type { Submission, SubmitOutcome } from "../../services/jobs/service.ts";
+import { layer, submitOne } from "../../services/jobs/submit/lists.ts";
 import type { ActiveSpan, SpanError, SpanOptions, Tracer } from "../../runtime/telemetry/tracer.ts";
 import type { Tracing } from "../../runtime/telemetry/traces/sdk.ts";
 import { NodeTraces } from "./node_traces.ts";
@@ -69,9 +71,10 @@ function attempt(traces: NodeTraces, order: AttemptOrder, outcome: AttemptOutcom
   return given ?? assert.fail("nothing was run");
 }
 
-/** Services with only `submit`. */
-function submitting(submit: JobService["submit"]): Traceable {
-  return { jobs: { submit }, flows: {}, schedules: {} } as Partial<Traceable> as Traceable;
+/** Services with only `submitAll`. */
+function submitting(submit: (spec: JobSpec) => Promise<SubmitOutcome>): Traceable {
+  const submitAll = layer(({ spec }: Submission) => submit(spec), () => {});
+  return { jobs: { submitAll }, flows: {}, schedules: {} } as Partial<Traceable> as Traceable;
 }
 
 Deno.test("an attempt is a span of its own, and the process that runs it gets its context (node.TR1)", () => {
@@ -131,7 +134,10 @@ Deno.test("an attempt of a job that is not traced is passed on unchanged (node.T
 Deno.test("a submission that fails is an error, and still fails", async () => {
   const { traces, spans } = setup();
   const { jobs } = traces.services(submitting(() => Promise.reject(new TypeError("no store"))));
-  await assert.rejects(jobs.submit(specOf(), { kind: "generated" }), TypeError);
+  await assert.rejects(
+    submitOne(jobs, { spec: specOf(), naming: { kind: "generated" } }),
+    TypeError,
+  );
   assert.deepEqual(spans.map(({ name, ended }) => [name, (ended as Error).message]), [
     ["submit default", "no store"],
   ]);
@@ -145,7 +151,7 @@ Deno.test("a submission under an unsampled span has none", async () => {
     given.push(one);
     return Promise.resolve({ kind: "taken", id: "job-1" } as SubmitOutcome);
   }));
-  await jobs.submit(spec, { kind: "generated" });
+  await submitOne(jobs, { spec: spec, naming: { kind: "generated" } });
   assert.deepEqual([given, spans], [[spec], []]);
 });
 
@@ -156,7 +162,7 @@ Deno.test("a submission that is part of a span gets none of its own", async () =
   assert.equal(setup({ active: { sampled: false } }).traces.requests.traceOf(), undefined);
   const taken = { kind: "taken", id: "job-1" } as SubmitOutcome;
   const { jobs } = traces.services(submitting(() => Promise.resolve(taken)));
-  await jobs.submit(specOf(trace), { kind: "generated" });
+  await submitOne(jobs, { spec: specOf(trace), naming: { kind: "generated" } });
   assert.deepEqual(spans, []);
 });
 

@@ -9,7 +9,7 @@ import type { JobTrace } from "../../actors/trace/job_trace.ts";
 import { decorate } from "../../services/decorate.ts";
 import type { FlowService } from "../../services/flows/service.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
-import type { JobService } from "../../services/jobs/service.ts";
+import type { JobService, Submission } from "../../services/jobs/service.ts";
 import type { Span } from "../../runtime/telemetry/tracer.ts";
 import type { NodeTraces, SpanFacts } from "./node_traces.ts";
 
@@ -35,18 +35,27 @@ export function tracedServices<Services extends Traceable>(
 
 function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
   return decorate(jobs, {
-    submit: (spec, naming) => {
-      // In a batch, the request's own span is that of all its submissions.
-      if (spec.parentSpanId !== undefined) return jobs.submit(spec, naming);
-      const { queue, name } = spec;
-      const more = { "orrery.job.name": name };
-      return inSpan(
-        traces,
-        { type: "send", operation: "submit", queue, more },
-        (trace) => jobs.submit({ ...spec, ...trace }, naming),
-      );
+    submitAll: (submissions, answer) => {
+      const spans = submissions.map((submission) => spanOfSubmission(traces, submission));
+      const traced = submissions.map((submission, at) => {
+        const trace = spans[at] && traceOf(spans[at]);
+        return trace ? { ...submission, spec: { ...submission.spec, ...trace } } : submission;
+      });
+      jobs.submitAll(traced, (at, result) => {
+        endSpan(spans[at], result);
+        answer(at, result);
+      });
     },
   });
+}
+
+function spanOfSubmission(traces: NodeTraces, { spec, traceparent }: Submission): Span | undefined {
+  // In a bulk request, the request's own span is that of all its submissions.
+  if (spec.parentSpanId !== undefined) return undefined;
+  const more = { "orrery.job.name": spec.name };
+  const begin = () =>
+    beginSpan(traces, { type: "send", operation: "submit", queue: spec.queue, more });
+  return traceparent === undefined ? begin() : traces.tracer.runInSpan(traceparent, begin);
 }
 
 /** Every job of a flow is part of the trace of its submission. */
@@ -84,19 +93,28 @@ async function inSpan<Result extends Made>(
   facts: SpanFacts,
   make: (trace: JobTrace | undefined) => Promise<Result>,
 ): Promise<Result> {
-  // Under an unsampled span no further one is begun.
-  if (traces.tracer.active()?.sampled === false) return await make(undefined);
-  const { name, attributes } = traces.named(facts);
-  const span = traces.tracer.begin(name, { kind: "producer", attributes });
+  const span = beginSpan(traces, facts);
   try {
-    const result = await make(traceOf(span));
-    span.setAttributes({ "messaging.message.id": idOf(result) });
-    span.end();
+    const result = await make(span && traceOf(span));
+    endSpan(span, result);
     return result;
   } catch (error) {
-    span.end(error instanceof Error ? error : { name: "Error", message: String(error) });
+    endSpan(span, error instanceof Error ? error : new Error(String(error)));
     throw error;
   }
+}
+
+/** Under an unsampled span no further one is begun. */
+function beginSpan(traces: NodeTraces, facts: SpanFacts): Span | undefined {
+  if (traces.tracer.active()?.sampled === false) return undefined;
+  const { name, attributes } = traces.named(facts);
+  return traces.tracer.begin(name, { kind: "producer", attributes });
+}
+
+function endSpan(span: Span | undefined, result: Made | Error): void {
+  if (result instanceof Error) return span?.end(result);
+  span?.setAttributes({ "messaging.message.id": idOf(result) });
+  span?.end();
 }
 
 /** Results of services that may have created something. */

@@ -27,7 +27,11 @@ export function withCallerName(
 
 function jobsWithCallerName(jobs: JobService, by: string): JobService {
   return decorate(jobs, {
-    submit: (spec, naming) => jobs.submit({ ...spec, submitter: by }, naming),
+    submitAll: (submissions, answer) =>
+      jobs.submitAll(
+        submissions.map((one) => ({ ...one, spec: { ...one.spec, submitter: by } })),
+        answer,
+      ),
     command: (id, command, terms) => jobs.command(id, command, { ...terms, by }),
     update: (id, changes, asked) => jobs.update(id, changes, { ...asked, by }),
     bulk: (request) => jobs.bulk({ ...request, by }),

@@ -17,7 +17,8 @@ import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { decorate } from "../decorate.ts";
 import type { FlowService } from "../flows/service.ts";
 import type { ScheduleService } from "../schedules/service.ts";
-import type { JobService } from "../jobs/service.ts";
+import type { JobService, Submission } from "../jobs/service.ts";
+import { layer } from "../jobs/submit/lists.ts";
 import type { KeyLimits } from "./permissions.ts";
 import { Refused } from "../refused.ts";
 import type { CallerServices } from "./caller.ts";
@@ -59,10 +60,10 @@ function limitedJobs(
     if (record !== undefined) assertHandler(record.job.spec.name);
   };
   return decorate(jobs, {
-    submit: async (spec, naming) => {
-      assertHandler(spec.name);
-      return await jobs.submit({ ...spec, limits }, naming);
-    },
+    submitAll: layer((submission: Submission) => {
+      assertHandler(submission.spec.name);
+      return { ...submission, spec: { ...submission.spec, limits } };
+    }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
       if (command !== "cancel") await demandOf(id);
       return await jobs.command(id, command, terms);

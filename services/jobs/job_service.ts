@@ -13,7 +13,7 @@ import { decodeLine, stepStream } from "../../actors/dispatch/step_journal.ts";
 import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply, JobStateName } from "../../actors/job/messages.ts";
-import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
+import type { JobChanges } from "../../actors/job/spec.ts";
 import { LOG_STREAM } from "../../actors/job/state.ts";
 import { ownJob } from "../../actors/ownership/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
@@ -35,7 +35,6 @@ import { unanswered } from "../refused.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
-import { withReceipt } from "./submit/receipt.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf, recordOfState } from "./record.ts";
@@ -48,7 +47,6 @@ import type {
   BulkRequest,
   CommandOutcome,
   JobListQuery,
-  JobNaming,
   JobPage,
   JobRecord,
   JobService,
@@ -60,6 +58,8 @@ import type {
   SignalOutcome,
   SignalRequest,
   StepRange,
+  Submission,
+  SubmitAnswer,
   SubmitOutcome,
 } from "./service.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
@@ -73,8 +73,8 @@ export interface JobServiceDeps extends OrderedSubmissionDeps {
   readonly workerShortageOf?: RecordContext["workerShortageOf"];
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing?: (() => NonNullable<RecordContext["explainMissingHandler"]>) | undefined;
-  /** Hears of each submission that has just begun; must not throw. */
-  readonly submitted?: ((outcome: Promise<SubmitOutcome>) => void) | undefined;
+  /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
+  readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
 }
 
 /** The node's job service. It holds no resources: nothing to close. */
@@ -98,10 +98,12 @@ class Jobs implements JobService {
     return this.#deps.feed;
   }
 
-  submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
-    const outcome = this.#submissions.submit(withReceipt(this.#deps, naming), spec, naming);
-    this.#deps.submitted?.(outcome);
-    return outcome;
+  submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void {
+    const ended = this.#deps.submitting?.();
+    this.#submissions.submitAll(this.#deps, submissions, (at, result) => {
+      ended?.(result);
+      answer(at, result);
+    });
   }
 
   async get(id: string): Promise<JobRecord | undefined> {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { draftOfJob, draftOfState } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/messages.ts";
+import type { JobSpec } from "../../actors/job/spec.ts";
 import { jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { draftOfQueue, queueBehaviour, queueId } from "../../actors/queue/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -11,7 +12,8 @@ import { AUDIT_IDS_MAX } from "../limits.ts";
 import { createJobService } from "./job_service.ts";
 import { BULK_COMMANDS_IN_FLIGHT_MAX } from "./bulk.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache.ts";
-import type { QueueSettings, StreamedEvent } from "./service.ts";
+import type { JobNaming, JobService, QueueSettings, StreamedEvent } from "./service.ts";
+import { submitOne } from "./submit/lists.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 
 const GENERATED = { kind: "generated" } as const;
@@ -31,6 +33,8 @@ function setup() {
   return { system, service, feed, queues, events, ids, plant };
 }
 
+const submit = (service: JobService, spec: JobSpec, naming: JobNaming) =>
+  submitOne(service, { spec, naming });
 const idempotent = (key: string) => ({ kind: "idempotent", key }) as const;
 const keyed = (fingerprint: string) => specOf({ fingerprint });
 
@@ -38,7 +42,7 @@ const keyed = (fingerprint: string) => specOf({ fingerprint });
 
 Deno.test("submit() accepts a job under a new id, stores it and tells the feed", async () => {
   const { service, system, events } = setup();
-  const outcome = await service.submit(specOf({ name: "pay" }), GENERATED);
+  const outcome = await submit(service, specOf({ name: "pay" }), GENERATED);
   assert.ok(outcome.kind === "accepted");
   const { record } = outcome;
   assert.deepEqual([record.job.state, record.version, record.waiting], ["pending", 1, null]);
@@ -55,29 +59,29 @@ Deno.test("submit() tries another id when a generated one is taken", async () =>
   const twin = new IdMaker((count) => new Uint8Array(count));
   const taken = twin.next(NOW_MS);
   system.insert(draftOfJob(specOf(), { id: taken, nowMs: NOW_MS }));
-  const outcome = await service.submit(specOf(), GENERATED);
+  const outcome = await submit(service, specOf(), GENERATED);
   assert.ok(outcome.kind === "accepted" && outcome.record.id !== taken);
 });
 
 Deno.test("submit() under an own id keeps it, and says so when it is taken", async () => {
   const { service, events } = setup();
   const own = { kind: "own", id: "order-7" } as const;
-  const first = await service.submit(specOf(), own);
+  const first = await submit(service, specOf(), own);
   assert.ok(first.kind === "accepted" && first.record.id === "order-7");
-  assert.deepEqual(await service.submit(specOf(), own), { kind: "taken", id: "order-7" });
+  assert.deepEqual(await submit(service, specOf(), own), { kind: "taken", id: "order-7" });
   assert.equal(events.length, 1);
 });
 
 Deno.test("submit() keeps own ids away from queues' settings", async () => {
   const { service } = setup();
   const id = queueId("mail");
-  assert.deepEqual(await service.submit(specOf(), { kind: "own", id }), { kind: "taken", id });
+  assert.deepEqual(await submit(service, specOf(), { kind: "own", id }), { kind: "taken", id });
 });
 
 Deno.test("submit() with the same key and request makes one job (submit.U2)", async () => {
   const { service, events } = setup();
-  const first = await service.submit(keyed("f1"), idempotent("order-7"));
-  const again = await service.submit(keyed("f1"), idempotent("order-7"));
+  const first = await submit(service, keyed("f1"), idempotent("order-7"));
+  const again = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.ok(first.kind === "accepted" && again.kind === "replayed");
   assert.equal(again.record.id, first.record.id);
   assert.match(first.record.id, /^k[\w-]{43}$/);
@@ -86,36 +90,36 @@ Deno.test("submit() with the same key and request makes one job (submit.U2)", as
 
 Deno.test("submit() with the same key and another request is refused", async () => {
   const { service } = setup();
-  await service.submit(keyed("f1"), idempotent("order-7"));
-  assert.equal((await service.submit(keyed("f2"), idempotent("order-7"))).kind, "key-reused");
-  assert.equal((await service.submit(keyed("f1"), idempotent("order-8"))).kind, "accepted");
+  await submit(service, keyed("f1"), idempotent("order-7"));
+  assert.equal((await submit(service, keyed("f2"), idempotent("order-7"))).kind, "key-reused");
+  assert.equal((await submit(service, keyed("f1"), idempotent("order-8"))).kind, "accepted");
 });
 
 Deno.test("submit() takes two jobs without fingerprints for two requests", async () => {
   const { service } = setup();
-  await service.submit(specOf(), idempotent("order-7"));
-  assert.equal((await service.submit(specOf(), idempotent("order-7"))).kind, "key-reused");
+  await submit(service, specOf(), idempotent("order-7"));
+  assert.equal((await submit(service, specOf(), idempotent("order-7"))).kind, "key-reused");
 });
 
 Deno.test("submit() replays a job in the state it has come to", async () => {
   const { service } = setup();
-  const first = await service.submit(keyed("f1"), idempotent("order-7"));
+  const first = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.ok(first.kind === "accepted");
   await service.command(first.record.id, "cancel");
-  const again = await service.submit(keyed("f1"), idempotent("order-7"));
+  const again = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.equal(again.kind === "replayed" && again.record.job.state, "cancelled");
 });
 
 Deno.test("submit() makes the job anew when its key's old one is swept meanwhile", async () => {
   const { service, system } = setup();
-  const first = await service.submit(keyed("f1"), idempotent("order-7"));
+  const first = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.ok(first.kind === "accepted");
   const read = system.read.bind(system);
   system.read = (id) => {
     system.remove(id);
     return read(id);
   };
-  assert.equal((await service.submit(keyed("f1"), idempotent("order-7"))).kind, "accepted");
+  assert.equal((await submit(service, keyed("f1"), idempotent("order-7"))).kind, "accepted");
 });
 
 // Reads -------------------------------------------------------------------------------------------

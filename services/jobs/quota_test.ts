@@ -10,6 +10,7 @@ import { IdMaker } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../events/buffered_feed.ts";
 import { createFlowService } from "../flows/flow_service.ts";
 import { createJobService } from "./job_service.ts";
+import { submitOne } from "./submit/lists.ts";
 import { QueueSettingsCache } from "./queue_settings_cache.ts";
 import type { JobNaming } from "./service.ts";
 
@@ -31,10 +32,10 @@ function setup() {
   const queues = new QueueSettingsCache();
   const jobs = createJobService({ ...deps, feed, queues, handlers: () => [] });
   const submit = async (naming: JobNaming, payload = LARGE, queue = "team") =>
-    (await jobs.submit(
-      specOf({ queue, payload, fingerprint: "f", runAtMs: NOW_MS + 60_000 }),
+    (await submitOne(jobs, {
+      spec: specOf({ queue, payload, fingerprint: "f", runAtMs: NOW_MS + 60_000 }),
       naming,
-    )).kind;
+    })).kind;
   const fill = async (count: number) => {
     for (let at = 0; at < count; at++) await submit({ kind: "generated" });
   };

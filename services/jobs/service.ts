@@ -74,6 +74,20 @@ export interface IdempotentNaming {
   readonly rounded?: string;
 }
 
+/** A job that may be submitted. */
+export interface Submission {
+  readonly spec: JobSpec;
+  readonly naming: JobNaming;
+  /** The span that it is made in, as a W3C traceparent; absent: the one that is active. */
+  readonly traceparent?: string;
+}
+
+/**
+ * Takes the result of the submission at `at` of its list: its outcome, a `Fault`, or `Refused`. It must not throw, and
+ * may be called before `submitAll` returns.
+ */
+export type SubmitAnswer = (at: number, result: SubmitOutcome | Error) => void;
+
 /** What became of a submission. */
 export type SubmitOutcome =
   | { readonly kind: "accepted"; readonly record: JobRecord }
@@ -277,7 +291,8 @@ export interface QueueUse {
 
 /** The node's services for the gateway. Methods that reach the store reject with `Fault`. */
 export interface JobService {
-  submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome>;
+  /** Submits jobs in their order, and answers each by itself (submit.L1). Never throws. */
+  submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void;
   get(id: string): Promise<JobRecord | undefined>;
   list(query: JobListQuery): Promise<JobPage>;
   /** Jobs by queue and state: `{default: {pending: 3}}`. */

@@ -16,6 +16,8 @@ import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { CallerServices } from "../access/caller.ts";
 import { decorate } from "../decorate.ts";
+import type { Submission } from "../jobs/service.ts";
+import { layer, submitOne } from "../jobs/submit/lists.ts";
 import { Refused } from "../refused.ts";
 
 /** How long a request waits for the versions of nodes that have just started, and how often it looks, ms. */
@@ -54,17 +56,15 @@ export function withVersionGate(
     requireUsed(deps, (feature) => scheduleUses(feature, spec, deps.clock.wallMs()));
   return {
     jobs: decorate(jobs, {
-      submit: async (spec, naming) => {
+      submitAll: layer((submission: Submission) => {
+        const { spec, naming } = submission;
         const rule = naming.kind === "gated" ? naming.gate : undefined;
         const queuesOne = rule?.mode === "unique" && rule.onConflict === "queue-one";
-        // One wait for all, so that calls keep their order.
-        await requireUsed(
-          deps,
-          (feature) =>
-            feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"],
-        );
-        return await jobs.submit(spec, naming);
-      },
+        const isUsed = (feature: Feature) =>
+          feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"];
+        if (deps.versions.refusalOfAny(isUsed) === null) return submission;
+        return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));
+      }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
       command: async (id, command, terms) => {
         if (terms?.fromStart) await requireFeature(deps, "from-start");
         return await jobs.command(id, command, terms);

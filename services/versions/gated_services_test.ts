@@ -6,6 +6,7 @@ import { specOf } from "../../actors/schedule/testing/samples.ts";
 import { FEATURES, scheduleUses } from "../../actors/versions/features.ts";
 import { isOlder, type NodeVersion, VersionGate } from "../../actors/versions/version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { layer, submitOne } from "../jobs/submit/lists.ts";
 import { requireFeature, withVersionGate } from "./gated_services.ts";
 
 Deno.test("versions are compared by their numbers", () => {
@@ -64,7 +65,7 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
   const versions = new VersionGate(() => [{ node: "a", version: "0.1.0" }]);
   const reached = () => Promise.resolve("reached");
   const plain = {
-    jobs: { submit: reached, command: reached },
+    jobs: { submitAll: layer(reached as () => never, () => {}), command: reached },
     schedules: {},
     flows: { create: reached },
   };
@@ -77,7 +78,7 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     [/expiry/, jobs.update("a", { expiry })],
     [/expiry/, flows.create(flowOf(jobOf({ expiry })), naming)],
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
-    [/queue-one/, jobs.submit(jobOf(), { kind: "gated", gate })],
+    [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
     [/purging/, jobs.purge("a")],
     [/purging/, jobs.bulk({ command: "purge", filter: {}, limit: 1 })],
@@ -86,7 +87,7 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     refused.map(([message, asked]) => assert.rejects(asked, { reason: "older-nodes", message })),
   );
   const allowed = [
-    jobs.submit(jobOf(), naming),
+    submitOne(jobs, { spec: jobOf(), naming }),
     jobs.command("a", "retry"),
     flows.create(flowOf(jobOf()), naming),
   ];

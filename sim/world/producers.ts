@@ -10,6 +10,7 @@ import {
   defaultQueueSettings,
   QueueSettingsCache,
 } from "../../services/jobs/queue_settings_cache.ts";
+import { type SubmitAll, submitOne } from "../../services/jobs/submit/lists.ts";
 import { OrderedSubmissions } from "../../services/jobs/submit/ordered_submissions.ts";
 import type { Machine } from "../node/machine.ts";
 import type { SimProcess } from "../node/process.ts";
@@ -64,11 +65,12 @@ export class Producers {
       this.#submissions.set(process, submissions);
       const ids = { next: () => actorId("unused") };
       const deps = { system, clock, ids, feed: new BufferedFeed({ boot }), queues: QUEUES };
+      const submitAll: SubmitAll = (list, answer) => submissions.submitAll(deps, list, answer);
       const results = await Promise.allSettled(
         batch.map(({ id, delayMs, spec }) =>
-          submissions.submit(deps, { ...spec, runAtMs: wall.nowMs() + delayMs }, {
-            kind: "own",
-            id,
+          submitOne({ submitAll }, {
+            spec: { ...spec, runAtMs: wall.nowMs() + delayMs },
+            naming: { kind: "own", id },
           })
         ),
       );

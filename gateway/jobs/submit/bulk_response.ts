@@ -13,6 +13,8 @@ import { jsonText } from "../../http/reply.ts";
 import { BULK_ERRORS_LISTED_MAX, BULK_JOBS_LISTED_MAX } from "../../limits.ts";
 import type { BulkReport, BulkRun } from "./bulk_run.ts";
 
+type BulkCounts = Pick<BulkRun<unknown>, "accepted" | "rejected">;
+
 /** Collects the fates of a bulk request, within bounds. */
 export class CollectedResponse implements BulkReport {
   readonly #jobs: { index: number; id: string; warnings?: readonly string[] }[] = [];
@@ -41,7 +43,7 @@ export class CollectedResponse implements BulkReport {
   }
 
   /** The answer. When nothing was accepted for faults of ours alone, it is that fault: try again. */
-  response(run: BulkRun, incomplete?: string): Response | Problem {
+  response(run: BulkCounts, incomplete?: string): Response | Problem {
     // A 503 would say that none of the jobs exists.
     const fault = this.#unknown ?? this.#errors[0]?.problem;
     if (run.accepted === 0 && fault !== undefined && this.#onlyFaults) return fault;
@@ -109,7 +111,7 @@ export class StreamedResponse implements BulkReport {
   }
 
   /** Writes the summary and ends the stream. */
-  end(run: BulkRun, incomplete?: string): void {
+  end(run: BulkCounts, incomplete?: string): void {
     const { accepted, rejected } = run;
     this.#line({ accepted, rejected, ...(incomplete !== undefined && { incomplete }) });
     this.#controller?.close();

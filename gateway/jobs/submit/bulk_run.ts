@@ -1,7 +1,7 @@
 /**
  * BulkRun: submits a sequence of jobs, a bounded number at a time, and reports each one's fate.
  *
- * Intuition: many submissions wait together for one commit; as many as two commits hold may be under
+ * Intuition: the jobs that the source has at hand are submitted as a list. As many as two commits hold may be under
  * way. When they are, the source waits, and so do the client's bytes: that is the backpressure.
  *
  * Invariants: submit.K1. At most `inFlightMax` submissions are under way, and about `BULK_IN_FLIGHT_CHARS_MAX`;
@@ -29,8 +29,21 @@ export interface BulkItem {
   readonly chars?: number;
 }
 
-/** One bulk request. */
-export class BulkRun {
+/** Takes the fate of the job at `at` of its list: its id, or why it was not accepted. */
+export type TellFate = (at: number, fate: string | Problem) => void;
+
+/** A longer list is submitted before the source has paused, so that the store can begin. */
+const LIST_JOBS_MAX = 128;
+
+/** What is kept of an item until its fate is known. Not its value: that may take twenty times its text. */
+interface Pending {
+  readonly index: number;
+  readonly chars: number;
+  readonly warnings: readonly string[];
+}
+
+/** One bulk request, whose items become `Job`s. */
+export class BulkRun<Job> {
   accepted = 0;
   rejected = 0;
   #count = 0;
@@ -38,11 +51,15 @@ export class BulkRun {
   #inFlightChars = 0;
   #fitsBudget = true;
   #wake: (() => void) | null = null;
+  /** The next list, and the items that its jobs came from. */
+  #jobs: Job[] = [];
+  #pending: Pending[] = [];
 
   constructor(
     private readonly options: {
-      /** Submits one parsed item; must not reject. */
-      readonly submit: (value: unknown, index: number) => Promise<string | Problem>;
+      readonly read: (value: unknown, index: number) => Job | Problem;
+      /** Submits a list, and tells each job's fate once. */
+      readonly submit: (jobs: readonly Job[], tell: TellFate) => void;
       readonly report: BulkReport;
       readonly handlers?: KnownHandlers;
       readonly inFlightMax: number;
@@ -59,21 +76,30 @@ export class BulkRun {
   /** Takes the next item. A promise means: wait for it before the next one (submit.K1). */
   add(item: BulkItem | Problem): Promise<void> | undefined {
     const index = this.#count++;
-    if (item instanceof Problem) {
-      this.#settle(index, item);
-      return undefined;
-    }
-    const { chars = 0 } = item;
+    if (item instanceof Problem) return void this.#settle(index, item);
+    const { value, chars = 0 } = item;
+    const job = this.options.read(value, index);
+    if (job instanceof Problem) return void this.#settle(index, job);
     this.#inFlight++;
     this.#addChars(chars);
-    const warnings = jobWarnings(item.value, this.options.handlers);
-    this.options.submit(item.value, index).then((fate) => {
+    this.#pending.push({ index, chars, warnings: jobWarnings(value, this.options.handlers) });
+    const gathered = this.#jobs.push(job);
+    if (gathered === LIST_JOBS_MAX) this.#submit();
+    else if (gathered === 1) void Promise.resolve().then(() => this.#submit());
+    return this.#hasRoom() ? undefined : this.#until(() => this.#hasRoom());
+  }
+
+  #submit(): void {
+    const [jobs, pending] = [this.#jobs, this.#pending];
+    if (jobs.length === 0) return;
+    [this.#jobs, this.#pending] = [[], []];
+    this.options.submit(jobs, (at, fate) => {
+      const { index, chars, warnings } = pending[at]!;
       this.#inFlight--;
       this.#addChars(-chars);
       this.#settle(index, fate, warnings);
       this.#wake?.();
     });
-    return this.#hasRoom() ? undefined : this.#until(() => this.#hasRoom());
   }
 
   #addChars(chars: number): void {

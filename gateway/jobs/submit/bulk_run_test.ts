@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
+import { flushPromises } from "../../testing/setup.ts";
 import { BulkRun } from "./bulk_run.ts";
 import { CollectedResponse } from "./bulk_response.ts";
 
@@ -10,16 +11,26 @@ const FAULT = new Problem("unavailable", "away");
 /** A run whose submissions end when the test says so. */
 function setup(inFlightMax: number) {
   const told: string[] = [];
+  const lists: (readonly unknown[])[] = [];
   const open = new Map<unknown, (fate: string | Problem) => void>();
   const run = new BulkRun({
     inFlightMax,
-    submit: (value) => new Promise((resolve) => void open.set(value, resolve)),
+    read: (value) => value,
+    submit: (values, tell) => {
+      lists.push(values);
+      values.forEach((value, at) => open.set(value, (fate) => tell(at, fate)));
+    },
     report: {
       accepted: (index, id) => void told.push(`${index} ${id}`),
       rejected: (index, problem) => void told.push(`${index} ${problem.status}`),
     },
   });
-  return { run, told, end: (value: string, fate: string | Problem) => open.get(value)?.(fate) };
+  return {
+    run,
+    told,
+    lists,
+    end: (value: string, fate: string | Problem) => open.get(value)?.(fate),
+  };
 }
 
 Deno.test("BulkRun makes the source wait while too many are under way (submit.K1)", async () => {
@@ -27,17 +38,20 @@ Deno.test("BulkRun makes the source wait while too many are under way (submit.K1
   assert.equal(run.add({ value: "a" }), undefined);
   const wait = run.add({ value: "b" });
   assert.ok(wait instanceof Promise);
+  await flushPromises();
   end("b", "id-b");
   await wait;
   assert.deepEqual(told, ["1 id-b"]);
 });
 
 Deno.test("BulkRun reports every item once, with its index (submit.K2, submit.K3)", async () => {
-  const { run, told, end } = setup(10);
+  const { run, told, lists, end } = setup(10);
   for (const value of ["a", "b"]) run.add({ value });
   run.add(REFUSED);
   run.add({ value: "c" });
   const settled = run.settled();
+  await flushPromises();
+  assert.deepEqual(lists, [["a", "b", "c"]]);
   end("c", FAULT);
   end("b", "id-b");
   end("a", "id-a");
@@ -48,8 +62,12 @@ Deno.test("BulkRun reports every item once, with its index (submit.K2, submit.K3
 
 Deno.test("CollectedAnswer bounds its lists and keeps its counts", async () => {
   const answer = new CollectedResponse({ jobs: 2, errors: 1 });
-  const submit = (value: unknown) => Promise.resolve(value === "bad" ? REFUSED : `id-${value}`);
-  const run = new BulkRun({ submit, report: answer, inFlightMax: 10 });
+  const run = new BulkRun<string>({
+    read: (value) => value === "bad" ? REFUSED : `id-${value}`,
+    submit: (ids, tell) => ids.forEach((id, at) => tell(at, id)),
+    report: answer,
+    inFlightMax: 10,
+  });
   for (const value of ["a", "bad", "b", "bad", "c"]) run.add({ value });
   await run.settled();
   const response = answer.response(run, "cut");
@@ -70,6 +88,7 @@ Deno.test("BulkRun makes the source wait while large jobs are under way (submit.
   assert.equal(run.add({ value: "a", chars }), undefined);
   const wait = run.add({ value: "b", chars });
   assert.ok(wait instanceof Promise);
+  await flushPromises();
   end("a", "id-a");
   await wait;
 });

@@ -14,7 +14,7 @@ import { type Line, LineSplitter } from "./line_splitter.ts";
 
 /** How lines are read. */
 export interface LineOptions {
-  readonly run: BulkRun;
+  readonly run: Pick<BulkRun<unknown>, "add">;
   readonly lineBytesMax: number;
   /** Watches over the silence between two chunks. */
   readonly idle: Deadlines;

@@ -9,8 +9,9 @@ function setup() {
   const clock = new VirtualClock();
   const told: string[] = [];
   const stop = new AbortController();
-  const run = new BulkRun({
-    submit: (value) => Promise.resolve(JSON.stringify(value)),
+  const run = new BulkRun<string>({
+    read: (value) => JSON.stringify(value),
+    submit: (texts, tell) => texts.forEach((text, at) => tell(at, text)),
     report: {
       accepted: (index, id) => void told.push(`${index} ${id}`),
       rejected: (index, { kind }) => void told.push(`${index} ${kind}`),

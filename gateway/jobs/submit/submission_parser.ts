@@ -4,7 +4,6 @@
  * Not here: reading bodies and writing answers (routes/), the durable part (service.ts).
  * @module
  */
-import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../../http/problem.ts";
@@ -19,13 +18,7 @@ import {
   jobSpec,
   type Submitter,
 } from "../job_request.ts";
-import type { JobNaming, SubmitOutcome } from "../../../services/jobs/service.ts";
-
-/** A job that may be submitted. */
-export interface Submission {
-  readonly spec: JobSpec;
-  readonly naming: JobNaming;
-}
+import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 
 const ONE_AT_A_TIME = invalid([{
   path: "schedule",
@@ -53,14 +46,15 @@ export class SubmissionParser {
     const checked = checkJobRequest(value);
     if (!checked.ok) return invalid(checked.errors);
     return checked.value.schedule === undefined
-      ? this.submission(checked.value, { ...context, sent: value })
+      ? this.submission(checked.value, value, context)
       : ONE_AT_A_TIME;
   }
 
   /** A validated request for one job; `sent`: as it came. */
   submission(
     request: JobRequest,
-    { sent, idempotencyKey, traceId, caller, ageS }: SubmissionContext & { readonly sent: unknown },
+    sent: unknown,
+    { idempotencyKey, traceId, caller, ageS }: SubmissionContext,
   ): Submission | Problem {
     const { id } = request;
     const gate = dedupRuleOf(request);

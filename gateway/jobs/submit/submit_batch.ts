@@ -9,7 +9,7 @@
  */
 import { z } from "../../../deps.ts";
 import type { Clock } from "../../../runtime/clock.ts";
-import type { SubmitOutcome } from "../../../services/jobs/service.ts";
+import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
@@ -25,10 +25,7 @@ import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { batchResponseSchema } from "../job_responses.ts";
 import { BatchOrder } from "./batch_order.ts";
-import { type Submission, type SubmissionParser, submissionProblem } from "./submission_parser.ts";
-
-/** Calls `run` as part of the trace that a W3C traceparent names. */
-export type InTrace = <Result>(traceparent: string, run: () => Result) => Result;
+import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 
 /** What the route needs. */
 export interface BatchDeps {
@@ -38,8 +35,6 @@ export interface BatchDeps {
   readonly submissions: SubmissionParser;
   readonly bodyBytesMax: number;
   readonly unexpected: Unexpected;
-  /** Undefined: tracing is off. */
-  readonly inTrace: InTrace | undefined;
 }
 
 const batchName = z.string().max(100).optional();
@@ -95,18 +90,18 @@ export function batchRoute(deps: BatchDeps): Route {
       const isInTurn = body.after === undefined || order.hasBegun(body.after);
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
       const batch = new Batch(deps, { request, caller, traceId: request.headers.traceparent });
-      const outcomes: Promise<Outcome>[] = [];
       let refusal: Problem | null = null;
-      for (const item of body.submissions) {
+      for (let at = 0; at < body.submissions.length; at++) {
         // The request itself has paid for the first one. None gets ahead of one that was over the rate limit.
-        if (outcomes.length > 0 && refusal === null) {
+        if (at > 0 && refusal === null) {
           const checked = caller.recheck();
           refusal = checked instanceof Promise ? await checked : checked;
         }
-        outcomes.push(batch.submit(item, refusal, request.headers["Retry-Age"](outcomes.length)));
+        batch.add(body.submissions[at]!, refusal, request.headers["Retry-Age"](at));
       }
+      const outcomes = batch.submit();
       if (body.name !== undefined && refusal === null) order.begun(body.name);
-      return { outcomes: await Promise.all(outcomes) };
+      return { outcomes: await outcomes };
     },
   });
 }
@@ -131,10 +126,22 @@ async function readBody(
   return checked.ok ? checked.value : invalid(checked.errors);
 }
 
+/** A valid submission, and where its outcome belongs. */
+interface Entry {
+  readonly at: number;
+  readonly submission: Submission;
+  readonly warnings: readonly string[];
+  /** The next one with the same unique, debounce or throttle key. */
+  follower: Entry | undefined;
+}
+
 /** The submissions of one request. */
 class Batch {
-  /** The latest submission of each unique, debounce or throttle key. */
-  readonly #latestOfKey = new Map<string, Promise<unknown>>();
+  readonly #outcomes: (Outcome | undefined)[] = [];
+  /** Those that follow no other. */
+  readonly #leading: Entry[] = [];
+  readonly #latestOfKey = new Map<string, Entry>();
+  #unanswered = 0;
 
   constructor(
     private readonly deps: BatchDeps,
@@ -145,47 +152,67 @@ class Batch {
     },
   ) {}
 
-  /** The outcome of one submission (submit.SB1); never rejects. */
-  async submit(item: Item, refusal: Problem | null, ageS: number): Promise<Outcome> {
+  /** Takes the next item; `refusal`: why it may not be submitted. */
+  add(item: Item, refusal: Problem | null, ageS: number): void {
+    const submission = refusal ?? this.#parse(item, ageS);
+    if (submission instanceof Problem) return void this.#outcomes.push(this.#refused(submission));
+    const at = this.#outcomes.push(undefined) - 1;
     const warnings = jobWarnings(item.job, this.asked.caller);
-    const traceId = traceIdOf(item.traceparent ?? null);
-    try {
-      const submission = refusal ?? this.#parse(item, traceId, ageS);
-      if (submission instanceof Problem) return this.#refused(submission);
-      const outcome = await this.#store(
-        submission,
-        traceId === null ? undefined : item.traceparent,
-      );
-      return "record" in outcome
-        ? this.#accepted(outcome, warnings)
-        : this.#refused(submissionProblem(outcome));
-    } catch (error) {
-      const { unexpected } = this.deps;
-      return this.#refused(failureProblem(error, { where: "POST /jobs/batch", unexpected }));
-    }
+    const entry = { at, submission, warnings, follower: undefined };
+    this.#unanswered++;
+    const { naming } = submission;
+    // Otherwise any of them could be the last one, whose payload a debounced job gets (submit.SB2).
+    const before = naming.kind === "gated" ? this.#latestOfKey.get(naming.gate.key) : undefined;
+    if (naming.kind === "gated") this.#latestOfKey.set(naming.gate.key, entry);
+    if (before === undefined) this.#leading.push(entry);
+    else before.follower = entry;
   }
 
-  #parse(item: Item, traceId: string | null, ageS: number): Submission | Problem {
-    const idempotencyKey = checkIdempotencyKey(item.idempotencyKey ?? null);
-    if (idempotencyKey instanceof Problem) return idempotencyKey;
-    return this.deps.submissions.parse(item.job, {
-      idempotencyKey,
-      ageS,
-      traceId: traceId ?? this.asked.traceId,
-      caller: this.asked.caller.principal,
+  /** Submits what was added, and resolves with the outcome of each item (submit.SB1). */
+  submit(): Promise<Outcome[]> {
+    return new Promise((resolve) => {
+      const finish = () => resolve(this.#outcomes as Outcome[]);
+      if (this.#unanswered === 0) finish();
+      else this.#send(this.#leading, finish);
     });
   }
 
-  #store({ spec, naming }: Submission, traceparent: string | undefined): Promise<SubmitOutcome> {
-    const { inTrace } = this.deps;
-    const submit = () => this.asked.caller.jobs.submit(spec, naming);
-    const traced = inTrace && traceparent ? () => inTrace(traceparent, submit) : submit;
-    if (naming.kind !== "gated") return traced();
-    // Otherwise any of them could be the last one, whose payload a debounced job gets (submit.SB2).
-    const { key } = naming.gate;
-    const outcome = this.#latestOfKey.get(key)?.then(traced, traced) ?? traced();
-    this.#latestOfKey.set(key, outcome);
-    return outcome;
+  #send(entries: readonly Entry[], finish: () => void): void {
+    this.asked.caller.jobs.submitAll(entries.map(({ submission }) => submission), (at, result) => {
+      const { at: place, warnings, follower } = entries[at]!;
+      this.#outcomes[place] = result instanceof Error
+        ? this.#refused(this.#failure(result))
+        : "record" in result
+        ? this.#accepted(result, warnings)
+        : this.#refused(submissionProblem(result));
+      // Not from within this call: a long chain of refusals would overflow the stack.
+      if (follower !== undefined) void Promise.resolve().then(() => this.#send([follower], finish));
+      if (--this.#unanswered === 0) finish();
+    });
+  }
+
+  #parse({ job, idempotencyKey: key, traceparent }: Item, ageS: number): Submission | Problem {
+    const idempotencyKey = checkIdempotencyKey(key ?? null);
+    if (idempotencyKey instanceof Problem) return idempotencyKey;
+    const traceId = traceIdOf(traceparent ?? null);
+    try {
+      const submission = this.deps.submissions.parse(job, {
+        idempotencyKey,
+        ageS,
+        traceId: traceId ?? this.asked.traceId,
+        caller: this.asked.caller.principal,
+      });
+      const hasTrace = traceparent !== undefined && traceId !== null;
+      return hasTrace && !(submission instanceof Problem)
+        ? { ...submission, traceparent }
+        : submission;
+    } catch (error) {
+      return this.#failure(error);
+    }
+  }
+
+  #failure(error: unknown): Problem {
+    return failureProblem(error, { where: "POST /jobs/batch", unexpected: this.deps.unexpected });
   }
 
   #accepted(

@@ -2,8 +2,8 @@
  * SubmitMany: `POST /jobs`, a JSON array or an endless stream of lines.
  *
  * Intuition: an array is read as a whole and so is bounded in bytes and items; a stream is read line by
- * line, as fast as its jobs become durable, and may go on for ever. Either way each job is submitted
- * on its own, many at a time, and a bad one spoils nothing but itself.
+ * line, as fast as its jobs become durable, and may go on for ever. Either way the jobs are submitted
+ * a list at a time, and a bad one spoils nothing but itself.
  *
  * Not here: pace and bounds (bulk_run.ts, line_reader.ts), the forms of the answer (bulk_response.ts).
  * @module
@@ -11,13 +11,14 @@
 import { type BulkReport, BulkRun } from "./bulk_run.ts";
 import { AuditedReport } from "./audited_report.ts";
 import { CollectedResponse, StreamedResponse } from "./bulk_response.ts";
+import { BulkSubmitter } from "./bulk_submitter.ts";
 import { arrayItems } from "./json_array.ts";
-import { KeyStops } from "./key_stops.ts";
 import { readLines } from "./line_reader.ts";
 import { z } from "../../../deps.ts";
 import type { JobTrace } from "../../../actors/trace/job_trace.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Claim } from "../../../runtime/memory/budget.ts";
+import type { Submission } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, decodeUtf8, mediaType } from "../../http/body.ts";
@@ -25,14 +26,13 @@ import type { Deadlines } from "../../http/deadlines.ts";
 import type { Lifecycle } from "../../http/lifecycle.ts";
 import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
-import { failureProblem } from "../../http/refusals.ts";
 import { traceId } from "../../http/request_headers.ts";
 import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JOB_STREAMS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { jobRequestSchema } from "../job_request.ts";
-import { type Submission, type SubmissionParser, submissionProblem } from "./submission_parser.ts";
+import type { SubmissionParser } from "./submission_parser.ts";
 
 /** What the route needs. */
 export interface BulkDeps {
@@ -178,56 +178,30 @@ function lineOptions({ idle, lifecycle, lineBytesMax }: BulkDeps) {
   return { idle, stopping: lifecycle.stopping, lineBytesMax };
 }
 
-/** A run whose submissions turn every failure into a problem: its promises never reject. */
 function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
-  readonly run: BulkRun;
+  readonly run: BulkRun<Submission>;
   /** Resolves when every item is reported, and written down. */
   readonly settled: () => Promise<void>;
 } {
   const { submissions, unexpected, caller, request: { raw } } = asked;
-  const trace = asked.traceOf?.();
-  const headers = { idempotencyKey: null, traceId: traceId(raw.headers), caller: caller.principal };
-  const recheck = inTurn(() => caller.recheck());
-  const stops = new KeyStops(caller.jobs);
-  const send = async (submission: Submission | Problem): Promise<string | Problem> => {
-    if (submission instanceof Problem) return submission;
-    const checked = recheck();
-    const refused = (checked instanceof Promise ? await checked : checked) ??
-      stops.refusal(submission.spec);
-    if (refused !== null) return stops.failed(submission.spec, refused);
-    try {
-      const spec = trace === undefined ? submission.spec : { ...submission.spec, ...trace };
-      const outcome = await caller.jobs.submit(spec, submission.naming);
-      return "record" in outcome ? outcome.record.id : submissionProblem(outcome);
-    } catch (error) {
-      const problem = failureProblem(error, { where: "POST /jobs", unexpected });
-      return stops.failed(submission.spec, problem);
-    }
-  };
+  const submitter = new BulkSubmitter({ caller, trace: asked.traceOf?.(), unexpected });
+  const sentIn = traceId(raw.headers);
   const audited = auditedReport(asked, answer);
-  const run = new BulkRun({
-    // The parsed value is not kept while the job waits for the store: it may take twenty times its text.
-    submit: (value, index) =>
-      send(submissions.parse(value, { ...headers, ageS: asked.ageOf(index) })),
+  const run = new BulkRun<Submission>({
+    read: (value, index) =>
+      submissions.parse(value, {
+        idempotencyKey: null,
+        ageS: asked.ageOf(index),
+        traceId: sentIn,
+        caller: caller.principal,
+      }),
+    submit: (list, tell) => submitter.submit(list, tell),
     report: audited ?? answer,
     handlers: caller,
     inFlightMax: BULK_IN_FLIGHT_MAX,
     claim,
   });
   return { run, settled: () => run.settled().then(() => audited?.flush()) };
-}
-
-/** `check`, whose answers come in the order of the calls, so that jobs are submitted in the order of the request. */
-function inTurn(check: Caller["recheck"]): Caller["recheck"] {
-  let latest: Promise<Problem | null> | undefined;
-  return () => {
-    const checked = check();
-    if (latest === undefined && !(checked instanceof Promise)) return checked;
-    const answer = Promise.all([latest, checked]).then(([, problem]) => problem);
-    const forget = () => void (latest === answer && (latest = undefined));
-    answer.then(forget, forget);
-    return latest = answer;
-  };
 }
 
 /** Where nothing is written down, fates go to the answer alone. */

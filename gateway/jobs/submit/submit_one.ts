@@ -20,6 +20,7 @@ import { checkJobRequest, type JobRequest, jobRequestSchema } from "../job_reque
 import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { JobRecord, SubmitOutcome } from "../../../services/jobs/service.ts";
+import { submitOne } from "../../../services/jobs/submit/lists.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
 
@@ -86,10 +87,10 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
-      const context = { sent, idempotencyKey, traceId, ageS, caller: caller.principal };
-      const submission = submissions.submission(asked.value, context);
+      const context = { idempotencyKey, traceId, ageS, caller: caller.principal };
+      const submission = submissions.submission(asked.value, sent, context);
       if (submission instanceof Problem) return submission;
-      const outcome = await caller.jobs.submit(submission.spec, submission.naming);
+      const outcome = await submitOne(caller.jobs, submission);
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),

@@ -12,11 +12,12 @@
  * Cost: commands read the job first; lists are made of the namespaces' own queues (visible_page.ts).
  * @module
  */
-import type { JobChanges, JobSpec } from "../../../actors/job/spec.ts";
+import type { JobChanges } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import { needsComparing } from "../../jobs/find/find_jobs.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../../actors/queue/pauses.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
+import { layer, type SubmitAll } from "../../jobs/submit/lists.ts";
 import type {
   CommandOutcome,
   EventSubscription,
@@ -31,7 +32,7 @@ import type {
   RequestedBy,
   RetryOptions,
   StreamedEvent,
-  SubmitOutcome,
+  Submission,
 } from "../../jobs/service.ts";
 import { assertQueueAccess, covers } from "../permissions.ts";
 import { Refused } from "../../refused.ts";
@@ -66,16 +67,22 @@ export class NamespacedJobs implements JobService {
     this.feed = new NamespacedFeed(jobs.feed, namespaces);
   }
 
-  async submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
-    assertInNamespaces(this.namespaces, spec.queue);
+  readonly submitAll: SubmitAll = layer((submission: Submission) => {
     const { namespaces } = this;
-    const outcome = await this.jobs.submit(
-      { ...spec, namespaces },
-      namespaceKey(naming, [spec.queue]),
-    );
-    if (!("record" in outcome) || this.#isVisible(outcome.record)) return outcome;
-    return { kind: "taken", id: outcome.record.id, why: TAKEN_BY_OTHERS };
-  }
+    const { spec, naming } = submission;
+    assertInNamespaces(namespaces, spec.queue);
+    return {
+      ...submission,
+      spec: { ...spec, namespaces },
+      naming: namespaceKey(naming, [spec.queue]),
+    };
+  }, (allowed: readonly Submission[], answer) =>
+    this.jobs.submitAll(allowed, (at, result) => {
+      if (
+        result instanceof Error || !("record" in result) || this.#isVisible(result.record)
+      ) answer(at, result);
+      else answer(at, { kind: "taken", id: result.record.id, why: TAKEN_BY_OTHERS });
+    }));
 
   async get(id: string): Promise<JobRecord | undefined> {
     const record = await this.jobs.get(id);

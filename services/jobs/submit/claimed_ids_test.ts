@@ -10,7 +10,8 @@ import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { firstTakenId, TAKEN_BY_OTHERS, whyClaimed } from "./claimed_ids.ts";
 import { sharedKeyHash } from "./deduplicated_submission.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
-import { idempotentJobId, type SubmissionDeps, submit } from "./submission.ts";
+import { submitOne } from "./lists.ts";
+import { idempotentJobId, type SubmissionDeps, UnorderedSubmissions } from "./submission.ts";
 
 function setup() {
   const system = new FakeSystem(NOW_MS);
@@ -28,7 +29,10 @@ function setup() {
   /** Submits as a team, whose jobs go to the queue of its name; null: as who may do everything. */
   const as = async (team: string | null, naming: JobNaming, fingerprint: string | null = null) => {
     const spec = team === null ? {} : { queue: team, namespaces: [team] };
-    const outcome = await submit(deps, specOf({ ...spec, fingerprint }), naming);
+    const outcome = await submitOne(new UnorderedSubmissions(deps), {
+      spec: specOf({ ...spec, fingerprint }),
+      naming,
+    });
     return [outcome.kind, "why" in outcome ? outcome.why : undefined];
   };
   return { system, plant, as };

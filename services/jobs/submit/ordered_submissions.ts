@@ -30,8 +30,9 @@ import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
 import { UnreadableRecord } from "../../../runtime/unreadable.ts";
 import { Refused } from "../../refused.ts";
 import { requireFeature } from "../../versions/gated_services.ts";
-import type { JobNaming, SubmitOutcome } from "../service.ts";
-import { namedId, type SubmissionDeps, submit, withJobDrafts } from "./submission.ts";
+import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
+import { layer, submitOne } from "./lists.ts";
+import { namedId, type SubmissionDeps, UnorderedSubmissions, withJobDrafts } from "./submission.ts";
 
 /** The jobs of one round: as many as one commit of an actor can have join. */
 const ROUND_JOBS_MAX = ATOMIC_INSERTS_MAX;
@@ -68,11 +69,21 @@ export class OrderedSubmissions {
   readonly #failures = new Map<ActorId, Error>();
   #rounds = 0;
 
-  /** As `submit`; a job of an ordered key also takes its place (submit.OS1). */
-  submit(deps: OrderedSubmissionDeps, spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
-    if (spec.concurrencyKey === null || !deps.queues.isOrdered(spec.queue)) {
-      return submit(deps, spec, naming);
-    }
+  /** As `JobService.submitAll`; a job of an ordered key also takes its place (submit.OS1). */
+  submitAll(
+    deps: OrderedSubmissionDeps,
+    submissions: readonly Submission[],
+    answer: SubmitAnswer,
+  ): void {
+    const step = (submission: Submission) => {
+      const { concurrencyKey, queue } = submission.spec;
+      const isOrdered = concurrencyKey !== null && deps.queues.isOrdered(queue);
+      return isOrdered ? this.#enqueue(deps, submission) : submission;
+    };
+    layer(step, new UnorderedSubmissions(deps).submitAll)(submissions, answer);
+  }
+
+  #enqueue(deps: OrderedSubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {
     const key = keyIdOf(spec);
     if (this.#failures.has(key)) return Promise.reject(this.#failures.get(key));
     const request = { deps, spec, naming, answer: Promise.withResolvers<SubmitOutcome>() };
@@ -180,7 +191,7 @@ async function store(
     onInsert();
     return heldDraft(draft, ticket);
   });
-  const outcome = await submit(holding, spec, naming);
+  const outcome = await submitOne(new UnorderedSubmissions(holding), { spec, naming });
   if (outcome.kind === "accepted" && id !== undefined) return { outcome, place: [id, ticket] };
   // The try that stored this job may have ended before it joined.
   const storedId = "record" in outcome ? outcome.record.id : outcome.id;

@@ -9,6 +9,7 @@ import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/continuation/relay.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { type SubmitAll, submitOne } from "./lists.ts";
 import { type OrderedSubmissionDeps, OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 
@@ -48,7 +49,9 @@ function submitRelayed(
 ): Promise<SubmitOutcome> {
   const ids = { next: () => actorId(id.slice(id.indexOf("@") + 1)) };
   const naming: JobNaming = gate === null ? { kind: "own", id } : { kind: "gated", gate };
-  return submissions.submit({ ...deps, ids }, spec, naming);
+  const submitAll: SubmitAll = (one, answer) =>
+    submissions.submitAll({ ...deps, ids }, one, answer);
+  return submitOne({ submitAll }, { spec, naming });
 }
 
 /** The submitting job has ended: its log is where one looks. */

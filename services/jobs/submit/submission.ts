@@ -19,14 +19,14 @@ import type { QuotaAccount } from "../../../actors/quota/quota_counter.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
-import type { Draft } from "../../../runtime/snapshot.ts";
-import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import type { ActorSystem, CreateOutcome, NewActor } from "../../../runtime/system/actor_system.ts";
 import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
-import type { JobNaming, JobRecord, Naming, SubmitOutcome } from "../service.ts";
+import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { whyReserved } from "./job_ids.ts";
+import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota } from "../reserve_quota.ts";
@@ -47,28 +47,137 @@ export interface SubmissionDeps {
   readonly isForWorkers?: (spec: JobSpec) => boolean;
 }
 
-/** Accepts `spec` under the name that `naming` gives it (submit.U1, submit.U2). Rejects with `Fault`, or with `Refused` at a full quota. */
-export function submit(
-  deps: SubmissionDeps,
-  spec: JobSpec,
-  naming: JobNaming,
-): Promise<SubmitOutcome> {
-  // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
-  if (naming.kind === "gated" || !deps.quotas?.holds(spec)) return submitNamed(deps, spec, naming);
-  return createWithinQuota(deps.quotas, {
-    jobs: [spec],
-    create: () => submitNamed(deps, spec, naming),
-    exists: async () => {
-      const id = namedId(naming);
-      return id !== undefined && isActorId(id) && await deps.system.read(id) !== undefined;
-    },
-  });
+/** A submission without a shared key. */
+interface Named extends Submission {
+  readonly naming: Exclude<JobNaming, { readonly kind: "gated" }>;
+}
+
+/** A job that is ready for the store. */
+interface Insert {
+  readonly submission: Named;
+  readonly job: JobState;
+  readonly draft: NewActor;
+  /** How often it was made ready, this time included. */
+  readonly tries: number;
+}
+
+/** Accepts jobs under the names that they ask for (submit.U1, submit.U2). */
+export class UnorderedSubmissions {
+  constructor(private readonly deps: SubmissionDeps) {}
+
+  /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
+  readonly submitAll: SubmitAll = layer(
+    (submission: Submission) => this.#admit(submission),
+    (inserts: readonly Insert[], answer) => this.#insertAll(inserts, answer),
+  );
+
+  #admit(submission: Submission): Insert | Promise<SubmitOutcome> {
+    const { deps } = this;
+    const { spec, naming } = submission;
+    // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
+    if (naming.kind === "gated") return submitDeduplicated(deps, spec, naming.gate);
+    const named = submission as Named;
+    if (!deps.quotas?.holds(spec)) return this.#prepare(named, 1);
+    return createWithinQuota(deps.quotas, {
+      jobs: [spec],
+      create: () => this.#insertAlone(this.#prepare(named, 1)),
+      exists: async () => {
+        const id = namedId(naming);
+        return id !== undefined && isActorId(id) && await deps.system.read(id) !== undefined;
+      },
+    });
+  }
+
+  /** Without waiting, unless the store must be asked first: later submissions would get ahead of this one. */
+  #prepare(submission: Named, tries: number): Insert | Promise<SubmitOutcome> {
+    const { spec, naming } = submission;
+    const refusal = naming.kind === "own" ? refusalOfId(naming.id, spec) : null;
+    if (refusal !== null) return Promise.resolve(refusal);
+    const { clock, ids, isForWorkers } = this.deps;
+    const nowMs = clock.wallMs();
+    const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
+    const fresh = newJob(spec, nowMs);
+    const job: JobState = isForWorkers?.(spec) ? { ...fresh, waiting: "handler" } : fresh;
+    const draft = draftOfState(job, id);
+    const { receipt } = naming;
+    const insert = {
+      submission,
+      job,
+      draft: receipt === undefined ? draft : { ...draft, receipt }, // (store.I1)
+      tries,
+    };
+    const deadline = draftOfDeadline(job.spec, { id, nowMs });
+    const mayBeClaimed = naming.kind === "own" && id.includes("/");
+    return deadline === undefined && !mayBeClaimed && !naming.mayBeDeleted
+      ? insert
+      : this.#insertAfterAsking(insert, deadline);
+  }
+
+  async #insertAfterAsking(insert: Insert, deadline: NewActor | undefined): Promise<SubmitOutcome> {
+    const { system } = this.deps;
+    const { submission: { spec, naming }, draft: { id } } = insert;
+    const why = naming.kind === "own" ? await whyClaimed(system, id, spec.namespaces) : null;
+    if (why !== null) return { kind: "taken", id, why };
+    if (naming.kind !== "generated") {
+      // Without the read, every repetition of a request would leave a deadline behind.
+      const mayExist = naming.mayBeDeleted || deadline && await system.read(id) !== undefined;
+      if (mayExist) return await this.#meetExisting(insert);
+    }
+    if (deadline !== undefined) await system.create(deadline); // (deadline.DL2)
+    return await this.#insertAlone(insert);
+  }
+
+  #insertAlone(prepared: Insert | Promise<SubmitOutcome>): Promise<SubmitOutcome> {
+    if (prepared instanceof Promise) return prepared;
+    return submitOne<Insert>(
+      { submitAll: (one, answer) => this.#insertAll(one, answer) },
+      prepared,
+    );
+  }
+
+  #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
+    const { system, feed, queues } = this.deps;
+    const done = (at: number, outcome: CreateOutcome | Error): void => {
+      if (outcome instanceof Error) return answer(at, outcome);
+      const insert = inserts[at]!;
+      if (outcome.kind === "exists") return answerWith(this.#meetExisting(insert), at, answer);
+      const { job } = insert;
+      const { snapshot } = outcome;
+      const nowMs = job.createdAtMs;
+      feed.publish(
+        jobChangeOf({ id: snapshot.id, version: snapshot.version, atMs: nowMs, after: job }),
+      );
+      // In its workers' lane, it doesn't wait for a missing handler.
+      const shown = job.waiting === null ? job : { ...job, waiting: null };
+      answer(at, { kind: "accepted", record: recordOfState(shown, snapshot, { nowMs, queues }) });
+    };
+    inserts.forEach(({ draft }, at) =>
+      system.create(draft).then((outcome) => done(at, outcome), (error) => done(at, error))
+    );
+  }
+
+  /** The outcome of a submission whose id is in use, or may have been. */
+  async #meetExisting({ submission, draft: { id }, tries }: Insert): Promise<SubmitOutcome> {
+    const { spec, naming } = submission;
+    if (naming.kind === "own") return await takenOutcome(this.deps, id, submission);
+    if (naming.kind === "idempotent") {
+      const outcome = await repeatedOutcome(this.deps, id, { spec, naming });
+      if (outcome !== undefined) return outcome;
+    }
+    if (tries < NAMING_TRIES_MAX) {
+      return await this.#insertAlone(this.#prepare(submission, tries + 1));
+    }
+    const message = naming.kind === "generated"
+      ? "could not generate an unused id"
+      : `${id} is being created and deleted concurrently`;
+    throw new Fault("job.submit", "unavailable", { message });
+  }
 }
 
 /** `deps`, with `change` applied to the draft of each job that a submission inserts itself. */
 export function withJobDrafts<Deps extends SubmissionDeps>(
   deps: Deps,
-  change: (draft: Omit<Draft, "shard">) => Omit<Draft, "shard">,
+  change: (draft: NewActor) => NewActor,
 ): Deps {
   const inner = deps.system;
   const system: SubmissionDeps["system"] = {
@@ -86,110 +195,47 @@ export function namedId(naming: Naming): string | undefined {
   return naming.kind === "own" ? naming.id : idempotentJobId(naming.key);
 }
 
-function submitNamed(
-  deps: SubmissionDeps,
-  spec: JobSpec,
-  naming: JobNaming,
-): Promise<SubmitOutcome> {
-  switch (naming.kind) {
-    case "generated":
-      return submitGenerated(deps, spec);
-    case "own":
-      return submitOwn(deps, spec, naming);
-    case "idempotent":
-      return submitIdempotent(deps, spec, naming);
-    case "gated":
-      return submitDeduplicated(deps, spec, naming.gate);
-  }
-}
-
 /** The id of the job that an Idempotency-Key names: 44 characters, the same on every node. */
 export function idempotentJobId(key: string): ActorId {
   return actorId("k" + sha256(key, "base64url"));
 }
 
-async function submitGenerated(deps: SubmissionDeps, spec: JobSpec): Promise<SubmitOutcome> {
-  for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
-    const job = newJob(spec, deps.clock.wallMs());
-    const id = deps.ids.next(job.createdAtMs);
-    const record = await insert(deps, job, { id, mayExist: false });
-    if (record !== undefined) return { kind: "accepted", record };
-  }
-  throw new Fault("job.submit", "unavailable", { message: "could not generate an unused id" });
+/** Why a job can't have the id that its caller chose, as far as its form tells; null: it may. */
+function refusalOfId(id: string, { namespaces }: JobSpec): SubmitOutcome | null {
+  if (!isActorId(id) || whyReserved(id) !== null) return { kind: "taken", id };
+  const why = whyOfKeys(id, namespaces);
+  return why === null ? null : { kind: "taken", id, why };
 }
 
-async function submitOwn(
-  deps: SubmissionDeps,
-  spec: JobSpec,
-  { id, mayBeDeleted }: Extract<Naming, { kind: "own" }>,
+async function takenOutcome(
+  { system }: SubmissionDeps,
+  id: ActorId,
+  { spec: { namespaces }, naming: { mayBeDeleted } }: Named,
 ): Promise<SubmitOutcome> {
-  const { namespaces } = spec;
-  if (!isActorId(id) || whyReserved(id) !== null) return { kind: "taken", id };
-  // Without waiting where no flow or job can claim the id: later submissions would get ahead of this one.
-  const why = whyOfKeys(id, namespaces) ??
-    (id.includes("/") ? await whyClaimed(deps.system, id, namespaces) : null);
-  if (why !== null) return { kind: "taken", id, why };
-  if (!mayBeDeleted) {
-    const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
-    if (record !== undefined) return { kind: "accepted", record };
-    if (namespaces === undefined) return { kind: "taken", id };
-  }
-  const found = await deps.system.read(id);
+  if (!mayBeDeleted && namespaces === undefined) return { kind: "taken", id };
+  const found = await system.read(id);
   if (mayBeDeleted && found === undefined) return { kind: "untraceable", id }; // (submit.U2)
   const isOwn = namespaces === undefined || ownJob(found, { namespaces }) !== undefined;
   return { kind: "taken", id, ...(!isOwn && { why: TAKEN_BY_OTHERS }) }; // (submit.U5)
 }
 
-async function submitIdempotent(
-  deps: SubmissionDeps,
-  spec: JobSpec,
-  naming: Extract<Naming, { kind: "idempotent" }>,
-): Promise<SubmitOutcome> {
-  const id = idempotentJobId(naming.key);
+/** Undefined: the key is free again, because its job's retention ran out in between, or it was deleted for good. */
+async function repeatedOutcome(
+  { system, clock, queues }: SubmissionDeps,
+  id: ActorId,
+  { spec, naming }: {
+    readonly spec: JobSpec;
+    readonly naming: Extract<Naming, { kind: "idempotent" }>;
+  },
+): Promise<SubmitOutcome | undefined> {
+  const snapshot = await system.read(id);
+  const existing = snapshot && recordOf(snapshot, { nowMs: clock.wallMs(), queues });
+  if (existing === undefined) return naming.mayBeDeleted ? { kind: "untraceable", id } : undefined; // (submit.U2)
   const whose = spec.namespaces === undefined ? {} : { namespaces: spec.namespaces };
-  for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
-    if (!naming.mayBeDeleted) {
-      const record = await insert(deps, newJob(spec, deps.clock.wallMs()), { id, mayExist: true });
-      if (record !== undefined) return { kind: "accepted", record };
-    }
-    const snapshot = await deps.system.read(id);
-    const context = { nowMs: deps.clock.wallMs(), queues: deps.queues };
-    const existing = snapshot && recordOf(snapshot, context);
-    if (existing === undefined && naming.mayBeDeleted) return { kind: "untraceable", id }; // (submit.U2)
-    // Its retention ran out in between, or it was deleted for good a moment ago: the key is free again.
-    if (existing === undefined) continue;
-    // Whoever chose this id for a job did not make it of a key (submit.U5).
-    const isOfKey = existing.job.spec.fingerprint !== null || spec.fingerprint === null;
-    if (!isOfKey || !isOwn(existing.job, whose)) {
-      return { kind: "taken", id, why: TAKEN_BY_OTHERS };
-    }
-    const prints = { exact: spec.fingerprint, rounded: naming.rounded };
-    const same = isSameRequest(existing.job.spec.fingerprint, prints);
-    return same ? { kind: "replayed", record: existing } : { kind: "key-reused", id };
-  }
-  throw new Fault("job.submit", "unavailable", {
-    message: `${id} is being created and deleted concurrently`,
-  });
-}
-
-/** Inserts a job and tells the feed; undefined when the id is taken. */
-async function insert(
-  deps: SubmissionDeps,
-  fresh: JobState,
-  { id, mayExist }: { readonly id: ActorId; readonly mayExist: boolean },
-): Promise<JobRecord | undefined> {
-  const job: JobState = deps.isForWorkers?.(fresh.spec) ? { ...fresh, waiting: "handler" } : fresh;
-  const deadline = draftOfDeadline(job.spec, { id, nowMs: job.createdAtMs });
-  if (deadline !== undefined) {
-    // Otherwise every repetition of a request would leave a deadline behind.
-    if (mayExist && await deps.system.read(id) !== undefined) return undefined;
-    await deps.system.create(deadline); // (deadline.DL2)
-  }
-  const outcome = await deps.system.create(draftOfState(job, id));
-  if (outcome.kind === "exists") return undefined;
-  const { snapshot } = outcome;
-  const atMs = job.createdAtMs;
-  deps.feed.publish(jobChangeOf({ id, version: snapshot.version, atMs, after: job }));
-  // In its workers' lane, it doesn't wait for a missing handler.
-  return recordOfState(fresh, snapshot, { nowMs: atMs, queues: deps.queues });
+  // Whoever chose this id for a job did not make it of a key (submit.U5).
+  const isOfKey = existing.job.spec.fingerprint !== null || spec.fingerprint === null;
+  if (!isOfKey || !isOwn(existing.job, whose)) return { kind: "taken", id, why: TAKEN_BY_OTHERS };
+  const prints = { exact: spec.fingerprint, rounded: naming.rounded };
+  const same = isSameRequest(existing.job.spec.fingerprint, prints);
+  return same ? { kind: "replayed", record: existing } : { kind: "key-reused", id };
 }

@@ -1,14 +1,20 @@
 import assert from "node:assert/strict";
+import type { JobSpec } from "../../../actors/job/spec.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { actorId, isActorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "../queue_settings_cache.ts";
-import { idempotentJobId, type SubmissionDeps, submit } from "./submission.ts";
+import type { JobNaming } from "../service.ts";
+import { submitOne } from "./lists.ts";
+import { idempotentJobId, type SubmissionDeps, UnorderedSubmissions } from "./submission.ts";
 
 const idempotent = { kind: "idempotent", key: "order-7" } as const;
 const generated = { kind: "generated" } as const;
+
+const submit = (deps: SubmissionDeps, spec: JobSpec, naming: JobNaming) =>
+  submitOne(new UnorderedSubmissions(deps), { spec, naming });
 
 function setup(system: SubmissionDeps["system"] = new FakeSystem(NOW_MS)) {
   const feed = new BufferedFeed({ boot: "boot-1" });
