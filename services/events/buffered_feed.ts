@@ -14,6 +14,7 @@
  */
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import type { Mutable } from "../../runtime/mutable.ts";
 import type {
   EventSubscription,
   EventSubscriptionOptions,
@@ -35,8 +36,6 @@ export interface JobChange extends Omit<StreamedEvent, "sequence"> {
 export interface WritableJobFeed extends JobFeed {
   /** A job of this node changed. */
   publish(change: JobChange): void;
-  /** Tells whether somebody listens who needs a version for each event of this job. */
-  isFollowed(jobId: string): boolean;
   /** The change whose listeners are being called right now; otherwise undefined. */
   readonly publishing: JobChange | undefined;
 }
@@ -92,7 +91,8 @@ export class BufferedFeed implements WritableJobFeed {
   readonly boot: string;
   publishing: JobChange | undefined;
   readonly #heldMax: number;
-  readonly #ring: (StreamedEvent | null)[] = [];
+  /** Its entries are overwritten, because new ones would outlive the young generation. So only copies leave it. */
+  readonly #ring: (Mutable<StreamedEvent> | null)[] = [];
   #published = 0;
   /** Where the last gap is (events.F4). */
   #gapAt = 0;
@@ -118,30 +118,25 @@ export class BufferedFeed implements WritableJobFeed {
 
   /** Numbers, holds and hands on one change (events.F1). Cost: O(its own listeners). */
   publish(change: JobChange): void {
-    const { jobId, version, state, name, queue, attempt, progress, lagMs, atMs } = change;
     const sequence = ++this.#published;
-    const event: StreamedEvent = {
-      jobId,
-      version,
-      state,
-      name,
-      queue,
-      attempt,
-      progress,
-      lagMs,
-      atMs,
-      sequence,
-    };
+    const held = this.#ring[(sequence - 1) % this.#heldMax] ??= {} as Mutable<StreamedEvent>;
+    held.jobId = change.jobId;
+    held.version = change.version;
+    held.state = change.state;
+    held.name = change.name;
+    held.queue = change.queue;
+    held.attempt = change.attempt;
+    held.progress = change.progress;
+    held.lagMs = change.lagMs;
+    held.atMs = change.atMs;
+    held.sequence = sequence;
+    if (this.#everything.size === 0 && this.#byJob.size === 0) return;
+    const event = { ...held };
     this.publishing = change;
-    this.#ring[(event.sequence - 1) % this.#heldMax] = event;
     for (const { push } of this.#everything) push(event);
     const listeners = this.#byJob.get(event.jobId);
     if (listeners !== undefined) { for (const { push } of listeners) push(event); }
     this.publishing = undefined;
-  }
-
-  isFollowed(jobId: string): boolean {
-    return this.#byJob.has(jobId);
   }
 
   /** Events are missing here, or may be (events.F4). Cost: O(all listeners). */
@@ -189,7 +184,7 @@ export class BufferedFeed implements WritableJobFeed {
     for (let at = Math.max(0, after, to - this.#heldMax); at < to; at++) {
       const event = this.#ring[at % this.#heldMax];
       if (event === undefined || event === null || !wants(event)) continue;
-      events.push(event);
+      events.push({ ...event });
       if (events.length >= max) return { events, to: event.sequence, gap };
     }
     return { events, to, gap };

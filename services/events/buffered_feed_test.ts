@@ -159,11 +159,12 @@ Deno.test("Feed.since() gives what is wanted in portions, none twice", () => {
   assert.deepEqual(feed.since(8, { wants }), { events: [], to: 8, gap: false });
 });
 
-Deno.test("isFollowed() is true while somebody listens to that job in particular", () => {
-  const feed = setup();
-  listen(feed);
-  const { subscription } = listen(feed, { jobId: "job-1" });
-  assert.deepEqual([feed.isFollowed("job-1"), feed.isFollowed("job-2")], [true, false]);
-  subscription.stop();
-  assert.equal(feed.isFollowed("job-1"), false);
+Deno.test("events that were handed out stay as they are when the ring goes round", () => {
+  const feed = setup({ heldMax: 1 });
+  const pushed: StreamedEvent[] = [];
+  feed.subscribe({}, (event) => pushed.push(event));
+  feed.publish(change("a"));
+  const { events } = feed.since(0, { wants: () => true });
+  feed.publish(change("b"));
+  assert.deepEqual([...pushed, ...events].map(({ jobId }) => jobId), ["a", "b", "a"]);
 });

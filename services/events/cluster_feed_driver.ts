@@ -57,7 +57,6 @@ export class ClusterFeed implements WritableJobFeed {
   readonly #options: ClusterFeedOptions;
   readonly #own: BufferedFeed;
   readonly #all: BufferedFeed;
-  readonly #subscribers: SubscribersDriver;
   readonly #subscriptions = new Subscriptions();
   /** Clients that listen to all events. */
   #allSubscribers = 0;
@@ -79,7 +78,8 @@ export class ClusterFeed implements WritableJobFeed {
     this.boot = boot;
     this.#own = new BufferedFeed({ boot, ...held });
     this.#all = new BufferedFeed({ boot, ...held });
-    this.#subscribers = new SubscribersDriver({ clock, feed: this.#own, peers });
+    // It serves the other nodes from now on.
+    new SubscribersDriver({ clock, feed: this.#own, peers });
   }
 
   publish(change: JobChange): void {
@@ -89,12 +89,6 @@ export class ClusterFeed implements WritableJobFeed {
 
   get publishing(): JobChange | undefined {
     return this.#all.publishing;
-  }
-
-  /** Listeners to all jobs count, too: events of several nodes are put in order by their versions. */
-  isFollowed(jobId: string): boolean {
-    return this.#all.isFollowed(jobId) || this.#subscriptions.hasAll ||
-      this.#subscribers.anyWants(jobId);
   }
 
   subscribe(

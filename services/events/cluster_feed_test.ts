@@ -259,17 +259,3 @@ Deno.test("a thousand streams that open at once are told in few asks", async () 
   await company.pass();
   assert.deepEqual(all.at(-1)?.heard, ["job-999:1"]);
 });
-
-Deno.test("isFollowed() knows of listeners at other nodes, to one job or to all", async () => {
-  const company = new Company();
-  const [a, b] = [company.open("a1"), company.open("b1")];
-  b.attend("job-1");
-  await company.pass();
-  assert.deepEqual([a.isFollowed("job-1"), a.isFollowed("job-2")], [true, false]);
-  const all = b.attend();
-  await company.pass();
-  assert.deepEqual([a.isFollowed("job-2"), b.isFollowed("job-2")], [true, true]);
-  all.stop();
-  await company.pass(REMOTE_UNSUBSCRIBE_DELAY_MS + SOON_MS);
-  assert.deepEqual([a.isFollowed("job-2"), b.isFollowed("job-2")], [false, false]);
-});

@@ -92,12 +92,6 @@ export class Subscribers {
     return listener !== undefined && isWanted(listener, event);
   }
 
-  /** True when any node wants to hear of this job. */
-  anyWants(jobId: string): boolean {
-    for (const { all, jobs } of this.#listeners.values()) if (all || jobs.has(jobId)) return true;
-    return false;
-  }
-
   /** Forgets whoever has not asked for long (events.A2). */
   expire(nowMs: number): void {
     for (const [boot, { leaseUntilMs }] of this.#listeners) {

@@ -55,11 +55,6 @@ export class SubscribersDriver {
     peers.serve(POLL_CHANNEL, (body, from) => this.#poll(body as PollRequest, from));
   }
 
-  /** True when any node wants to hear of this job. */
-  anyWants(jobId: string): boolean {
-    return this.#subscribers.anyWants(jobId);
-  }
-
   #update(change: SubscriptionChange, from: InstanceId): SubscriptionReply {
     const answer = this.#subscribers.update(from, { change, nowMs: this.#clock.monotonicMs() });
     if (answer.kind === "noted" && this.#subscription === undefined) {
