@@ -41,8 +41,9 @@ import {
 import { z } from "../../deps.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
-import { JsonPart } from "../../runtime/json/part.ts";
+import { inOneLine } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
+import { isDeeper } from "../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { covers, type Principal } from "../../services/access/permissions.ts";
 import { forbidden } from "../auth/access_requirements.ts";
@@ -124,11 +125,6 @@ function isJson(text: string): boolean {
 }
 
 const DEPTH_RULE = `must be nested at most ${JSON_DEPTH_MAX} levels deep`;
-
-function nestsTooDeep(value: unknown, levelsLeft = JSON_DEPTH_MAX): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  return levelsLeft === 0 || Object.values(value).some((one) => nestsTooDeep(one, levelsLeft - 1));
-}
 
 const stepName = z.string().min(1).max(200);
 const result = jsonText(RESULT_CHARS_MAX);
@@ -303,11 +299,11 @@ const envelope = {
 };
 
 /** The request, with its declaration and its reports still unread. */
-export const workSchema = z.strictObject({
+export const workSchema = z.compile(z.strictObject({
   ...envelope,
   worker: z.unknown().optional(),
   reports: z.array(z.unknown()).max(REPORTS_MAX).optional(),
-});
+}));
 
 /** The request as it is documented. */
 export const shownWorkSchema = z.strictObject({
@@ -325,7 +321,7 @@ export class DeclarationReader {
     const text = JSON.stringify(sent ?? null);
     const known = this.#known.get(text);
     if (known?.principal === principal) return known.worker;
-    if (nestsTooDeep(sent)) return invalid([{ path: "worker", message: DEPTH_RULE }]);
+    if (isDeeper(sent, JSON_DEPTH_MAX)) return invalid([{ path: "worker", message: DEPTH_RULE }]);
     if (text.length > DECLARATION_CHARS_MAX) {
       const message = `must be at most ${DECLARATION_CHARS_MAX} characters of JSON`;
       return invalid([{ path: "worker", message }]);
@@ -386,10 +382,24 @@ function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
   return handler ? forbidden(`the key doesn't allow the handler ${handler.name}`) : null;
 }
 
-/** The report, or what is wrong with it. */
+type SentReport = z.output<typeof reportSchema>;
+
+const compiledReports = new Map<unknown, z.ZodType<SentReport>>();
+
+/** Each kind's schema is compiled when it is first needed. Zod can't compile them as one, because errors are recursive. */
+function schemaOfReport(sent: unknown): z.ZodType<SentReport> {
+  const kind = (sent as { readonly kind?: unknown } | null)?.kind;
+  if (!compiledReports.has(kind)) {
+    const schema = reportSchema.options.find(({ shape }) => shape.kind.value === kind);
+    if (schema !== undefined) compiledReports.set(kind, z.compile(schema));
+  }
+  return compiledReports.get(kind) ?? reportSchema;
+}
+
+/** The report, or what is wrong with it. Its JSON is put in one line: a line break would end a record of a stream. */
 export function readReport(sent: unknown, nowMs: number): Report | string {
-  if (nestsTooDeep(sent)) return `the report: ${DEPTH_RULE}`;
-  const checked = check(reportSchema, sent);
+  if (isDeeper(sent, JSON_DEPTH_MAX)) return `the report: ${DEPTH_RULE}`;
+  const checked = check(schemaOfReport(sent), sent);
   if (!checked.ok) {
     return checked.errors.map(({ path, message }) => `${path || "the report"}: ${message}`).join(
       "; ",
@@ -454,17 +464,12 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
   }
 }
 
-/** Stored JSON is copied into answers and event streams, where a line break would end a record. */
-function inOneLine(text: string): string {
-  return new JsonPart(text).text;
-}
-
 function callOf({ request, payload, step, restored }: Call): JobRequestCall {
   return { kind: "submit", request, payload, ...(step && { step }), ...(restored && { restored }) };
 }
 
 type Unsuccessful = Extract<
-  z.output<typeof reportSchema>,
+  SentReport,
   { kind: "failed" | "postponed" | "timeout" | "cancelled" | "interrupted" }
 >;
 

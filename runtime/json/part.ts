@@ -11,6 +11,7 @@ import { parseAsWritten } from "./numbers.ts";
 import { stringEnd } from "./scan.ts";
 
 const BLANKS = /[ \t\n\r]+/g;
+const BLANK_OR_ESCAPE = /[ \t\n\r\\]/;
 const BEHIND_VALUE = /[ \t\n\r,\]}]|$/g;
 
 /** A value as it was written. */
@@ -110,7 +111,9 @@ function valueEnd(text: string, start: number): number {
   return text.length;
 }
 
-function inOneLine(written: string): string {
+/** Valid JSON without white space and needless escapes. */
+export function inOneLine(written: string): string {
+  if (!BLANK_OR_ESCAPE.test(written)) return written;
   let line = "";
   let from = 0;
   for (let at = written.indexOf('"'); at !== -1; at = written.indexOf('"', from)) {

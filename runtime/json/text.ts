@@ -12,8 +12,11 @@ export function isDeeper(value: unknown, max: number): boolean {
   if (typeof value !== "object" || value === null) return false;
   if (value instanceof JsonPart) return scanJson(value.text).depth > max;
   if (max === 0) return true;
-  const parts: unknown[] = Array.isArray(value) ? value : Object.values(value);
-  return parts.some((part) => isDeeper(part, max - 1));
+  if (Array.isArray(value)) return value.some((item) => isDeeper(item, max - 1));
+  for (const name in value) {
+    if (isDeeper((value as Record<string, unknown>)[name], max - 1)) return true;
+  }
+  return false;
 }
 
 /** True when `text` takes more than `max` bytes in UTF-8. Counts bytes only when the length does not decide it. */

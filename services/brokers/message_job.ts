@@ -11,7 +11,7 @@
 import { type JobSpec, PAYLOAD_BYTES_MAX, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import type { JobTemplate } from "../../actors/schedule/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { JsonPart } from "../../runtime/json/part.ts";
+import { inOneLine } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Naming } from "../jobs/service.ts";
@@ -106,7 +106,7 @@ function bodyOf(body: Uint8Array | null, format: MessageRules["format"]): string
   } catch {
     throw new Error('it is not JSON. For plain text, set "format": "text"');
   }
-  return /[\s\\]/.test(json) ? new JsonPart(json).text : json;
+  return inOneLine(json);
 }
 
 function tooLarge(body: Uint8Array | null): Error {

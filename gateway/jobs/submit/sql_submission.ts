@@ -13,7 +13,7 @@ import {
 } from "../../../actors/job/spec.ts";
 import type { DedupRule } from "../../../actors/unique/dedup_rule.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
-import { JsonPart } from "../../../runtime/json/part.ts";
+import { inOneLine, JsonPart } from "../../../runtime/json/part.ts";
 import { exceedsBytes } from "../../../runtime/json/text.ts";
 import type { InboxRow } from "../../../runtime/store/inbox.ts";
 import { namespaceKey } from "../../../services/access/namespaced/jobs.ts";
@@ -133,7 +133,7 @@ function usableId({ id }: InboxRow): ActorId | null {
 /** A payload that no job may have is kept as a string, if that fits. */
 function keptPayload(text: string): string {
   const isValid = !(parseJson(text, JSON_DEPTH_MAX - 1, JSON.parse) instanceof Problem);
-  const kept = isValid ? new JsonPart(text).text : JSON.stringify(text);
+  const kept = isValid ? inOneLine(text) : JSON.stringify(text);
   return exceedsBytes(kept, PAYLOAD_BYTES_MAX) ? "null" : kept;
 }
 
