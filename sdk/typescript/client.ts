@@ -215,7 +215,7 @@ export class Client<Handlers extends object> {
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
-      const { text, bigint } = writeJob({ ...job, id }, `jobs[${at}]`);
+      const { text, bigint } = writeJob(Object.assign({}, job, { id }), `jobs[${at}]`);
       return { id: id!, text, bigint };
     });
     const outcomes: BulkOutcome[] = [];

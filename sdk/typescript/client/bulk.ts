@@ -83,49 +83,63 @@ export function* chunks(items: readonly BulkItem[]): Generator<readonly BulkItem
   if (chunk.length > 0) yield chunk;
 }
 
+/** One job, over all attempts of its request. */
+interface Sending {
+  readonly text: string;
+  readonly doubt: Doubt;
+  /** An attempt may have made it. */
+  isInDoubt: boolean;
+  fate: BulkItemOutcome | undefined;
+}
+
+const ACCEPTED: BulkItemOutcome = { kind: "accepted" };
+
 async function submitChunk(
   requester: Requester,
   chunk: readonly BulkItem[],
   signal: AbortSignal | undefined,
 ): Promise<BulkItemOutcome[]> {
-  const fates = new Map<BulkItem, BulkItemOutcome>();
-  const inDoubt = new Set<BulkItem>();
-  const doubts = new Map(chunk.map((item) => [item, new Doubt()]));
-  let open = chunk;
+  const all = chunk.map(({ text }): Sending => ({
+    text,
+    doubt: new Doubt(),
+    isInDoubt: false,
+    fate: undefined,
+  }));
+  let open = all;
   for (let attempt = 1; open.length > 0; attempt++) {
     const beganMs = Date.now();
     let answer: ApiAnswer<BulkAnswer>;
     try {
       const text = `[${open.map(({ text }) => text).join()}]`;
       const request = { method: "POST", path: "/jobs", text, repeatable: true, signal } as const;
-      answer = await requester.send({ ...request, doubts: open.map((item) => doubts.get(item)!) });
+      answer = await requester.send({ ...request, doubts: open.map(({ doubt }) => doubt) });
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
-      if (isInDoubt(error)) open.forEach((item) => inDoubt.add(item));
-      if (!open.some((item) => inDoubt.has(item))) throw error;
-      for (const item of open) fates.set(item, itemOutcomeOf(error.problem, inDoubt.has(item)));
+      if (isInDoubt(error)) open.forEach((item) => item.isInDoubt = true);
+      if (!open.some((item) => item.isInDoubt)) throw error;
+      for (const item of open) item.fate = itemOutcomeOf(error.problem, item.isInDoubt);
       break;
     }
     const { body, doubtful } = answer;
-    if (doubtful) open.forEach((item) => inDoubt.add(item));
+    if (doubtful) open.forEach((item) => item.isInDoubt = true);
     for (const { index, warnings } of body.jobs) {
-      fates.set(open[index]!, { kind: "accepted", ...(warnings && { warnings }) });
+      open[index]!.fate = warnings ? { kind: "accepted", warnings } : ACCEPTED;
     }
-    const again: BulkItem[] = [];
+    const again: Sending[] = [];
     for (const { index, ...problem } of body.errors) {
       const item = open[index]!;
-      const fate = itemOutcomeOf(problem, inDoubt.has(item));
       const isFinal = !isTransient(problem.status) || problem.repeatable === false;
-      if (isFinal || attempt >= requester.attempts) fates.set(item, fate);
-      else again.push(item);
+      if (isFinal || attempt >= requester.attempts) {
+        item.fate = itemOutcomeOf(problem, item.isInDoubt);
+      } else again.push(item);
       if (!isOutcomeUnknown(problem.status)) continue;
-      inDoubt.add(item);
-      doubts.get(item)!.raise(beganMs);
+      item.isInDoubt = true;
+      item.doubt.raise(beganMs);
     }
     open = again;
     if (open.length > 0) await requester.wait(requester.backoffMs(attempt), signal);
   }
-  return chunk.map((item) => fates.get(item) ?? itemOutcomeOf(UNTOLD, inDoubt.has(item)));
+  return all.map((item) => item.fate ?? itemOutcomeOf(UNTOLD, item.isInDoubt));
 }
 
 /** The API lists at most so many refused jobs; of the others it tells only how many they are. */
