@@ -78,10 +78,13 @@ export class FakeJobService implements JobService {
   constructor(private readonly clock: Clock) {}
 
   submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void {
-    submissions.forEach((submission, at) => answerWith(this.#submit(submission), at, answer));
+    submissions.forEach(({ spec, naming }, at) =>
+      answerWith(this.submit(spec, naming), at, answer)
+    );
   }
 
-  async #submit({ spec, naming }: Submission): Promise<SubmitOutcome> {
+  /** One submission of a list; a test may replace it. */
+  async submit(spec: JobSpec, naming: JobNaming): Promise<SubmitOutcome> {
     this.inFlightPeak = Math.max(this.inFlightPeak, ++this.inFlight);
     try {
       await this.submitBarrier;

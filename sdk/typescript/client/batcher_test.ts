@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { getEventListeners } from "node:events";
 import { Audit } from "../../../gateway/audit/audit.ts";
-import type { GatewayOptions } from "../../../gateway/gateway.ts";
 import { BATCH_WAIT_MS } from "../../../gateway/limits.ts";
 import { flushPromises, setup } from "../../../gateway/testing/setup.ts";
 import type { Timer } from "../../../runtime/clock.ts";
@@ -24,11 +23,10 @@ type Proxy = (request: Request, ask: () => Promise<Response>) => Response | Prom
 
 /** A client of a gateway. `sent` has each request's path, and the number of jobs of a batch. */
 function connected(
-  { proxy = (_, ask) => ask(), client = {}, key = {}, gateway = {} }: {
+  { proxy = (_, ask) => ask(), client = {}, key = {} }: {
     proxy?: Proxy;
     client?: Partial<RequesterOptions>;
     key?: Partial<KeyEntry>;
-    gateway?: Partial<GatewayOptions>;
   } = {},
 ) {
   const clock = new VirtualClock();
@@ -39,7 +37,6 @@ function connected(
     { name: "app", sha256: hashOfKey("secret"), scopes: ["read", "write"], ...plain, ...key },
   ]);
   const under = setup({
-    ...gateway,
     audit,
     security: { keys, limiter: new RateLimiter({ clock }) },
   });
@@ -376,7 +373,6 @@ Deno.test("each job is in the trace that was active at its call", async () => {
   try {
     const parents: string[] = [];
     const { client, jobs } = connected({
-      gateway: { inTrace: (traceparent, run) => (parents.push(traceparent), run()) },
       // As instrumentation of `fetch` does.
       proxy: (request, ask) => {
         const { traceparent } = active();
@@ -384,6 +380,11 @@ Deno.test("each job is in the trace that was active at its call", async () => {
         return ask();
       },
     });
+    const submitAll = jobs.submitAll.bind(jobs);
+    jobs.submitAll = (list, answer) => {
+      parents.push(...list.flatMap(({ traceparent }) => traceparent ?? []));
+      submitAll(list, answer);
+    };
     const parentOf = (digit: string) => `00-${digit.repeat(32)}-${digit.repeat(16)}-01`;
     const submitIn = (digit: string) =>
       storage.run({ ...root, traceparent: parentOf(digit) }, () => client.submit("mail", 1));

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import type { JobSpec } from "../../../actors/job/spec.ts";
+import { type JobSpec, TAGS_MAX } from "../../../actors/job/spec.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { actorId, isActorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
+import { flushPromises } from "../../../gateway/testing/setup.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { JobNaming } from "../service.ts";
 import { submitOne } from "./lists.ts";
@@ -59,6 +60,23 @@ Deno.test("submit() that the store did not take rejects, and tells no one (submi
     await assert.rejects(submit(deps, specOf(), naming), outage);
   }
   assert.deepEqual(published, []);
+});
+
+Deno.test("submitAll() answers each of a list by itself, and none waits for another (submit.L1)", async () => {
+  const system = new FakeSystem(NOW_MS);
+  system.read = () => new Promise(() => {});
+  const { deps, published } = setup(system);
+  const own = (id: string, spec = specOf()) => ({ spec, naming: { kind: "own", id } }) as const;
+  const tooManyTags = specOf({ tags: Array.from({ length: TAGS_MAX + 1 }, (_, n) => `t${n}`) });
+  const told = new Map<number, string>();
+  new UnorderedSubmissions(deps).submitAll(
+    [own("flow/waits"), own("b"), own("bad", tooManyTags), own("b"), own("a")],
+    (at, result) => told.set(at, result instanceof Error ? "error" : result.kind),
+  );
+  await flushPromises();
+  const results = [0, 1, 2, 3, 4].map((at) => told.get(at));
+  assert.deepEqual(results, [undefined, "accepted", "error", "taken", "accepted"]);
+  assert.deepEqual(published, ["b", "a"]);
 });
 
 Deno.test("submit() gives up when no generated id is free", async () => {
