@@ -23,6 +23,7 @@ function setup() {
   const told: string[] = [];
   const system = {
     create: fake.create.bind(fake),
+    createAll: fake.createAll.bind(fake),
     read: fake.read.bind(fake),
     ref: fake.ref.bind(fake),
     shardOf: fake.shardOf.bind(fake),
@@ -85,10 +86,11 @@ Deno.test("of a unique key there is one job: the other submission says whose it 
 
 Deno.test("a store that is away is an error, and the relay is tried again", async () => {
   const { system, relay, job } = setup();
-  const { create } = system;
-  system.create = () => Promise.reject(new Fault("store.apply", "unavailable", { message: "x" }));
+  const { createAll } = system;
+  system.createAll = (_, done) =>
+    done(0, new Fault("store.apply", "unavailable", { message: "x" }));
   await assert.rejects(relay("receipt-7"), { retryable: true });
-  system.create = create;
+  system.createAll = createAll;
   await relay("receipt-7");
   assert.ok(await job("receipt-7"));
 });

@@ -11,7 +11,7 @@
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { draftOfDeadline } from "../../../actors/deadline/behaviour.ts";
-import { draftOfState, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
+import { draftOfState, newJob } from "../../../actors/job/codec.ts";
 import { isOwn, ownJob } from "../../../actors/ownership/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -19,7 +19,7 @@ import type { QuotaAccount } from "../../../actors/quota/quota_counter.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
-import type { ActorSystem, CreateOutcome, NewActor } from "../../../runtime/system/actor_system.ts";
+import type { ActorSystem, NewActor } from "../../../runtime/system/actor_system.ts";
 import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
 import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
@@ -36,7 +36,7 @@ const NAMING_TRIES_MAX = 3;
 
 /** What submissions need of the node. */
 export interface SubmissionDeps {
-  readonly system: Pick<ActorSystem, "create" | "read" | "ref" | "shardOf">;
+  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly ids: { next(nowMs: number): ActorId };
   readonly feed: WritableJobFeed;
@@ -137,7 +137,7 @@ export class UnorderedSubmissions {
 
   #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
     const { system, feed, queues } = this.deps;
-    const done = (at: number, outcome: CreateOutcome | Error): void => {
+    system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
       if (outcome instanceof Error) return answer(at, outcome);
       const insert = inserts[at]!;
       if (outcome.kind === "exists") return answerWith(this.#meetExisting(insert), at, answer);
@@ -150,10 +150,7 @@ export class UnorderedSubmissions {
       // In its workers' lane, it doesn't wait for a missing handler.
       const shown = job.waiting === null ? job : { ...job, waiting: null };
       answer(at, { kind: "accepted", record: recordOfState(shown, snapshot, { nowMs, queues }) });
-    };
-    inserts.forEach(({ draft }, at) =>
-      system.create(draft).then((outcome) => done(at, outcome), (error) => done(at, error))
-    );
+    });
   }
 
   /** The outcome of a submission whose id is in use, or may have been. */
@@ -184,7 +181,8 @@ export function withJobDrafts<Deps extends SubmissionDeps>(
     read: (id) => inner.read(id),
     ref: (kind, id) => inner.ref(kind, id),
     shardOf: (id) => inner.shardOf(id),
-    create: (draft) => inner.create(draft.kind === JOB_KIND ? change(draft) : draft),
+    create: (draft) => inner.create(draft),
+    createAll: (jobs, done) => inner.createAll(jobs.map(change), done),
   };
   return { ...deps, system };
 }
