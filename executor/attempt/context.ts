@@ -19,7 +19,7 @@ import { Course } from "./course.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { createPostpone } from "../continuation/postpone.ts";
 import { type BigIntChoice, parseForeignJson } from "./bigint_json.ts";
-import { Date, Object } from "./primordials.ts";
+import { Date, defineGetter } from "./primordials.ts";
 import type { CodeSpans } from "./spans.ts";
 import { createSubmit } from "../continuation/submit.ts";
 
@@ -76,37 +76,28 @@ export interface ContextParts {
   readonly bigint?: BigIntChoice;
 }
 
-const SIGNAL = Symbol("signal");
 const COURSE = Symbol("course");
 
 /** A `ctx` before it has its getters. */
 interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
-  readonly [SIGNAL]: () => AbortSignal;
   readonly [COURSE]: Course;
 }
 
 /**
- * Shared by all contexts. V8 puts a getter of an object literal into the old generation, where it keeps its whole
- * attempt alive; one of a prototype would be missing in `{ ...ctx }`.
+ * The getters are shared by all contexts. V8 puts a getter of an object literal into the old generation, where it keeps
+ * its whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
  */
-const SIGNAL_GETTER = getterOf((ctx) => ctx[SIGNAL]());
-const CHECKPOINT_GETTER = getterOf((ctx) => ctx[COURSE].checkpoints.read());
+function signal(this: PlainContext): AbortSignal {
+  return this[COURSE].signal;
+}
 
-function getterOf(read: (ctx: PlainContext) => unknown): PropertyDescriptor {
-  const descriptor = {
-    __proto__: null,
-    enumerable: true,
-    configurable: true,
-    get(this: PlainContext) {
-      return read(this);
-    },
-  };
-  return descriptor;
+function lastCheckpoint(this: PlainContext): unknown {
+  return this[COURSE].checkpoints.read();
 }
 
 /** The `ctx` of one attempt. */
 export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
-  const { sink, signal, bigint, now } = parts;
+  const { sink, bigint, now } = parts;
   let oddProgress = false;
   const course = new Course(facts, parts);
   const { steps, log } = course;
@@ -121,8 +112,6 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
     parents: {},
-    [SIGNAL]: signal,
-    [COURSE]: course,
     step: ((name, fn, options) => steps.use(name, fn, options)) as HandlerContext["step"],
     sleep: (when, options) => course.waits.sleep(when, options),
     waitFor: ((name, options) => course.waits.waitFor(name, options)) as HandlerContext["waitFor"],
@@ -158,15 +147,18 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), course),
     postpone: createPostpone(course, now),
     log,
+    // Last, because V8 adds the properties after a computed key one by one.
+    [COURSE]: course,
   };
   const text = facts.parents;
   if (text !== undefined) {
     let parents: unknown;
     const get = () => parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
-    Object.defineProperty(ctx, "parents", { __proto__: null, get } as PropertyDescriptor);
+    defineGetter(ctx, "parents", get);
   }
-  Object.defineProperty(ctx, "lastCheckpoint", CHECKPOINT_GETTER);
-  return Object.defineProperty(ctx, "signal", SIGNAL_GETTER) as PlainContext & HandlerContext;
+  defineGetter(ctx, "lastCheckpoint", lastCheckpoint);
+  defineGetter(ctx, "signal", signal);
+  return ctx as PlainContext & HandlerContext;
 }
 
 /** To be told when the handler that has this `ctx` has returned or thrown. */

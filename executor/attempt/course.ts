@@ -83,6 +83,10 @@ export class Course implements StepHost {
     return this.#next !== undefined;
   }
 
+  get signal(): AbortSignal {
+    return this.#parts.signal();
+  }
+
   get isInStep(): boolean {
     return this.steps.current !== undefined;
   }
@@ -140,7 +144,7 @@ export class Course implements StepHost {
   }
 
   isEnding(): boolean {
-    return this.#fate !== undefined || this.#parts.signal().aborted;
+    return this.#fate !== undefined || this.signal.aborted;
   }
 
   backOff(backoff: Backoff): Promise<void> {
@@ -212,7 +216,7 @@ export class Course implements StepHost {
   /** The attempt's end, with what it means for the steps that have thrown. */
   #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
     let outcome = this.#fate ?? reached;
-    if (this.#parts.signal().aborted && this.#fate === undefined) return outcome;
+    if (this.signal.aborted && this.#fate === undefined) return outcome;
     const verdict = this.steps.judge(error);
     if (verdict === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
       return outcome;

@@ -85,11 +85,10 @@ export function encodeJson(value: unknown, options: EncodeOptions): string {
   }
 }
 
-const RESULT = { charsMax: RESULT_CHARS_MAX, what: "the result", digits: true, isReturned: true };
-
 /** What a handler has returned, as by {@link encodeJson}. */
 export function encodeResult(value: unknown, lost: (line: string) => void): string {
-  return encodeJson(value, { ...RESULT, lost });
+  const charsMax = RESULT_CHARS_MAX;
+  return encodeJson(value, { charsMax, what: "the result", digits: true, isReturned: true, lost });
 }
 
 /** The option `lost` for a call that an earlier attempt has made, perhaps under version 0.3.0, which refused less. */

@@ -75,9 +75,9 @@ function visible(line: string): string {
 
 /** One line for the log from any values, the first of which may contain the placeholders of `console.log`. Never throws. */
 export function logLine(parts: readonly unknown[]): string {
-  const [first, ...rest] = parts;
-  const filled = typeof first === "string" && rest.length > 0 && first.includes("%")
-    ? fill(first, rest)
+  const first = parts[0];
+  const filled = typeof first === "string" && parts.length > 1 && first.includes("%")
+    ? fill(first, parts.slice(1))
     : parts;
   return cut(filled.map(shown).join(" "), LOG_LINE_CHARS_MAX);
 }

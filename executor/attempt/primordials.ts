@@ -29,6 +29,10 @@ export const Atomics = copied(globalThis.Atomics);
 /** Only its functions. */
 export const Object = copied(globalThis.Object);
 
+/** Gives `object` an enumerable getter, in half the time of `Object.defineProperty`. */
+export const defineGetter: (object: object, key: string, get: () => unknown) => void = Function
+  .prototype.call.bind(Reflect.get(globalThis.Object.prototype, "__defineGetter__"));
+
 export const Date = globalThis.Date;
 export type Date = globalThis.Date;
 export const Error = globalThis.Error;
