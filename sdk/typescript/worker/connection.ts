@@ -7,6 +7,7 @@
 import * as http from "node:http";
 import * as https from "node:https";
 import { checkServerIdentity } from "node:tls";
+import { urlToHttpOptions } from "node:url";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
@@ -31,32 +32,33 @@ export interface Exchange {
 interface Target {
   readonly url: string;
   readonly request: typeof http.request;
-  readonly address: URL;
-  readonly agent: http.Agent;
+  readonly options: http.RequestOptions & { readonly agent: http.Agent };
 }
 
 export class Connection {
   readonly #targets: readonly Target[];
-  readonly #headers: Readonly<Record<string, string>>;
   readonly #worker: string;
   #current: number;
 
   constructor({ urls, key, worker }: Endpoint) {
-    this.#targets = urls.map((url) => {
-      const address = new URL(`${url.replace(/\/+$/, "")}/work`);
-      if (address.protocol !== "https:") {
-        return { url, address, request: http.request, agent: new http.Agent({ keepAlive: true }) };
-      }
-      const agent = new https.Agent({
-        keepAlive: true,
-        checkServerIdentity: serverCheck(checkServerIdentity),
-      });
-      return { url, address, request: https.request, agent };
-    });
-    this.#headers = {
+    const headers = {
       "content-type": "application/json",
       ...(key !== undefined && { authorization: `Bearer ${key}` }),
     };
+    this.#targets = urls.map((url) => {
+      const address = new URL(`${url.replace(/\/+$/, "")}/work`);
+      const isSecure = address.protocol === "https:";
+      const agent = isSecure
+        ? new https.Agent({
+          keepAlive: true,
+          checkServerIdentity: serverCheck(checkServerIdentity),
+        })
+        : new http.Agent({ keepAlive: true });
+      // Node copies the options several times for each request, so they have only what it needs.
+      const { hostname, port, path, auth } = urlToHttpOptions(address);
+      const options = { method: "POST", host: hostname, port, path, auth, agent, headers };
+      return { url, request: isSecure ? https.request : http.request, options };
+    });
     this.#worker = worker;
     this.#current = 0;
   }
@@ -64,7 +66,7 @@ export class Connection {
   /** `fields`: the request's other fields as JSON text, each after a comma. */
   send(fields: string, timeoutMs: number): Exchange {
     const at = this.#current;
-    const { url, address, request, agent } = this.#targets[at]!;
+    const { url, request, options } = this.#targets[at]!;
     let abort = () => {};
     const answer = new Promise<Answer>((resolve, reject) => {
       let settled = false;
@@ -83,7 +85,7 @@ export class Connection {
         fail(new Error(`timed out after ${timeoutMs} ms`));
         outgoing.destroy();
       }, timeoutMs);
-      const outgoing = request(address, { method: "POST", agent, headers: this.#headers });
+      const outgoing = request(options);
       outgoing.on("error", fail).on("response", (response) => {
         let text = "";
         response.setEncoding("utf8").on("data", (part) => text += part).on("error", fail);
@@ -107,7 +109,7 @@ export class Connection {
   }
 
   close(): void {
-    for (const { agent } of this.#targets) agent.destroy();
+    for (const { options } of this.#targets) options.agent.destroy();
   }
 }
 

@@ -65,7 +65,8 @@ export class Outbox {
   /** The next batch; undefined if nothing can be sent now. */
   take(): Batch | undefined {
     if (this.#sent.length >= BATCHES_MAX || this.#waiting.length === 0) return undefined;
-    const busy = new Set(this.#sent.flatMap(({ entries }) => entries.map(({ sender }) => sender)));
+    const busy = new Set<Sender>();
+    for (const { entries } of this.#sent) for (const { sender } of entries) busy.add(sender);
     const entries: Entry[] = [];
     const later: Entry[] = [];
     let [taken, bytes] = [0, 0];
