@@ -6,8 +6,8 @@
  * at all (no handler of that name). Until its time an attempt is only a timer, so an abort before it
  * costs nothing and nothing was called (executor.E2).
  *
- * Invariants: executor.E1–executor.E4 of port.ts; here: executor.X1. A token is in exactly one of `waiting`, the inline
- * runner and the pool.
+ * Invariants: executor.E1–executor.E4 of port.ts; here: executor.X1. A token is in exactly one of `waiting`, `due`, the
+ * inline runner and the pool.
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
@@ -22,6 +22,7 @@ import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
 import { maxAttemptsOf } from "../actors/job/retry_policy.ts";
 import type { HandlerRetry } from "../actors/executor/define.ts";
+import type { PlacedOrder } from "./pool/events.ts";
 import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
 import { withEnds } from "./reports.ts";
@@ -55,8 +56,7 @@ function builtinInfo(name: string): HandlerInfo {
 /** An attempt before its time. */
 interface WaitingOrder {
   readonly order: AttemptOrder;
-  /** Null: it is due and about to be dispatched. */
-  readonly timer: Timer | null;
+  readonly timer: Timer;
 }
 
 class NodeExecutor implements Executor {
@@ -71,6 +71,8 @@ class NodeExecutor implements Executor {
   readonly #reaper: ProcessReaper;
   readonly #submissions: Submissions;
   readonly #waiting = new ChurnMap<string, WaitingOrder>();
+  /** Orders that are due, and are dispatched together when their caller has returned (executor.X2). */
+  readonly #due: AttemptOrder[] = [];
   readonly #loader: Loader;
   /** Retry rules of the handlers of running attempts, if they have any. */
   readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
@@ -120,7 +122,7 @@ class NodeExecutor implements Executor {
   };
 
   run(order: AttemptOrder): void {
-    const held = this.#waiting.size + this.#inline.load + this.#pool.load;
+    const held = this.#waiting.size + this.#due.length + this.#inline.load + this.#pool.load;
     if (this.#closed) return this.#endSoon(order, neverBegan("the node is stopping"));
     if (this.#options.workers === 0 && !this.#programHandlers.has(order.name)) {
       return this.#endSoon(order, neverBegan("the node runs no jobs"));
@@ -131,12 +133,8 @@ class NodeExecutor implements Executor {
   }
 
   abort(token: string, reason: "cancelled" | "drain"): void {
-    const waiting = this.#waiting.get(token);
-    if (waiting) {
-      waiting.timer?.cancel();
-      this.#waiting.delete(token);
-      return this.#endSoon(waiting.order, stoppedBefore(reason, null));
-    }
+    const order = this.#withdraw(token);
+    if (order) return this.#endSoon(order, stoppedBefore(reason, null));
     queueMicrotask(() => { // (executor.X2)
       if (!this.#inline.abort(token, reason)) this.#pool.abort(token, reason);
     });
@@ -170,10 +168,13 @@ class NodeExecutor implements Executor {
     // First those that have not begun, so that none begins while the others end.
     this.#closed = true;
     for (const { order, timer } of this.#waiting.values()) {
-      timer?.cancel();
-      this.#reports.ended(order.key, neverBegan("the node is stopping"));
+      timer.cancel();
+      this.#due.push(order);
     }
     this.#waiting.clear();
+    for (const { key } of this.#due.splice(0)) {
+      this.#reports.ended(key, neverBegan("the node is stopping"));
+    }
     this.#inline.close();
     await Promise.all([this.#loader.close(), this.#pool.close()]);
     // Last: interrupted programs may have left others behind.
@@ -188,17 +189,25 @@ class NodeExecutor implements Executor {
     const { clock } = this.#env;
     const { token } = order.key;
     const delayMs = order.notBeforeMs - clock.wallMs();
-    const waiting: WaitingOrder = {
-      order,
-      timer: delayMs > 0 ? clock.after(delayMs, () => this.#await(order)) : null,
-    };
-    this.#waiting.set(token, waiting);
-    if (waiting.timer !== null) return;
-    queueMicrotask(() => { // (executor.X2)
-      if (this.#waiting.get(token) !== waiting) return;
+    if (delayMs > 0) {
+      const timer = clock.after(delayMs, () => {
+        this.#waiting.delete(token);
+        this.#await(order);
+      });
+      this.#waiting.set(token, { order, timer });
+    } else if (this.#due.push(order) === 1) queueMicrotask(() => this.#dispatchDue());
+  }
+
+  /** Takes back an order that has not been dispatched. */
+  #withdraw(token: string): AttemptOrder | undefined {
+    const waiting = this.#waiting.get(token);
+    if (waiting) {
+      waiting.timer.cancel();
       this.#waiting.delete(token);
-      this.#dispatch(order);
-    });
+      return waiting.order;
+    }
+    const at = this.#due.findIndex(({ key }) => key.token === token);
+    return at < 0 ? undefined : this.#due.splice(at, 1)[0];
   }
 
   /** The built-in handler `name`, unless a file has that name. Jobs of a broken file wait for its repair. */
@@ -217,8 +226,14 @@ class NodeExecutor implements Executor {
     return handler && this.#pool.of(handler);
   }
 
-  /** Starts a due attempt with the code that is loaded now. */
-  #dispatch(order: AttemptOrder): void {
+  #dispatchDue(): void {
+    const sandboxed: PlacedOrder[] = [];
+    for (const order of this.#due.splice(0)) this.#dispatch(order, sandboxed);
+    this.#pool.run(sandboxed);
+  }
+
+  /** Starts a due attempt with the code that is loaded now, or adds it to `sandboxed` if it needs a worker. */
+  #dispatch(order: AttemptOrder, sandboxed: PlacedOrder[]): void {
     const { name } = order;
     const { modules, placement, inline: trusted } = this.#loader;
     const replaceable = this.#replaceable(name);
@@ -238,7 +253,7 @@ class NodeExecutor implements Executor {
     if (inline) {
       const { run, bigint } = inline;
       this.#inline.start(ruled, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
-    } else if (handler) this.#pool.of(handler).run(ruled, handler);
+    } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }
 

@@ -62,10 +62,18 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   refusal: SubmissionRefused | undefined;
 }
 
+/** An attempt that has begun. */
+interface BegunAttempt {
+  readonly order: AttemptOrder;
+  readonly permissions: PermissionSet | null;
+  /** Created when it is first needed: most attempts submit nothing. */
+  record: AttemptSubmissions | undefined;
+}
+
 /** The submissions of one executor's attempts. */
 export class Submissions {
   /** By token; each is removed with its attempt. */
-  readonly #attempts = new ChurnMap<string, AttemptSubmissions>();
+  readonly #attempts = new ChurnMap<string, BegunAttempt>();
 
   /** Without `read`, no attempt can submit anything. */
   constructor(
@@ -75,7 +83,7 @@ export class Submissions {
 
   /** The attempt is about to begin; `permissions`: those of its sandbox, null when it has none. */
   begin(order: AttemptOrder, permissions: PermissionSet | null): void {
-    this.#attempts.set(order.key.token, noSubmissions(order, permissions));
+    this.#attempts.set(order.key.token, { order, permissions, record: undefined });
   }
 
   /** Wraps `reports`, and adds the submissions to the attempts' ends. */
@@ -87,11 +95,9 @@ export class Submissions {
     });
     return {
       ...heard,
-      submit: async (key, call) => await this.#submit(key, call),
+      submit: async (key, call) => await this.#submit(this.#recordOf(key), call),
       wait: async (key, request) => {
-        const attempt = this.#attempts.get(key.token);
-        if (attempt === undefined) throw new Error("the attempt is over");
-        const checked = this.#checked(attempt, request);
+        const checked = this.#checked(this.#recordOf(key), request);
         return "kind" in checked ? await reports.wait(key, checked) : checked;
       },
     };
@@ -110,10 +116,17 @@ export class Submissions {
     }
   }
 
-  #endOf(attempt: AttemptSubmissions, outcome: AttemptOutcome): AttemptOutcome {
+  #recordOf({ token }: AttemptKey): AttemptSubmissions {
+    const begun = this.#attempts.get(token);
+    if (begun === undefined) throw new Error("the attempt is over");
+    return begun.record ??= noSubmissions(begun.order, begun.permissions);
+  }
+
+  #endOf({ order, permissions, record }: BegunAttempt, outcome: AttemptOutcome): AttemptOutcome {
     if (outcome.kind !== "interrupted" || outcome.waits === undefined) {
-      return endOf(attempt, outcome);
+      return record === undefined ? outcome : endOf(record, outcome);
     }
+    const attempt = record ?? noSubmissions(order, permissions);
     // The attempt could never complete, so it need not wait first (executor.SU2).
     if (attempt.refusal !== undefined) return endOf(attempt, { kind: "ok", result: "null" });
     try {
@@ -137,20 +150,16 @@ export class Submissions {
     order: AttemptOrder,
     { result, calls }: { readonly result: string; readonly calls: readonly SubmitCall[] },
   ): AttemptOutcome {
-    this.begin(order, null);
-    const attempt = this.#attempts.get(order.key.token)!;
+    const attempt = noSubmissions(order, null);
     try {
-      for (const call of calls) this.#submit(order.key, call);
+      for (const call of calls) this.#submit(attempt, call);
     } catch {
       // The refusal is noted, and becomes the outcome.
     }
-    this.#attempts.delete(order.key.token);
     return endOf(attempt, { kind: "ok", result });
   }
 
-  #submit({ token }: AttemptKey, call: SubmitCall): string {
-    const attempt = this.#attempts.get(token);
-    if (attempt === undefined) throw new Error("the attempt is over");
+  #submit(attempt: AttemptSubmissions, call: SubmitCall): string {
     try {
       const submission = this.#take(attempt, call);
       attempt.submissions.set(submission.id, submission);

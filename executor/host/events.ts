@@ -15,8 +15,8 @@ import type { WorkerRecord } from "./worker_record.ts";
 /** Input of the scheduler. */
 export type SchedulerEvent =
   | Exclude<HostCommand, { kind: "describe" | "ping" | "exit" | "run" }>
-  /** `beginWithinMs`: the time left until the order's `beginByMs`. */
-  | { readonly kind: "run"; readonly order: WireOrder; readonly beginWithinMs?: number }
+  /** Orders that came one after another; `wallMs` is the time on the clock of their `beginByMs`. */
+  | { readonly kind: "run"; readonly orders: readonly WireOrder[]; readonly wallMs: number }
   | { readonly kind: "seat-up"; readonly worker: number }
   | { readonly kind: "seat-down"; readonly worker: number; readonly problem: string }
   | {

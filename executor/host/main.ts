@@ -16,6 +16,7 @@ import {
   EXIT_MEMORY,
   type HostCommand,
   type HostEvent,
+  type WireOrder,
   type WorkerEvent,
 } from "../pool/protocol.ts";
 import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
@@ -52,13 +53,28 @@ class Host {
   /** Serves the node until the connection ends. */
   serve(): Promise<void> {
     return this.#channel.listen((batch) => {
-      for (const command of batch) this.#execute(command);
+      const orders: WireOrder[] = [];
+      for (const command of batch) {
+        if (command.kind === "run") orders.push(command.order);
+        else {
+          this.#run(orders.splice(0)); // The command may be about one of them.
+          this.#execute(command);
+        }
+      }
+      this.#run(orders);
       this.#flush();
     });
   }
 
+  #run(orders: readonly WireOrder[]): void {
+    if (orders.length === 0) return;
+    this.#ordered += orders.length;
+    for (const { historyChars } of orders) if (historyChars) this.#historyPassed(historyChars);
+    this.#step({ kind: "run", orders, wallMs: Date.now() });
+  }
+
   /** Describing and pings need no scheduling; everything else does. */
-  #execute(command: HostCommand): void {
+  #execute(command: Exclude<HostCommand, { kind: "run" }>): void {
     switch (command.kind) {
       case "ping":
         return this.#channel.send({ kind: "pong" });
@@ -66,13 +82,6 @@ class Host {
         return void this.#exit();
       case "describe":
         return void describeAll(command, (event) => this.#channel.send(event));
-      case "run": {
-        this.#ordered++;
-        const { beginByMs, historyChars } = command.order;
-        if (historyChars !== undefined) this.#historyPassed(historyChars);
-        if (beginByMs === undefined) return this.#step(command);
-        return this.#step({ ...command, beginWithinMs: beginByMs - Date.now() });
-      }
       default:
         this.#step(command);
     }

@@ -91,9 +91,12 @@ Deno.test("HostScheduler starts the workers that the node asks for, counts them,
 
 Deno.test("HostScheduler sends an attempt back that has not begun by its deadline, or soon (executor.G5)", () => {
   const world = hostWorld({ up: false });
-  for (const [ticket, beginWithinMs] of [[1, 0], [2, 100], [3, 60_000]] as const) {
-    world.step({ kind: "run", order: { ...ORDER, ticket }, beginWithinMs });
-  }
+  const orders = [500, 600, 60_000].map((beginByMs, at) => ({
+    ...ORDER,
+    ticket: at + 1,
+    beginByMs,
+  }));
+  world.step({ kind: "run", orders, wallMs: 500 });
   assert.deepEqual([...world.ended.keys()], [1]);
   world.pass(100);
   assert.deepEqual([...world.ended.keys()], [1, 2]);

@@ -87,7 +87,7 @@ export class HostScheduler {
         for (const id of event.profiles) this.#unload(id);
         break;
       case "run":
-        this.#run(event.order, event.beginWithinMs ?? Infinity);
+        this.#run(event.orders, event.wallMs);
         break;
       case "want": {
         const group = this.groups.get(event.profile);
@@ -301,9 +301,19 @@ export class HostScheduler {
     if (group.workers.length === 0) this.groups.delete(group.profile.id);
   }
 
+  /** Queues `orders`, and then places them together. */
+  #run(orders: readonly WireOrder[], wallMs: number): void {
+    const groups = new Set<WorkerGroup>();
+    for (const order of orders) {
+      const group = this.groups.get(order.profile);
+      this.#accept(order, group, (order.beginByMs ?? Infinity) - wallMs);
+      if (group) groups.add(group);
+    }
+    for (const group of groups) this.fill(group);
+  }
+
   /** Accepts an attempt: from here on it must end (executor.G1). */
-  #run(order: WireOrder, beginWithinMs: number): void {
-    const group = this.groups.get(order.profile);
+  #accept(order: WireOrder, group: WorkerGroup | undefined, beginWithinMs: number): void {
     // Where workers fail to start, it stays for the next try: that gives its job the reason.
     const waitMs = Math.min(beginWithinMs, group?.cannotStart ? Infinity : BEGIN_MS_MAX);
     const attempt: HostedAttempt = {
@@ -319,7 +329,6 @@ export class HostScheduler {
     if (!group) return this.end(attempt, neverBegan("its handler was reloaded"));
     if (waitMs <= 0) return this.end(attempt, NO_WORKER);
     group.take(attempt);
-    this.fill(group);
   }
 
   /** Offers an attempt to a worker; it has begun only when the worker has claimed it. */

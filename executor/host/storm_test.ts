@@ -108,12 +108,12 @@ class Storm {
     this.ordered.add(ticket);
     this.step({
       kind: "run",
-      order: {
+      wallMs: 0,
+      orders: [{
         ticket,
         jobId: "j",
         attempt: 1,
         name: "h",
-        moduleUrl: "file:///h.ts",
         profile: this.random() < 0.8 ? "p" : "q",
         payload: "null",
         timeoutMs: this.random() < 0.7 ? 50 + Math.floor(this.random() * 500) : null,
@@ -123,7 +123,7 @@ class Storm {
         checkpoint: "null",
         steps: [],
         exclusive: this.random() < 0.1,
-      },
+      }],
     });
   }
 

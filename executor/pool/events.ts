@@ -21,9 +21,15 @@ import {
   type WireOrder,
 } from "./protocol.ts";
 
+/** A due attempt, and the code that runs it. */
+export interface PlacedOrder {
+  readonly order: AttemptOrder;
+  readonly handler: PlacedHandler;
+}
+
 /** Input of the pool scheduler. */
 export type PoolEvent =
-  | { readonly kind: "order"; readonly order: AttemptOrder; readonly handler: PlacedHandler }
+  | { readonly kind: "orders"; readonly orders: readonly PlacedOrder[] }
   /** A job is about to start, and needs a worker; answered at once by the effect `claimed`. */
   | { readonly kind: "claim"; readonly job: StartingJob; readonly handler: PlacedHandler }
   /** A job of this handler is due in a few seconds; with `several`, others are too. */
@@ -102,13 +108,13 @@ export function wireOrderOf(
   { ticket, handler, profile }: { ticket: number; handler: PlacedHandler; profile: Profile },
 ): WireOrder {
   const { historyChars = 0 } = order;
+  const hasOwnKey = (order.run ?? order.idempotencyKey) !== undefined;
   return {
     ticket,
     jobId: order.key.jobId,
     attempt: order.key.attempt,
     maxAttempts: order.maxAttempts,
     name: handler.info.name,
-    moduleUrl: handler.url,
     profile: profile.id,
     payload: order.payload,
     timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
@@ -119,13 +125,12 @@ export function wireOrderOf(
     checkpointFinal: order.checkpointFinal,
     revision: order.revision,
     steps: [...order.steps],
-    ...(order.waits !== undefined && { waits: order.waits }),
-    ...(historyChars > SMALL_BYTES && { historyChars }),
+    waits: order.waits,
+    historyChars: historyChars > SMALL_BYTES ? historyChars : undefined,
     exclusive: profile.exclusive === true,
-    ...(order.beginByMs !== undefined && { beginByMs: order.beginByMs }),
-    ...(order.parents !== undefined && { parents: order.parents }),
-    ...((order.run ?? order.idempotencyKey) !== undefined &&
-      { idempotencyKey: idempotencyKeyOf(order) }),
-    ...(order.trace !== undefined && { traceparent: order.trace.parent }),
+    beginByMs: order.beginByMs,
+    parents: order.parents,
+    idempotencyKey: hasOwnKey ? idempotencyKeyOf(order) : undefined,
+    traceparent: order.trace?.parent,
   };
 }

@@ -109,6 +109,11 @@ export class HostRecord {
     return this.#loaded.keys().every((id) => this.#ready.get(id) === 0);
   }
 
+  /** Tells whether it was told to load the profile. */
+  has({ id }: Profile): boolean {
+    return this.#loaded.has(id);
+  }
+
   readyWorkers({ id }: Profile): number {
     return this.#ready.get(id) ?? 0;
   }
@@ -161,7 +166,7 @@ export class HostRecord {
 
   /** The commands that make it load `profiles`: none, if it has them. */
   load(profiles: readonly Profile[]): HostCommand[] {
-    const added = profiles.filter(({ id }) => !this.#loaded.has(id));
+    const added = profiles.filter((profile) => !this.has(profile));
     if (added.length === 0) return [];
     for (const profile of added) this.#loaded.set(profile.id, profile);
     this.warm = false;

@@ -10,9 +10,9 @@ import type { ReportsWithSubmit } from "../continuation/submissions.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { AttemptOrder, StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
+import type { StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
-import type { PoolEffect, PoolEvent } from "./events.ts";
+import type { PlacedOrder, PoolEffect, PoolEvent } from "./events.ts";
 import { logHookFailure } from "../hook_log.ts";
 import { HostProcess } from "./host_process.ts";
 import type { Project } from "../project/project.ts";
@@ -103,9 +103,9 @@ export class Pool {
     return this.#scheduler.shortageOf(need);
   }
 
-  /** Runs a due attempt. */
-  run(order: AttemptOrder, handler: PlacedHandler): void {
-    this.#step({ kind: "order", order, handler });
+  /** Runs due attempts. */
+  run(orders: readonly PlacedOrder[]): void {
+    this.#step({ kind: "orders", orders });
   }
 
   /** Stops an attempt; unknown tokens are ignored. */

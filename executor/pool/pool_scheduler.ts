@@ -1,13 +1,12 @@
 /**
  * PoolScheduler: decides which host runs which attempt, and how attempts end when their host dies.
  *
- * Intuition: an attempt goes to the host with the fewest, among those that have a worker for it; very short
- * ones go in runs (host_runs.ts). When a host dies,
- * none of its attempts is blamed, unless it was the only one; their jobs are repeated in smaller groups until the cause
- * is found (suspect_jobs.ts). A generation begins with one shared host; the others are its reserve, started when
- * attempts would share one or are expected to, or a while later. Solo hosts, for one handler or one group, start on demand (site.ts). New
- * code is started in the existing hosts, beside the old, which ends there with its last attempt. If the hosts
- * themselves have to be replaced, there is a new generation, and the old one ends likewise.
+ * Intuition: an attempt goes to the host with the fewest, among those that have a worker for it. When a host dies, none
+ * of its attempts is blamed, unless it was the only one; their jobs are repeated in smaller groups until the cause is
+ * found (suspect_jobs.ts). A generation begins with one shared host; the others are its reserve, started when attempts
+ * would share one or are expected to, or a while later. Solo hosts, for one handler or one group, start on demand
+ * (site.ts). New code is started in the existing hosts, beside the old, which ends there with its last attempt. If the
+ * hosts themselves have to be replaced, there is a new generation, and the old one ends likewise.
  *
  * Invariants: executor.D1. A ticket ends once, also when its host dies (executor.E1). executor.D2. An attempt is sent
  * to one host only, after the code that was in use when it was ordered. executor.D3. At most `SUSPECT_HOSTS_MAX` hosts
@@ -40,9 +39,9 @@ import {
   type HostRecord,
   HostSet,
   IDLE_HOSTS_MAX,
+  leastLoaded,
   type PooledAttempt,
 } from "./host_record.ts";
-import { HostRuns } from "./host_runs.ts";
 import { IsolationPolicy } from "./isolation_policy.ts";
 import type { AttemptReport, HostCommand, HostEvent, Profile } from "./protocol.ts";
 import { type Home, type Site, siteOf, wholeOf } from "./site.ts";
@@ -64,7 +63,6 @@ const FAILED_STARTS_MAX = 3;
 export class PoolScheduler {
   readonly #isolation = new IsolationPolicy();
   readonly #hosts = new HostSet();
-  readonly #runs = new HostRuns();
   readonly #attempts = new ChurnMap<number, PooledAttempt>();
   readonly #tickets = new ChurnMap<string, number>();
   readonly #suspects = new SuspectJobs();
@@ -113,8 +111,8 @@ export class PoolScheduler {
   step(event: PoolEvent): readonly PoolEffect[] {
     this.#effects = [];
     switch (event.kind) {
-      case "order":
-        this.#order(event.order, event.handler);
+      case "orders":
+        for (const { order, handler } of event.orders) this.#order(order, handler);
         break;
       case "claim":
         this.#effects.push({ kind: "claimed", answer: this.#claim(event.job, event.handler) });
@@ -144,7 +142,6 @@ export class PoolScheduler {
         break;
       case "host-said":
         for (const reported of event.batch) this.#hostReported(event.host, reported);
-        this.#runs.heard();
         break;
       case "host-down":
         this.#hostDown(event.host, event.exit);
@@ -177,7 +174,7 @@ export class PoolScheduler {
     const applicant = { jobId: job.jobId, handler, site: this.#siteOf(job, handler) };
     const known = this.#requests.claimOf(applicant);
     if (known) return known.host ? "granted" : "waits";
-    if (this.#sharedHostsFor(applicant.site).length > 0) return "granted";
+    if (this.#sharedHostFor(applicant.site)) return "granted";
     const claim = this.#requests.add(applicant, null);
     this.#grant();
     if (claim.host) return "granted";
@@ -227,17 +224,17 @@ export class PoolScheduler {
     const applicant = { jobId, handler, site };
     const claim = attempt.request = this.#requests.claimOf(applicant) ?? null;
     if (claim) this.#requests.started(claim, attempt);
-    const host = claim ? claim.host : this.#runs.pick(name, this.#sharedHostsFor(site));
+    const host = claim ? claim.host : this.#sharedHostFor(site);
     if (host) return this.#hand(attempt, host);
     attempt.request ??= this.#requests.add(applicant, attempt);
     this.#effects.push({ kind: "timer", ticket: attempt.request.ticket });
   }
 
   /** The usual case: a shared worker is up, so that nothing has to be requested or held. */
-  #sharedHostsFor({ home, profile }: Site): HostRecord[] {
-    if (home !== null || profile.exclusive) return [];
+  #sharedHostFor({ home, profile }: Site): HostRecord | null {
+    if (home !== null || profile.exclusive) return null;
     const hosts = this.#hosts.shared(this.#current);
-    return hosts.filter((host) => host.up && host.readyWorkers(profile) > 0);
+    return leastLoaded(hosts.filter((host) => host.readyWorkers(profile) > 0));
   }
 
   /** An attempt without a host was never called; the others are stopped by their host. */
@@ -317,7 +314,6 @@ export class PoolScheduler {
   ): void {
     if (outcome.kind === "interrupted" && outcome.noWorker) this.#requests.standFor(attempt);
     else if (!attempt.suspected) this.#ranClean(attempt, outcome);
-    this.#runs.ended(attempt.wire.name);
     this.#end(attempt, outcome);
     if (host.attempts.size === 0) this.#stopOld();
   }
@@ -501,7 +497,8 @@ export class PoolScheduler {
     attempt.host = host;
     host.used = true;
     host.attempts.set(wire.ticket, attempt);
-    this.#send(host, ...host.load([profile]), { kind: "run", order: wire });
+    if (!host.has(profile)) this.#send(host, ...host.load([profile]));
+    this.#send(host, { kind: "run", order: wire });
     const whole = wholeOf(profile);
     if (!host.generation.profiles.has(whole)) this.#send(host, ...host.unload([whole]));
     else if (!host.solo && host.attempts.size > 1) this.#spread(profile);

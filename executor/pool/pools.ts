@@ -6,6 +6,7 @@
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
+import type { PlacedOrder } from "./events.ts";
 import { Pool, type PoolParts } from "./pool.ts";
 import { NO_PROJECT, type Project, projectKey } from "../project/project.ts";
 import type { Profile } from "./protocol.ts";
@@ -36,6 +37,11 @@ export class Pools {
       this.#byHandler.set(handler, pool = this.#poolOf(handler.profile.code.project));
     }
     return pool;
+  }
+
+  /** Runs due attempts, each in the pool of its handler. */
+  run(orders: readonly PlacedOrder[]): void {
+    for (const [pool, own] of Map.groupBy(orders, ({ handler }) => this.of(handler))) pool.run(own);
   }
 
   /** Gives up the job's claim of a worker, in whichever pool it is. */

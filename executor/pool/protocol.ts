@@ -55,8 +55,6 @@ export interface WireOrder {
   readonly maxAttempts?: number | undefined;
   /** The handler's name. */
   readonly name: string;
-  /** The handler's file: errors that belong to no attempt are assigned to it by their stack. */
-  readonly moduleUrl: string;
   /** The profile whose workers may run it. */
   readonly profile: string;
   readonly payload: string;
@@ -69,18 +67,18 @@ export interface WireOrder {
   readonly checkpointFinal?: AttemptOrder["checkpointFinal"];
   readonly revision?: AttemptOrder["revision"];
   readonly steps: readonly KeptStep[];
-  readonly waits?: StoredWaits;
+  readonly waits?: StoredWaits | undefined;
   /** The size of these two, characters; absent: it is small. */
-  readonly historyChars?: number;
+  readonly historyChars?: number | undefined;
   /** It needs a worker of its own. */
   readonly exclusive: boolean;
   /** It must not begin from then on (ms, wall clock). */
-  readonly beginByMs?: number;
-  readonly parents?: string;
+  readonly beginByMs?: number | undefined;
+  readonly parents?: string | undefined;
   /** Absent: the job's id. */
-  readonly idempotencyKey?: string;
+  readonly idempotencyKey?: string | undefined;
   /** W3C traceparent of the attempt's span; absent: it is not traced. */
-  readonly traceparent?: string;
+  readonly traceparent?: string | undefined;
 }
 
 /** Handlers that may share workers, and the permissions of those workers. */

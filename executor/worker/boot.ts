@@ -143,7 +143,7 @@ async function loadFile(
       try {
         const definition = definitionOf<Loaded>(exported, name);
         const run = afterStart(checkedRun(definition));
-        return { kind: "loaded", bigint: definition.bigint, run };
+        return { kind: "loaded", url: file[0], bigint: definition.bigint, run };
       } catch (error) {
         return { kind: "failed", error };
       }

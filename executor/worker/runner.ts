@@ -31,6 +31,8 @@ import type { ReportBuffer } from "./report_buffer.ts";
 export type LoadedHandler =
   | {
     readonly kind: "loaded";
+    /** Its file: an error that belongs to no attempt is assigned by its stack. */
+    readonly url: string;
     readonly bigint?: BigIntChoice;
     run(ctx: HandlerContext, payload: unknown): unknown;
   }
@@ -307,9 +309,11 @@ export class Runner {
   /** The one attempt whose handler's file the error's stack names. */
   #byStack(error: unknown): LiveAttempt | undefined {
     const { stack } = failed(error).error;
-    const named = this.#attempts().filter(({ order: { moduleUrl } }) =>
-      stack?.includes(moduleUrl) || stack?.includes(decodedUrl(moduleUrl))
-    );
+    const named = this.#attempts().filter(({ order }) => {
+      const handler = this.#handlers.get(order.name);
+      if (handler?.kind !== "loaded") return false;
+      return stack?.includes(handler.url) || stack?.includes(decodedUrl(handler.url));
+    });
     return named.length === 1 ? named[0] : undefined;
   }
 

@@ -12,13 +12,17 @@ import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
 
 const ORDER = { ...WIRE_ORDER, ticket: 1, payload: '{"a":1}', graceMs: 0 };
+/** By the names of their handlers. */
+const FILES = { h: "file:///a.ts", b: "file:///b.ts", café: "file:///My%20caf%C3%A9/b.ts" };
 
 type Run = (LoadedHandler & { kind: "loaded" })["run"];
 
 function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
   const table = new ClaimTable();
   const outbox = new ReportBuffer((flush) => setImmediate(flush));
-  const handlers = new Map<string, LoadedHandler>([["h", { kind: "loaded", run, bigint }]]);
+  const handlers = new Map<string, LoadedHandler>(
+    Object.entries(FILES).map(([name, url]) => [name, { kind: "loaded", url, run, bigint }]),
+  );
   const runner = new Runner({ table, handlers, reports: outbox, spans });
   const said: WorkerEvent[] = [];
   return {
@@ -158,8 +162,8 @@ Deno.test("Runner assigns an uncaught error to its attempt, once (executor.R2)",
 Deno.test("Runner assigns an error without context by its stack, and drops one without an attempt", async () => {
   const wake = Promise.withResolvers<void>();
   const { runner, start, collect } = setup(() => wake.promise);
-  start(0, { moduleUrl: "file:///a.ts" });
-  start(1, { moduleUrl: "file:///b.ts" });
+  start(0);
+  start(1, { name: "b" });
   runner.uncaught(new Error("of nobody"), "uncaught error");
   assert.equal(runner.load, 2);
   const error = new Error("late");
@@ -172,8 +176,8 @@ Deno.test("Runner assigns an error without context by its stack, and drops one w
 Deno.test("Runner finds a file with spaces in a stack, encoded or not", () => {
   for (const folder of ["My%20caf%C3%A9", "My café"]) {
     const { runner, start } = setup(() => new Promise(() => {}));
-    start(0, { moduleUrl: "file:///a.ts" });
-    start(1, { moduleUrl: "file:///My%20caf%C3%A9/b.ts" });
+    start(0);
+    start(1, { name: "café" });
     const stack = `Error: late\n    at file:///${folder}/b.ts:1:1`;
     runner.uncaught(Object.assign(new Error("late"), { stack }), "uncaught error");
     assert.equal(runner.load, 1, folder);

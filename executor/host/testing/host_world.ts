@@ -67,7 +67,7 @@ export function hostWorld({ workersMax = 8, profiles = [PROFILE], up = true, sol
     posted,
     step,
     order(ticket: number, order: Partial<WireOrder> = {}) {
-      step({ kind: "run", order: { ...ORDER, ticket, ...order } });
+      step({ kind: "run", orders: [{ ...ORDER, ticket, ...order }], wallMs: 0 });
     },
     /** The worker and slot of the latest offer of `ticket`. */
     place(ticket: number) {
@@ -113,7 +113,6 @@ export const ORDER: WireOrder = {
   jobId: "j",
   attempt: 1,
   name: "h",
-  moduleUrl: "file:///h.ts",
   profile: "p",
   payload: "null",
   timeoutMs: null,

@@ -100,7 +100,7 @@ export function poolWorld({ hosts = 2, up = true, dedicatedWorkers = 32 } = {}) 
     },
     order(token: string, { name = "h", exclusive = false, profile = PROFILE } = {}) {
       const order = { ...ORDER, key: { jobId: token, attempt: 1, token }, name, exclusive };
-      step({ kind: "order", order, handler: { ...handler(name), profile } });
+      step({ kind: "orders", orders: [{ order, handler: { ...handler(name), profile } }] });
     },
     /** The profiles that hosts were told to load and to unload, from `host:id` on. */
     code: () =>
