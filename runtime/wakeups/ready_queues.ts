@@ -20,7 +20,7 @@
  *     a round of all backlogs, which keep at least half of their turns.
  *   wakeups.L6. A lane and its sub-lanes have one turn together, which goes to the best entry that has capacity.
  *   wakeups.L7. A turn is one entry, or as many as have capacity if no other lane waits for one. Where many queues take
- *     turns, and fast, it is a run of up to `RUN_MAX`, so that a round still takes `ROUND_S` at most: every queue in a
+ *     turns, and fast, it is a run of up to `RUN_MAX`, so that a round still takes a second at most: every queue in a
  *     commit costs the store more than a job does.
  * @module
  */
@@ -62,9 +62,8 @@ type Stop = "no-queue" | "no-slot" | "nothing";
 /** Due entries of a queue that counts as short. */
 const SHORT_QUEUE_MAX = 32;
 /** Entries of one turn, and the queues from which on it may be more than one (wakeups.L7). */
-const RUN_MAX = 16;
+const RUN_MAX = 8;
 const MANY_QUEUES_MIN = 16;
-const ROUND_S = 3;
 /** Entries that the lanes of all queues hold together, ~25 MB; but each queue may hold `SHARE_MIN`. */
 const ALL_READY_MAX = 131_072;
 const SHARE_MIN = 128;
@@ -295,9 +294,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** The entries of one turn (wakeups.L7). */
   #runFor({ perSecond = 0 }: TakeOptions<Entry>): number {
     const queues = this.#lines.size;
-    return queues < MANY_QUEUES_MIN
-      ? 1
-      : Math.min(RUN_MAX, Math.floor(ROUND_S * perSecond / queues));
+    return queues < MANY_QUEUES_MIN ? 1 : Math.min(RUN_MAX, Math.floor(perSecond / queues));
   }
 
   /** The lanes whose reads must begin now (wakeups.L4); each is to be answered by `scanDone` or `scanFailed`. */

@@ -269,13 +269,13 @@ Deno.test("many queues that take turns fast give runs, and each gets the same (w
   const runsOf = ({ queues, perSecond }: { queues: number; perSecond: number }) => {
     const { lines, announce } = setup(bounds);
     for (let queue = 0; queue < queues; queue++) announce(`job/${queue}`, 100);
-    const options = { count: queues * 16, perSecond, reserve: (run: Run) => run.length };
+    const options = { count: queues * 8, perSecond, reserve: (run: Run) => run.length };
     const taken = lines.take({ ...options, best: (lane) => lane.peek() }).map(({ lane }) => lane);
     assert.equal(new Set(taken).size, queues);
     return taken.findIndex((lane) => lane !== taken[0]);
   };
-  assert.equal(runsOf({ queues: 100, perSecond: 5_000 }), 16);
-  assert.equal(runsOf({ queues: 100, perSecond: 400 }), 12);
+  assert.equal(runsOf({ queues: 100, perSecond: 5_000 }), 8);
+  assert.equal(runsOf({ queues: 100, perSecond: 400 }), 4);
   assert.equal(runsOf({ queues: 100, perSecond: 50 }), 1);
   assert.equal(runsOf({ queues: 10, perSecond: 5_000 }), 1);
 });
