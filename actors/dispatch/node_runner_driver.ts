@@ -7,7 +7,7 @@
  * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
  * @module
  */
-import { baseLane } from "../../runtime/snapshot.ts";
+import { baseLane, type DueEntry } from "../../runtime/snapshot.ts";
 import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
 import type { AttemptKey, AttemptOrder, Executor } from "../executor/port.ts";
 import type { Attempts, Execution } from "./attempts_driver.ts";
@@ -60,24 +60,34 @@ export class NodeRunner implements Runner {
   }
 
   reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
-    const { slots, histories } = this.#options;
     const [first] = run;
     if (handler === undefined) {
-      const count = slots.reserve(first.lane, run.length);
+      const count = this.#options.slots.reserve(first.lane, run.length);
       return typeof count === "string" ? count : this.#reservation(first.lane, count);
     }
     if (!this.knows(handler)) return undefined;
-    if (this.workers.refuses(first.lane, handler)) return "no-lane";
-    // Each of these jobs may be the one that gets the last worker.
-    const lane = baseLane(first.lane);
-    const count = slots.reserve(lane);
-    if (typeof count === "string") return count;
-    if (histories?.admits(first, handler) === false) {
+    let count = 0;
+    for (const entry of run) {
+      const refusal = this.#admit(entry, handler);
+      if (refusal === undefined) count++;
+      else if (count === 0) return refusal;
+      else break;
+    }
+    return this.#reservation(first.lane, count);
+  }
+
+  /** A job in its handler's lane may be the one that gets the last worker. */
+  #admit(entry: DueEntry, handler: string): NoRoom | undefined {
+    const { slots, histories } = this.#options;
+    if (this.workers.refuses(entry.lane, handler)) return "no-lane";
+    const lane = baseLane(entry.lane);
+    const room = slots.reserve(lane);
+    if (typeof room === "string") return room;
+    if (histories?.admits(entry, handler) === false) {
       slots.settled(lane);
       return "no-lane";
     }
-    this.workers.admitted(first, handler);
-    return this.#reservation(first.lane, count);
+    this.workers.admitted(entry, handler);
   }
 
   /** Runs an attempt for which nothing is reserved; false: there is no slot for it. */

@@ -21,6 +21,7 @@ import type { TakeRequest } from "./takes_driver.ts";
 
 /** An announcement that isn't repeated for this long is outdated, ms. */
 const ANNOUNCEMENT_KEPT_MS = 5_000;
+const DROP_EVERY_MS = 100;
 /** Takes that a poll may still try after its time is up: one for each node that may have jobs. */
 const LATE_TAKES_MAX = 8;
 /** If no new poll has come after this long, twice as many are ended, ms (worker.P3). */
@@ -75,6 +76,7 @@ export class Polls {
   readonly #announced = new Map<string, Announcement>();
   readonly #open = new KeyShares(POLLS_MAX);
   #takes = 0;
+  #droppedAtMs = -Infinity;
 
   constructor(options: PollsOptions) {
     this.#options = options;
@@ -206,7 +208,10 @@ export class Polls {
     this.#continue(poll);
   }
 
+  /** Not at every call: hundreds of queues may be announced after each take. */
   #dropOutdated(nowMs: number): void {
+    if (nowMs - this.#droppedAtMs < DROP_EVERY_MS) return;
+    this.#droppedAtMs = nowMs;
     for (const [key, { atMs }] of this.#announced) {
       if (nowMs - atMs > ANNOUNCEMENT_KEPT_MS) this.#announced.delete(key);
     }

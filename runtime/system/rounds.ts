@@ -59,7 +59,9 @@ export class Rounds {
 
   /** Lets an actor join the next round. */
   add(member: RoundMember): void {
-    if (this.#next.push(member) === 1) queueMicrotask(() => this.run());
+    if (this.#next.push(member) > 1) return;
+    // Wake-ups go first, so that the jobs which take freed slots share a commit with those that have freed them.
+    queueMicrotask(() => queueMicrotask(() => this.run()));
   }
 
   /** Begins the next round now. */
