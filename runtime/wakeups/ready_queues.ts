@@ -93,8 +93,9 @@ class ReadyQueue<Entry extends DueEntry> {
 
   /** True while it has nothing to take without such a slot. The actors of a sub-lane may need none. */
   get needsSlot(): boolean {
-    return this.sharesSlots &&
-      (this.subLanes.size === 0 || this.subLanes.isDisjointFrom(this.turns));
+    if (!this.sharesSlots) return false;
+    for (const lane of this.subLanes) if (!lane.needsSlot && this.turns.has(lane)) return false;
+    return true;
   }
 
   /** Its entries beyond those of a short queue. */
@@ -118,6 +119,8 @@ class ReadyQueue<Entry extends DueEntry> {
 class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   /** The lane that it is a sub-lane of, or else its own name. */
   readonly base: string;
+  /** It was refused for lack of a slot, since all lanes were last opened. */
+  needsSlot = false;
 
   constructor(name: string, isLive: (entry: Entry) => boolean, readonly line: ReadyQueue<Entry>) {
     super(name, isLive, line);
@@ -136,6 +139,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   readonly #turns = new Set<ReadyQueue<Entry>>();
   /** Those of them that were short when last seen, in the order of their extra turns (wakeups.L5). */
   readonly #short = new Set<ReadyQueue<Entry>>();
+  /** Those of them that may have something to take while there is no slot. */
+  readonly #withoutSlots = new Set<ReadyQueue<Entry>>();
   /** The last turn was a long queue's. */
   #hasExtraTurn = false;
   /** Changed lanes, which may need a read, or be dropped. */
@@ -249,6 +254,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   capacityFreedInAll(): void {
     let places = this.#isFull ? LANES_PAGE_MAX : 0;
     for (const line of this.#lines.values()) {
+      for (const lane of line.subLanes) lane.needsSlot = false;
+      if (this.#turns.has(line)) this.#enqueue(line);
       for (const lane of line.shut) {
         if (places-- > 0) this.#letGo(lane);
         else this.#rouse(lane, { shut: false });
@@ -263,7 +270,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     const [turns, short] = [this.#turns.values(), this.#short.values()];
     const run = this.#runFor(options);
     let hasSlots = true;
-    while (taken.length < options.count) {
+    while (taken.length < options.count && (hasSlots || this.#withoutSlots.size > 0)) {
       const extra = this.#hasExtraTurn ? short.next().value : undefined;
       if (extra?.isShort === false) {
         this.#short.delete(extra);
@@ -271,7 +278,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       }
       const line = extra ?? turns.next().value;
       if (line === undefined) break;
-      if (!hasSlots && line.needsSlot) continue;
+      if (!hasSlots && !this.#withoutSlots.has(line)) continue;
       const before = taken.length;
       const most = this.#turns.size === 1 ? Infinity : Math.max(1, Math.min(run, line.backlog));
       const end = Math.min(options.count, before + most);
@@ -281,9 +288,9 @@ export class ReadyQueues<Entry extends DueEntry> {
       }
       const isRefused = refusal !== "nothing" && taken.length === before;
       if (refusal === "no-slot") [hasSlots, line.sharesSlots] = [false, true];
+      if (isRefused && line.needsSlot) this.#withoutSlots.delete(line);
       if (isRefused) continue;
-      this.#turns.delete(line);
-      this.#short.delete(line);
+      this.#dequeue(line);
       if (taken.length === before) continue;
       this.#enqueue(line);
       this.#hasExtraTurn = !line.isShort; // (wakeups.L5)
@@ -360,6 +367,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   ): NoRoom | undefined {
     const run = lane.run(isAlone && !this.#isFull ? end - taken.length : 1, untilMs);
     const held = reserve(run);
+    if (held === "no-slot") lane.needsSlot = true;
     if (typeof held === "string") return held;
     for (let at = 0; at < held; at++) taken.push(run[at]!);
     lane.pop(held);
@@ -421,6 +429,13 @@ export class ReadyQueues<Entry extends DueEntry> {
   #enqueue(line: ReadyQueue<Entry>): void {
     this.#turns.add(line);
     if (line.isShort) this.#short.add(line);
+    if (!line.needsSlot) this.#withoutSlots.add(line);
+  }
+
+  #dequeue(line: ReadyQueue<Entry>): void {
+    this.#turns.delete(line);
+    this.#short.delete(line);
+    this.#withoutSlots.delete(line);
   }
 
   get #hasPlace(): boolean {
@@ -497,8 +512,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     }
     if (line.lanes.size > 0) return;
     this.#lines.delete(name);
-    this.#turns.delete(line);
-    this.#short.delete(line);
+    this.#dequeue(line);
   }
 }
 

@@ -294,6 +294,22 @@ Deno.test("a lane is admitted in runs only while no other waits for its turn (wa
   assert.deepEqual(runs.slice(3), ["job/a/k 1", "job/a/k 6", "job/a/k 2"]);
 });
 
+Deno.test("without slots, only the sub-lanes that may need none are tried", () => {
+  const { lines, announce, take } = setup();
+  for (const lane of ["job/a", "job/b", "job/b%40here", "job/c"]) announce(lane);
+  const tried: string[] = [];
+  const room = (lane: string) => (tried.push(lane), lane.endsWith("away") ? "held" : "no-slot");
+  assert.deepEqual(take(9, room), []);
+  announce("job/c%40away");
+  tried.length = 0;
+  assert.deepEqual(take(9, room), ["job/c%40away"]);
+  assert.deepEqual(new Set(tried), new Set(["job/a", "job/c", "job/c%40away"]));
+  // Its handler may be elsewhere by now.
+  lines.capacityFreedInAll();
+  take(9, room);
+  assert.ok(tried.includes("job/b%40here"));
+});
+
 Deno.test("the more queues have a backlog, the less of each is read (wakeups.L3)", () => {
   const { lines } = setup({ ...BOUNDS, laneReadyMax: 4_096, queueReadyMax: 32_768 });
   lines.lanesFound(Array.from({ length: 512 }, (_, queue) => `job/${queue}`), { first: true });
