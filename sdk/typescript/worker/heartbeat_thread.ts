@@ -1,8 +1,8 @@
 /**
  * The thread that sends a worker's heartbeats, so that a handler which blocks the event loop keeps its job.
  *
- * A blocked main thread can't read the answers to its polls, and jobs in them would wait until their lease ends.
- * So this thread gives those polls up, and the node hands the jobs to another worker.
+ * A blocked main thread can't read the answer to its poll, and jobs in that answer would wait until their lease ends.
+ * So this thread gives that poll up, and the node hands the jobs to another worker.
  * @module
  */
 import { parentPort, workerData } from "node:worker_threads";
@@ -12,12 +12,10 @@ import type { FromThread, ThreadData, ToThread } from "./heartbeats.ts";
 /** How much longer than the interval a heartbeat may take, ms. */
 const SLACK_MS = 2_000;
 
-const { endpoint, intervalMs, openPolls } = workerData as ThreadData;
+const { endpoint, intervalMs, openPoll } = workerData as ThreadData;
 const connection = new Connection(endpoint);
 const held = new Set<string>();
-/** All polls up to this one are finished; so is `latestPoll`. */
 let finishedPoll = 0;
-let latestPoll = 0;
 /** The latest poll whose answer was lost, until a node has been told; 0: none. */
 let lostPoll = 0;
 let state: "stopping" | "stopped" | undefined;
@@ -38,20 +36,14 @@ async function beat(): Promise<void> {
   }
 }
 
-/** In their order, up to one whose attempts the main thread has taken and is about to list. */
-function giveUpPolls(): void {
-  for (;;) {
-    const next = finishedPoll + 1;
-    const cell = next % openPolls.length;
-    if (Atomics.compareExchange(openPolls, cell, BigInt(next), 0n) !== BigInt(next)) return;
-    lostPoll = Math.max(lostPoll, next);
-    finishedPoll = Math.max(next, latestPoll);
-  }
+function giveUpPoll(): void {
+  const next = BigInt(finishedPoll + 1);
+  if (Atomics.compareExchange(openPoll, 0, next, 0n) === next) lostPoll = ++finishedPoll;
 }
 
 const timer = setInterval(() => {
   const isBlocked = pinged;
-  if (isBlocked) giveUpPolls();
+  if (isBlocked) giveUpPoll();
   else post({ kind: "ping" });
   pinged = true;
   if (held.size > 0 || lostPoll > 0 || isBlocked) void beat();
@@ -66,9 +58,8 @@ parentPort!.on("message", (message: ToThread) => {
       for (const token of message.added) held.add(token);
       for (const token of message.removed) held.delete(token);
       finishedPoll = Math.max(finishedPoll, message.finishedPoll);
-      latestPoll = Math.max(latestPoll, message.latestPoll);
-      if (message.lostPoll === undefined) return;
-      lostPoll = Math.max(lostPoll, message.lostPoll);
+      if (!message.lost) return;
+      lostPoll = finishedPoll;
       return void beat();
     case "stopping":
       state = "stopping";

@@ -2,7 +2,7 @@
  * Heartbeats: the main thread's side of the heartbeat thread. It tells the thread which attempts the worker holds.
  *
  * Invariant: worker.H1. The attempts of a poll are started only if no heartbeat has called that poll finished without
- * listing them. Both threads take an open poll's number out of its shared cell, so only one of them gets it.
+ * listing them. Both threads take the open poll's number out of one shared cell, so only one of them gets it.
  * @module
  */
 import process from "node:process";
@@ -13,14 +13,12 @@ import { THREAD_ENTRY } from "./thread_entry.ts";
 
 const INTERVAL_MS_MAX = 2_000;
 const RESTART_MS = 250;
-/** Polls that may follow the latest one up to which all are finished. */
-const POLLS_OPEN_MAX = 2;
 
 export interface ThreadData {
   readonly endpoint: Endpoint;
   readonly intervalMs: number;
-  /** Shared. The numbers of the polls under way, each in the cell of its remainder; 0: none, or it was given up. */
-  readonly openPolls: BigInt64Array<SharedArrayBuffer>;
+  /** Shared. The number of the poll that is under way; 0: none, or it was given up. */
+  readonly openPoll: BigInt64Array<SharedArrayBuffer>;
 }
 
 export type ToThread =
@@ -29,12 +27,9 @@ export type ToThread =
     readonly kind: "held";
     readonly added: readonly string[];
     readonly removed: readonly string[];
-    /** All polls up to this one are finished. */
     readonly finishedPoll: number;
-    /** The latest poll that is finished. */
-    readonly latestPoll: number;
-    /** A poll whose answer was lost. */
-    readonly lostPoll: number | undefined;
+    /** The answer to that poll was lost. */
+    readonly lost: boolean;
   };
 
 export type FromThread =
@@ -48,19 +43,18 @@ export interface HeartbeatParts {
   /** The tokens of all attempts that are held. */
   readonly held: () => Iterable<string>;
   readonly onStopOrder: (order: StopOrder) => void;
-  /** The thread has given up the open polls. */
+  /** The thread has given up the open poll. */
   readonly onPollGivenUp: () => void;
   readonly onProblem: (problem: string) => void;
 }
 
 export class Heartbeats {
   readonly #parts: HeartbeatParts;
-  readonly #openPolls = new BigInt64Array(new SharedArrayBuffer(8 * POLLS_OPEN_MAX));
+  readonly #openPoll = new BigInt64Array(new SharedArrayBuffer(8));
   #thread: Worker | undefined;
   #restart: ReturnType<typeof setTimeout> | undefined;
   #polls = 0;
   #finishedPoll = 0;
-  #latestPoll = 0;
   #removed: string[] = [];
   #state: "working" | "stopping" | "stopped" = "working";
 
@@ -72,7 +66,7 @@ export class Heartbeats {
   start(): Promise<void> {
     const { endpoint, leaseMs } = this.#parts;
     const intervalMs = Math.min(INTERVAL_MS_MAX, Math.floor(leaseMs / 4));
-    const workerData: ThreadData = { endpoint, intervalMs, openPolls: this.#openPolls };
+    const workerData: ThreadData = { endpoint, intervalMs, openPoll: this.#openPoll };
     return new Promise((resolve, reject) => {
       const thread = this.#thread = new Worker(THREAD_ENTRY, {
         eval: typeof THREAD_ENTRY === "string",
@@ -94,27 +88,20 @@ export class Heartbeats {
     });
   }
 
-  get mayOpenPoll(): boolean {
-    return this.#polls - this.#finishedPoll < POLLS_OPEN_MAX;
-  }
-
-  /** Returns the number of a new poll. */
+  /** Returns the number of a new poll; the one before must be finished. */
   openPoll(): number {
-    const number = ++this.#polls;
-    Atomics.store(this.#openPolls, number % POLLS_OPEN_MAX, BigInt(number));
-    return number;
+    Atomics.store(this.#openPoll, 0, BigInt(++this.#polls));
+    return this.#polls;
   }
 
   /**
-   * Finishes a poll with the tokens of its answer; undefined: the answer was lost. Tells whether its attempts may be
-   * started (worker.H1).
+   * Finishes the open poll with the tokens of its answer; undefined: the answer was lost. Tells whether its attempts may
+   * be started (worker.H1).
    */
-  finishPoll(number: number, tokens: readonly string[] | undefined): boolean {
-    const wasOpen = Atomics.exchange(this.#openPolls, number % POLLS_OPEN_MAX, 0n) !== 0n;
-    const isKept = wasOpen && tokens !== undefined;
-    this.#latestPoll = Math.max(this.#latestPoll, number);
-    if (number === this.#finishedPoll + 1) this.#finishedPoll = this.#latestPoll;
-    this.#update(isKept ? tokens : [], isKept ? undefined : number);
+  finishPoll(tokens: readonly string[] | undefined): boolean {
+    const isKept = Atomics.exchange(this.#openPoll, 0, 0n) !== 0n && tokens !== undefined;
+    this.#finishedPoll = this.#polls;
+    this.#update(isKept ? tokens : [], !isKept);
     return isKept;
   }
 
@@ -124,7 +111,7 @@ export class Heartbeats {
   }
 
   flush(): void {
-    if (this.#removed.length > 0) this.#update([]);
+    if (this.#removed.length > 0) this.#update([], false);
   }
 
   announceStop(): void {
@@ -157,7 +144,7 @@ export class Heartbeats {
   #again(): void {
     this.#restart = undefined;
     this.start().catch(() => {}); // Its failure is reported, and leads here again.
-    this.#update([...this.#parts.held()], this.#latestPoll);
+    this.#update([...this.#parts.held()], true);
     if (this.#state === "stopping") this.announceStop();
   }
 
@@ -166,24 +153,15 @@ export class Heartbeats {
     else if (message.kind === "failed") this.#parts.onProblem(message.problem);
     else if (message.kind === "ping") {
       this.#post({ kind: "pong" });
-      const isOpen = this.#polls > this.#latestPoll;
-      if (isOpen && Atomics.load(this.#openPolls, this.#polls % POLLS_OPEN_MAX) === 0n) {
-        this.#parts.onPollGivenUp();
-      }
+      const isOpen = this.#polls > this.#finishedPoll;
+      if (isOpen && Atomics.load(this.#openPoll, 0) === 0n) this.#parts.onPollGivenUp();
     }
   }
 
-  #update(added: readonly string[], lostPoll?: number): void {
+  #update(added: readonly string[], lost: boolean): void {
     const removed = this.#removed;
     this.#removed = [];
-    this.#post({
-      kind: "held",
-      added,
-      removed,
-      finishedPoll: this.#finishedPoll,
-      latestPoll: this.#latestPoll,
-      lostPoll,
-    });
+    this.#post({ kind: "held", added, removed, finishedPoll: this.#finishedPoll, lost });
   }
 
   #post(message: ToThread): void {

@@ -1,13 +1,10 @@
 /**
- * Outbox: the reports that have no verdict yet, in their order. They leave in batches, two at a time at most.
- *
- * Invariant: worker.OB1. An attempt's reports are in one batch at a time, so that none overtakes another.
+ * Outbox: the reports that have no verdict yet, in their order. They leave in batches, one batch at a time.
  * @module
  */
 import { Buffer } from "node:buffer";
 import type { Report, Verdict } from "./protocol.ts";
 
-const BATCHES_MAX = 2;
 const BATCH_REPORTS_MAX = 1_000;
 /** With the rest of the request, this stays under the 1 MiB that nginx allows. */
 const BATCH_BYTES_MAX = 768 * 1024;
@@ -38,19 +35,12 @@ interface Entry {
   readonly settle: (verdict: Verdict) => void;
 }
 
-/** Reports that are under way together. */
-export interface Batch {
-  /** A JSON list. */
-  readonly text: string;
-  readonly entries: readonly Entry[];
-  readonly bytes: number;
-}
-
 export class Outbox {
   #waiting: Entry[] = [];
-  #sent: Batch[] = [];
+  #sent: Entry[] = [];
   #seq = 0;
   #bytesMax = BATCH_BYTES_MAX;
+  #sentBytes = 0;
   readonly #onReport: () => void;
 
   constructor(onReport: () => void) {
@@ -62,62 +52,57 @@ export class Outbox {
     this.#onReport();
   }
 
-  /** The next batch; undefined if nothing can be sent now. */
-  take(): Batch | undefined {
-    if (this.#sent.length >= BATCHES_MAX || this.#waiting.length === 0) return undefined;
-    const busy = new Set<Sender>();
-    for (const { entries } of this.#sent) for (const { sender } of entries) busy.add(sender);
-    const entries: Entry[] = [];
-    const later: Entry[] = [];
-    let [taken, bytes] = [0, 0];
+  /** The next batch as a JSON list; undefined if nothing waits, or a batch is under way. */
+  take(): string | undefined {
+    if (this.#sent.length > 0) return undefined;
+    const texts: string[] = [];
+    let taken = 0;
+    this.#sentBytes = 0;
     for (const entry of this.#waiting) {
       if (entry.sender.forgotten) entry.settle(STALE);
-      else if (busy.has(entry.sender)) later.push(entry); // (worker.OB1)
       else {
-        const size = Buffer.byteLength(entry.text ??= textOf(entry));
-        const isFull = entries.length === BATCH_REPORTS_MAX ||
-          entries.length > 0 && bytes + size > this.#bytesMax;
-        if (size > REQUEST_BYTES_MAX) entry.settle(TOO_LARGE);
-        else if (isFull) break;
-        else {
-          bytes += size;
-          entries.push(entry);
+        const text = entry.text ??= textOf(entry);
+        const size = Buffer.byteLength(text);
+        if (size > REQUEST_BYTES_MAX) {
+          entry.settle(TOO_LARGE);
+          taken++;
+          continue;
         }
+        const bytes = this.#sentBytes + size;
+        if (texts.length === BATCH_REPORTS_MAX || texts.length > 0 && bytes > this.#bytesMax) break;
+        this.#sentBytes = bytes;
+        this.#sent.push(entry);
+        texts.push(text);
       }
       taken++;
     }
-    this.#waiting = later.concat(this.#waiting.slice(taken));
-    if (entries.length === 0) return undefined;
-    const batch = { text: `[${entries.map(({ text }) => text).join(",")}]`, entries, bytes };
-    this.#sent.push(batch);
-    return batch;
+    this.#waiting = this.#waiting.slice(taken);
+    return texts.length === 0 ? undefined : `[${texts.join(",")}]`;
   }
 
-  /** Ends a batch; reports without a verdict, or with `retry`, are the next to go. Tells whether there are such. */
-  settle(batch: Batch, verdicts: readonly Verdict[]): boolean {
-    if (!this.#sent.includes(batch)) return false;
-    const again = batch.entries.filter((entry, at) => {
+  /** Ends the batch; reports without a verdict, or with `retry`, are the next to go. Tells whether there are such. */
+  settle(verdicts: readonly Verdict[]): boolean {
+    const again = this.#sent.filter((entry, at) => {
       const verdict = verdicts[at];
       if (verdict === undefined || verdict.verdict === "retry") return true;
       entry.settle(verdict);
       return false;
     });
-    this.#sent = this.#sent.filter((other) => other !== batch);
+    this.#sent = [];
     if (again.length > 0) this.#waiting = again.concat(this.#waiting);
     return again.length > 0;
   }
 
   /** Ends a batch that was too large: later ones are half as large, and a single report is refused. */
-  settleTooLarge(batch: Batch): void {
-    const isSingle = batch.entries.length === 1;
-    if (!isSingle) this.#bytesMax = Math.floor(batch.bytes / 2);
-    this.settle(batch, isSingle ? [TOO_LARGE] : []);
+  settleTooLarge(): void {
+    const isSingle = this.#sent.length === 1;
+    if (!isSingle) this.#bytesMax = Math.floor(this.#sentBytes / 2);
+    this.settle(isSingle ? [TOO_LARGE] : []);
   }
 
   /** Gives up all reports. */
   clear(): void {
-    const sent = this.#sent.splice(0).flatMap(({ entries }) => entries);
-    for (const entry of [...sent, ...this.#waiting.splice(0)]) entry.settle(STALE);
+    for (const entry of [...this.#sent.splice(0), ...this.#waiting.splice(0)]) entry.settle(STALE);
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Batch, Outbox } from "./outbox.ts";
+import { Outbox } from "./outbox.ts";
 
 const OK = { verdict: "ok" } as const;
 
@@ -15,40 +15,19 @@ function outboxWith(lengths: readonly number[]) {
       ({ verdict }) => verdicts.push(`${at + 1} ${verdict}`),
     );
   lengths.forEach(add);
-  const batches: Batch[] = [];
-  const take = () => {
-    const batch = outbox.take();
-    if (batch !== undefined) batches.push(batch);
-    return (JSON.parse(batch?.text ?? "[]") as { seq: number }[]).map(({ seq }) => seq);
-  };
-  return { outbox, sender, verdicts, add, take, batches };
+  const take = () => (JSON.parse(outbox.take() ?? "[]") as { seq: number }[]).map(({ seq }) => seq);
+  return { outbox, sender, verdicts, add, take };
 }
 
-Deno.test("an attempt has one batch under way at a time, and repeated reports go before newer ones", () => {
-  const { outbox, verdicts, add, take, batches } = outboxWith([1, 1]);
+Deno.test("one batch is under way at a time, and repeated reports go before newer ones", () => {
+  const { outbox, verdicts, add, take } = outboxWith([1, 1]);
   assert.deepEqual(take(), [1, 2]);
   add(1, 2);
   assert.deepEqual(take(), []);
-  assert.equal(outbox.settle(batches[0]!, [OK, { verdict: "retry" }]), true);
+  assert.equal(outbox.settle([OK, { verdict: "retry" }]), true);
   assert.deepEqual(take(), [2, 3]);
-  assert.equal(outbox.settle(batches[1]!, [OK, OK]), false);
+  assert.equal(outbox.settle([OK, OK]), false);
   assert.deepEqual(verdicts, ["1 ok", "2 ok", "3 ok"]);
-});
-
-Deno.test("reports of other attempts go in a second batch, and wait for a third", () => {
-  const { outbox, add, take, batches } = outboxWith([1]);
-  const addOther = (token: string) =>
-    outbox.add({ token, forgotten: false }, { kind: "progress", percent: 1 }, () => {});
-  assert.deepEqual(take(), [1]);
-  add(1, 1);
-  addOther("u");
-  assert.deepEqual(take(), [3]);
-  addOther("v");
-  assert.deepEqual(take(), []);
-  outbox.settle(batches[1]!, [OK]);
-  assert.deepEqual(take(), [4]);
-  outbox.settle(batches[0]!, []);
-  assert.deepEqual(take(), [1, 2]);
 });
 
 Deno.test("a batch has at most 1,000 reports, and stays under a mebibyte", () => {
@@ -57,10 +36,10 @@ Deno.test("a batch has at most 1,000 reports, and stays under a mebibyte", () =>
 });
 
 Deno.test("a batch that is too large is split, and only the report that can't fit is refused", () => {
-  const { outbox, verdicts, take, batches } = outboxWith([10, 5_000, 10]);
+  const { outbox, verdicts, take } = outboxWith([10, 5_000, 10]);
   for (let batch = take(); batch.length > 0; batch = take()) {
-    if (batch.includes(2)) outbox.settleTooLarge(batches.at(-1)!);
-    else outbox.settle(batches.at(-1)!, batch.map(() => OK));
+    if (batch.includes(2)) outbox.settleTooLarge();
+    else outbox.settle(batch.map(() => OK));
   }
   assert.deepEqual(verdicts, ["1 ok", "2 refused", "3 ok"]);
 });

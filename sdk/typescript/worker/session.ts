@@ -1,11 +1,11 @@
 /**
  * Session: a worker from one `start()` to its `stop()`. It decides when to poll and when to send reports.
  *
- * When a poll and reports are due they share a request, so a busy worker needs one request for a whole batch of jobs.
- * A large batch is split between two polls: the node and its store then work on one half while the worker runs the
- * other.
+ * One poll and one batch of reports are under way at most. When both are due they share a request, so a busy worker
+ * needs one request for a whole batch of jobs. Smaller batches that overlap cost more than they gain, because each
+ * request and each commit has a fixed cost.
  *
- * Invariant: worker.S1. A poll asks only for slots that are free, and that no other poll has asked for.
+ * Invariant: worker.S1. A poll asks only for slots that are free.
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
@@ -22,7 +22,7 @@ import { CLOCK } from "./clock.ts";
 import { Connection, type Exchange } from "./connection.ts";
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
-import { type Batch, Outbox } from "./outbox.ts";
+import { Outbox } from "./outbox.ts";
 import { type Answer, HELD_MAX, POLL_ATTEMPTS_MAX } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { untraced } from "./spans.ts";
@@ -30,8 +30,6 @@ import { watchRejections } from "./stray_rejections.ts";
 
 /** Less than the 15 s after which some proxies give up. */
 const POLL_WAIT_MS = 10_000;
-/** A second poll is worth its request for so many slots. */
-const HALF_SLOTS_MIN = 16;
 /** How long an answer may take, beyond a poll's wait. */
 const ANSWER_MS = 10_000;
 /** How long `start()` waits for its answer. */
@@ -58,13 +56,10 @@ export class Session {
   #unwatchRejections: (() => void) | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
   #isScheduled = false;
-  /** Slots that the polls under way have asked for. */
-  #asked = 0;
-  /** The most that the next poll asks for. */
-  #nextPollMax = POLL_ATTEMPTS_MAX;
+  #isPolling = false;
   /** The request of a poll that waits. */
   #waitingPoll: Exchange | undefined;
-  readonly #reporting = new Set<Exchange>();
+  #reporting: Exchange | undefined;
   /** While these timers run, no poll or no report is sent. */
   readonly #pauses: { polls?: Timer | undefined; reports?: Timer | undefined } = {};
   /** Requests that have failed in a row. */
@@ -120,7 +115,7 @@ export class Session {
 
   async stop(timeoutMs: number): Promise<void> {
     const attempts = this.#attempts;
-    const isDone = () => attempts.held + attempts.running === 0 && this.#asked === 0;
+    const isDone = () => attempts.held + attempts.running === 0 && !this.#isPolling;
     this.#heartbeats.announceStop();
     await this.#until(isDone, timeoutMs);
     attempts.interrupt();
@@ -134,7 +129,7 @@ export class Session {
     this.#state = "stopped";
     this.#pauses.polls?.cancel();
     this.#pauses.reports?.cancel();
-    for (const exchange of this.#reporting) exchange.abort();
+    this.#reporting?.abort();
     // Before they are forgotten: the node takes unlisted attempts for ones that never began.
     await this.#heartbeats.stop();
     attempts.forgetAll();
@@ -170,87 +165,60 @@ export class Session {
   }
 
   #sendWhatIsDue(): void {
-    this.#heartbeats.flush();
-    for (;;) {
-      const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
-      const free = this.#slotsToAskFor();
-      if (reports === undefined && free <= 0) return;
-      void this.#exchange(reports, free);
-    }
-  }
-
-  #slotsToAskFor(): number {
-    const mayPoll = this.#state === "working" && this.#pauses.polls === undefined &&
-      this.#waitingPoll === undefined && this.#heartbeats.mayOpenPoll;
-    if (!mayPoll) return 0;
-    const { concurrency } = this.#settings;
+    const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
     const { running, held } = this.#attempts;
-    const free = Math.min(concurrency - running, HELD_MAX - held) - this.#asked; // (worker.S1)
-    return this.#asked > 0 && free < HALF_SLOTS_MIN ? 0 : Math.min(free, this.#nextPollMax);
+    const mayPoll = this.#state === "working" && !this.#isPolling &&
+      this.#pauses.polls === undefined;
+    const slots = this.#settings.concurrency - running; // (worker.S1)
+    const free = mayPoll ? Math.min(slots, HELD_MAX - held, POLL_ATTEMPTS_MAX) : 0;
+    this.#heartbeats.flush();
+    if (reports !== undefined || free > 0) void this.#exchange(reports, free);
   }
 
   /** Never rejects. */
-  async #exchange(reports: Batch | undefined, free: number): Promise<void> {
+  async #exchange(reports: string | undefined, free: number): Promise<void> {
     const waitMs = reports === undefined ? POLL_WAIT_MS : 0;
-    const poll = free > 0 ? { number: this.#heartbeats.openPoll(), free, waitMs } : undefined;
-    let fields = reports === undefined ? "" : `,"reports":${reports.text}`;
-    if (poll !== undefined) {
-      this.#asked += free;
-      this.#nextPollMax = POLL_ATTEMPTS_MAX;
-      fields += `,"poll":${JSON.stringify(poll)}`;
+    let fields = reports === undefined ? "" : `,"reports":${reports}`;
+    if (free > 0) {
+      this.#isPolling = true;
+      fields += `,"poll":${JSON.stringify({ number: this.#heartbeats.openPoll(), free, waitMs })}`;
     }
     const sentAtMs = CLOCK.monotonicMs();
     const exchange = untraced(() => this.#connection.send(fields, waitMs + ANSWER_MS));
     if (reports === undefined) this.#waitingPoll = exchange;
-    else this.#reporting.add(exchange);
+    else this.#reporting = exchange;
     let answer: Answer | undefined;
     try {
       answer = await exchange.answer;
       this.#succeeded();
-      if (reports !== undefined && this.#outbox.settle(reports, answer.verdicts)) {
+      if (reports !== undefined && this.#outbox.settle(answer.verdicts)) {
         this.#pause("reports", RETRY_MS);
       }
     } catch (error) {
       if (this.#state === "stopped") return;
-      if (reports !== undefined) {
-        this.#reportsFailed(reports, { error: error as Error, withPoll: free > 0 });
-      } else if (this.#waitingPoll === exchange) {
-        this.#pause("polls", this.#backOff(error as Error));
-      }
+      if (reports !== undefined) this.#reportsFailed(error as Error, { withPoll: free > 0 });
+      else if (this.#waitingPoll === exchange) this.#pause("polls", this.#backOff(error as Error));
     }
-    if (this.#waitingPoll === exchange) this.#waitingPoll = undefined;
-    this.#reporting.delete(exchange);
+    if (reports === undefined) this.#waitingPoll = undefined;
     this.#schedule();
-    if (poll !== undefined) {
-      this.#finishPoll(poll, { answer, tookMs: CLOCK.monotonicMs() - sentAtMs });
-    }
+    if (free > 0) this.#finishPoll(answer, CLOCK.monotonicMs() - sentAtMs);
   }
 
-  #reportsFailed(
-    reports: Batch,
-    { error, withPoll }: { readonly error: Error; readonly withPoll: boolean },
-  ): void {
-    if (error instanceof RefusedError && error.status === 413) {
-      return this.#outbox.settleTooLarge(reports);
-    }
-    this.#outbox.settle(reports, []);
+  #reportsFailed(error: Error, { withPoll }: { readonly withPoll: boolean }): void {
+    if (error instanceof RefusedError && error.status === 413) return this.#outbox.settleTooLarge();
+    this.#outbox.settle([]);
     const pauseMs = this.#backOff(error);
     this.#pause("reports", pauseMs);
     if (withPoll) this.#pause("polls", pauseMs);
   }
 
-  #finishPoll(
-    { number, free }: { readonly number: number; readonly free: number },
-    { answer, tookMs }: { readonly answer: Answer | undefined; readonly tookMs: number },
-  ): void {
-    this.#asked -= free;
+  #finishPoll(answer: Answer | undefined, tookMs: number): void {
+    this.#isPolling = false;
     // After a pause of this process, the attempts may already run elsewhere.
     const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
       this.#state === "working" && tookMs - answer.waitedMs <= this.#settings.leaseMs / 2);
     const attempts = isUsable ? answer.attempts : undefined;
-    const half = Math.ceil((attempts?.length ?? 0) / 2);
-    if (this.#asked === 0 && half >= HALF_SLOTS_MIN) this.#nextPollMax = half;
-    if (!this.#heartbeats.finishPoll(number, attempts?.map(({ token }) => token))) return;
+    if (!this.#heartbeats.finishPoll(attempts?.map(({ token }) => token))) return;
     for (const attempt of attempts ?? []) this.#attempts.start(attempt);
   }
 

@@ -7,18 +7,12 @@ import type { BusyNodeData, FromBusyNode, Seen } from "./testing/busy_node.ts";
 
 const CONCURRENCY = 64;
 const JOBS = 1_500;
-/** The worker sends a second poll for so many free slots. */
-const SECOND_POLL_SLOTS = 16;
-/** Ends the block if the polls are never given up. */
+/** Ends the block if the poll is never given up. */
 const BLOCK_MS_MAX = 120_000;
 
-Deno.test("a busy worker has two polls under way, within its slots, and starts nothing that it gave up (worker.S1, worker.H1)", async () => {
+Deno.test("a busy worker stays within its slots, and starts nothing that it gave up (worker.S1, worker.H1)", async () => {
   const givenUp = new Int32Array(new SharedArrayBuffer(4));
-  const workerData: BusyNodeData = {
-    jobs: JOBS,
-    halfMax: CONCURRENCY - SECOND_POLL_SLOTS,
-    givenUp,
-  };
+  const workerData: BusyNodeData = { jobs: JOBS, givenUp };
   const node = new Worker(new URL("./testing/busy_node.ts", import.meta.url), { workerData });
   await using _ = { [Symbol.asyncDispose]: async () => void await node.terminate() };
   const port = Promise.withResolvers<number>();
@@ -29,7 +23,7 @@ Deno.test("a busy worker has two polls under way, within its slots, and starts n
     if (message.kind === "listening") port.resolve(message.port);
     else if (message.kind === "stopped") seen.resolve(message.seen);
     else if (message.kind === "done") done.resolve();
-    // Blocks the worker's thread, with both polls open, until its heartbeats have given them up.
+    // Blocks the worker's thread, with its poll open, until its heartbeats have given that up.
     else wasGivenUp = Atomics.wait(givenUp, 0, 0, BLOCK_MS_MAX) !== "timed-out";
   });
   const started: string[] = [];
@@ -49,8 +43,7 @@ Deno.test("a busy worker has two polls under way, within its slots, and starts n
   await worker.start();
   await done.promise;
   await worker.stop();
-  const { pollsAtOnce, takenBack, open } = await seen.promise;
-  assert.equal(pollsAtOnce, 2);
+  const { takenBack, open } = await seen.promise;
   assert.ok(runningMax <= CONCURRENCY, `${runningMax} ran at once`);
   assert.ok(wasGivenUp && takenBack.length > 0);
   assert.deepEqual(started.filter((token) => takenBack.includes(token)), []);
