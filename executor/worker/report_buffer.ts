@@ -59,7 +59,12 @@ export class ReportBuffer {
 
   /** Adds a line to the attempt's log. */
   log(place: SlotClaim, line: string): void {
-    this.#pendingOf(place).lines.push(line);
+    const pending = this.#pendingOf(place);
+    if (pending.lines.length === LOG_LINES_PER_REPORT_MAX) {
+      this.#addLines(pending);
+      pending.lines = new List();
+    }
+    pending.lines.push(line);
     const { slot, sequence } = place;
     this.#lastLines?.keep({ slot, sequence, line });
     this.#wake();
@@ -83,12 +88,13 @@ export class ReportBuffer {
     const chatter = this.#pending.get(slot);
     if (!chatter) return;
     this.#pending.delete(slot);
-    const { place: { sequence }, percent, lines } = chatter;
-    for (let at = 0; at < lines.length; at += LOG_LINES_PER_REPORT_MAX) {
-      const some = lines.slice(at, at + LOG_LINES_PER_REPORT_MAX);
-      this.#events.push([slot, sequence, { kind: "log", lines: some }]);
-    }
+    this.#addLines(chatter);
+    const { place: { sequence }, percent } = chatter;
     if (percent !== null) this.#events.push([slot, sequence, { kind: "progress", percent }]);
+  }
+
+  #addLines({ place: { slot, sequence }, lines }: PendingReports): void {
+    if (lines.length > 0) this.#events.push([slot, sequence, { kind: "log", lines }]);
   }
 
   #wake(): void {
