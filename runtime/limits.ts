@@ -68,6 +68,10 @@ export const REDIS_FIND_VISITS_MAX = 640;
 export const REDIS_READ_BYTES_MAX = 1024 * 1024;
 /** Entries of the due index that one script reads of a lane: ~0.5 µs each. */
 export const REDIS_ENTRIES_MAX = 4_096;
+/** Entries of a lane and rank that are read all at once, and not shard by shard: ~3 µs each. */
+export const REDIS_SHORT_LANE_MAX = 256;
+/** Shards in which one script looks for them: ~2 µs each. */
+export const REDIS_SHORT_LANE_SHARDS_MAX = 1_024;
 /** Ids that one script looks up: ~1 µs each. */
 export const REDIS_IDS_MAX = 1_024;
 /** Due actors of all lanes that one script hands out: ~4 µs each, on top of the places that it opens for them. */

@@ -33,15 +33,19 @@ const LABEL_CHARS_MAX = 300;
 /** Throws `InvariantError` unless `batch` keeps to its bounds and every write names its id's own shard. */
 export function checkBatch(batch: readonly Write[], shards: number): void {
   invariant(batch.length <= BATCH_WRITES_MAX, `a batch of ${batch.length} writes`);
+  // Neighbours mostly share their list of labels.
+  let checked: readonly string[] | undefined;
   for (const write of batch) {
     const { id, shard } = write.kind === "insert" ? write.draft : write;
     if (shardOf(id, shards) !== shard) {
       throw new InvariantError(`${id} does not live in shard ${shard} of ${shards}`);
     }
-    if (write.kind === "insert") checkIndexing(write.draft.index);
-    else if (write.kind === "transition") {
-      checkIndexing(write.index);
-      if (write.carries !== undefined) checkAtomicWrites(write, shards);
+    if (write.kind === "append") continue;
+    const { index } = write.kind === "insert" ? write.draft : write;
+    checkTimes(index);
+    if (index.labels !== checked) checkLabels(checked = index.labels);
+    if (write.kind === "transition" && write.carries !== undefined) {
+      checkAtomicWrites(write, shards);
     }
   }
 }
@@ -52,7 +56,8 @@ function checkAtomicWrites({ shard, carries }: Transition, shards: number): void
   for (const draft of inserts) {
     const own = shardOf(draft.id, shards);
     invariant(own === shard && draft.shard === shard, `${draft.id} is not of shard ${shard}`);
-    checkIndexing(draft.index);
+    checkTimes(draft.index);
+    checkLabels(draft.index.labels);
   }
 }
 
@@ -119,9 +124,7 @@ function bytesOfLines(lines: readonly string[]): number {
 }
 
 /** Called for every write: says what is wrong only when something is. */
-function checkIndexing({ labels, wakeAtMs, expireAtMs }: Indexing): void {
-  checkTime(wakeAtMs);
-  checkTime(expireAtMs);
+function checkLabels(labels: readonly string[]): void {
   if (labels.length > LABELS_MAX) throw new InvariantError(`${labels.length} labels on one actor`);
   for (let at = 0; at < labels.length; at++) {
     const label = labels[at] as string;
@@ -132,6 +135,11 @@ function checkIndexing({ labels, wakeAtMs, expireAtMs }: Indexing): void {
       throw new InvariantError(`the label ${label} is given twice`);
     }
   }
+}
+
+function checkTimes({ wakeAtMs, expireAtMs }: Indexing): void {
+  checkTime(wakeAtMs);
+  checkTime(expireAtMs);
 }
 
 function checkTime(timeMs: number | null): void {

@@ -11,7 +11,9 @@ local function problemOf(name, args)
   local hasManyKeys = name == 'MGET' or name == 'DEL' or name == 'SINTER' or name == 'EXISTS'
   for at, arg in ipairs(args) do
     local isTooLong = #tostring(arg) > NAME_BYTES_MAX
-    if at == 1 or hasManyKeys or name == 'MSET' and at % 2 == 1 then
+    local isKey = at == 1 or hasManyKeys or name == 'MSET' and at % 2 == 1
+    if name == 'ZUNION' then isKey = at > 1 and at <= args[1] + 1 end
+    if isKey then
       if isTooLong then return 'ERR max key size exceeded' end
       if tagOf(arg) ~= tagOf(KEYS[1]) then return 'ERR Dynamic keys are not allowed in Lua scripts' end
     elseif isTooLong and string.sub(name, 1, 1) == 'H' and at % 2 == 0 then

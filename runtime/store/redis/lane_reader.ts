@@ -5,12 +5,19 @@
  * Intuition: Redis runs one script at a time for all nodes. So scripts return the entries of each place as they are
  * stored, and the node sorts them. It reads a little more of each place than an even distribution needs. If a place may
  * have further entries, those behind its last one are uncertain. Where entries come in runs that share a shard
- * (id_runs.ts, a flow's jobs), it reads more of those places whose turn is first.
+ * (id_runs.ts, a flow's jobs), it reads more of those places whose turn is first. A short lane has nothing in most
+ * places, and Redis merges it faster than a script can visit them.
  * @module
  */
 import { ID_RUN_MAX } from "../id_runs.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
-import { REDIS_ENTRIES_MAX, REDIS_IDS_MAX, REDIS_PLACES_MAX } from "../../limits.ts";
+import {
+  REDIS_ENTRIES_MAX,
+  REDIS_IDS_MAX,
+  REDIS_PLACES_MAX,
+  REDIS_SHORT_LANE_MAX,
+  REDIS_SHORT_LANE_SHARDS_MAX,
+} from "../../limits.ts";
 import type { DueEntry } from "../../snapshot.ts";
 import type { LaneQuery } from "../port.ts";
 import type { GroupPart } from "./group_mapping.ts";
@@ -33,8 +40,13 @@ export interface PlacesQuery {
 
 /** Reads a lane in one storage group. */
 export interface LaneSource {
-  /** The ranks of its due actors, in any order. */
-  ranks(lane: string): Promise<readonly number[]>;
+  /** The ranks of its due actors, in any order, and how many have each. */
+  ranks(lane: string): Promise<readonly (readonly [rank: number, count: number])[]>;
+  /** All entries of one rank in `shards`, for {@link entriesIn}; null: they must be read place by place. */
+  whole(
+    query: Pick<PlacesQuery, "lane" | "rank">,
+    shards: readonly ShardId[],
+  ): Promise<Uint8Array | null>;
   /** The first entries in each shard's place, for {@link entriesIn}. */
   places(query: PlacesQuery, shards: readonly ShardId[]): Promise<readonly Uint8Array[]>;
   /** The ids for serials, in their order; undefined for deleted actors. */
@@ -56,6 +68,18 @@ interface Place extends PlaceRead<Entry> {
   readonly shard: ShardId;
 }
 
+/** Where entries are read, and how many at most. */
+interface Extent {
+  readonly shards: readonly GroupPart<ShardId>[];
+  readonly room: number;
+}
+
+/** Entries in their order; `more`: others may follow. */
+interface Page {
+  readonly entries: readonly Entry[];
+  readonly more: boolean;
+}
+
 const SERIAL_BYTES = 5;
 const [SPACE, ZERO] = [0x20, 0x30];
 
@@ -69,13 +93,16 @@ export class LaneReader {
   async first(query: LaneQuery, shards: readonly GroupPart<ShardId>[]): Promise<DueEntry[]> {
     const { lane, untilMs, limit, from } = query;
     const found: DueEntry[] = [];
-    for (const rank of await this.#ranks(lane, shards)) {
+    for (const [rank, count] of await this.#ranks(lane, shards)) {
       if (from !== undefined && rank > from.rank) continue;
       const timeMs = rank === from?.rank ? from.wakeAtMs : 0;
       let behind: Position | undefined = { timeMs, serial: -1 };
       while (behind !== undefined && found.length < limit) {
         const room = limit - found.length;
-        const read = await this.#read({ lane, rank, behind, untilMs }, { shards, room });
+        const next: Omit<PlacesQuery, "most"> = { lane, rank, behind, untilMs };
+        const whole = count <= REDIS_SHORT_LANE_MAX &&
+          await this.#readWhole(next, { shards, room });
+        const read = whole || await this.#read(next, { shards, room });
         const ids = await this.#idsOf(read.entries);
         read.entries.forEach(({ timeMs: wakeAtMs }, at) => {
           const id = ids[at];
@@ -88,16 +115,32 @@ export class LaneReader {
     return found;
   }
 
-  async #ranks(lane: string, shards: readonly GroupPart<ShardId>[]): Promise<number[]> {
+  /** The highest first, each with the number of its entries. */
+  async #ranks(lane: string, shards: readonly GroupPart<ShardId>[]): Promise<[number, number][]> {
     const ranks = await Promise.all(shards.map(({ group }) => this.#group(group).ranks(lane)));
-    return [...new Set(ranks.flat())].sort((one, other) => other - one);
+    const counts = new Map<number, number>();
+    for (const [rank, count] of ranks.flat()) counts.set(rank, (counts.get(rank) ?? 0) + count);
+    return [...counts].sort(([one], [other]) => other - one);
+  }
+
+  /** Like `#read`, for a rank with few entries; null: they can't be read at once. */
+  async #readWhole(
+    query: Omit<PlacesQuery, "most">,
+    { shards, room }: Extent,
+  ): Promise<Page | null> {
+    const isWanted = (entry: Entry) =>
+      entry.timeMs <= query.untilMs && inOrder(entry, query.behind) > 0;
+    const parts = await Promise.all(shards.flatMap(({ group, items }) => {
+      return inParts(items, REDIS_SHORT_LANE_SHARDS_MAX).map(async (some) => {
+        const text = await this.#group(group).whole(query, some);
+        return text && { entries: entriesIn(text, group).filter(isWanted), most: Infinity };
+      });
+    }));
+    return parts.every((part) => part !== null) ? firstOf(parts, room) : null;
   }
 
   /** The next entries of one rank, at most `room`. */
-  async #read(
-    query: Omit<PlacesQuery, "most">,
-    { shards, room }: { readonly shards: readonly GroupPart<ShardId>[]; readonly room: number },
-  ): Promise<{ readonly entries: readonly Entry[]; readonly more: boolean }> {
+  async #read(query: Omit<PlacesQuery, "most">, { shards, room }: Extent): Promise<Page> {
     const places = shards.flatMap(({ group, items }) => {
       return items.map((shard): Place => ({ group, shard, entries: [], most: 0 }));
     });

@@ -29,7 +29,15 @@ const byAge = (one: Position, other: Position) =>
 /** A storage group that has these; the names of some are gone when they are asked for. */
 function source(all: readonly Due[], gone: ReadonlySet<number>, asked: number[]): LaneSource {
   return {
-    ranks: () => Promise.resolve([...new Set(all.map(({ rank }) => rank))]),
+    ranks: () => {
+      const ranks = Map.groupBy(all, ({ rank }) => rank);
+      return Promise.resolve(Array.from(ranks, ([rank, { length }]) => [rank, length] as const));
+    },
+    // Only the highest rank can be read at once.
+    whole: ({ rank }, shards) => {
+      const found = all.filter((due) => due.rank === rank && shards.includes(due.shard as ShardId));
+      return Promise.resolve(rank === 2 ? textOf(found.sort(byAge)) : null);
+    },
     places: ({ rank, behind, untilMs, most }, shards) => {
       asked.push(most);
       return Promise.resolve(shards.map((shard) => {

@@ -22,6 +22,7 @@ import NAMES from "./lua/names.lua" with { type: "text" };
 import LAYOUT from "./lua/prelude.lua" with { type: "text" };
 import PROBE from "./lua/probe.lua" with { type: "text" };
 import SESSIONS from "./lua/sessions.lua" with { type: "text" };
+import SHORT_LANE from "./lua/short_lane.lua" with { type: "text" };
 import SWEEP from "./lua/sweep.lua" with { type: "text" };
 import TIMES from "./lua/times.lua" with { type: "text" };
 import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
@@ -39,6 +40,7 @@ export const SCRIPTS = {
   due: PRELUDE + TIMES + DUE,
   dueLanes: PRELUDE + DUE_LANES,
   lane: PRELUDE + TIMES + LANE,
+  shortLane: PRELUDE + TIMES + SHORT_LANE,
   names: PRELUDE + NAMES,
   expired: PRELUDE + TIMES + EXPIRED,
   sweep: PRELUDE + INDEXING + SWEEP,

@@ -11,6 +11,7 @@ import {
   REDIS_FIND_VISITS_MAX,
   REDIS_PLACES_MAX,
   REDIS_READ_BYTES_MAX,
+  REDIS_SHORT_LANE_MAX,
 } from "../../limits.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type {
@@ -225,9 +226,18 @@ export class StorageGroup implements LaneSource {
     return { lanes: found.filter((_, at) => at % 2 === 0), next: next === "0" ? null : next };
   }
 
-  async ranks(lane: string): Promise<readonly number[]> {
+  async ranks(lane: string): Promise<readonly (readonly [rank: number, count: number])[]> {
     const key = `${this.prefix}r:${lane}`;
-    return (await this.calls.command("dueInLane", (redis) => redis.hkeys(key))).map(Number);
+    const found = await this.calls.command("dueInLane", (redis) => redis.hgetall(key));
+    return Object.entries(found).map(([rank, count]) => [Number(rank), Number(count)]);
+  }
+
+  async whole(
+    { lane, rank }: Pick<PlacesQuery, "lane" | "rank">,
+    shards: readonly ShardId[],
+  ): Promise<Uint8Array | null> {
+    const asked = [lane, rank, REDIS_SHORT_LANE_MAX, shards.join(" ")];
+    return await this.#run("dueInLane", "shortLane", asked) as Uint8Array | null;
   }
 
   async places(
@@ -241,16 +251,15 @@ export class StorageGroup implements LaneSource {
   async names(serials: readonly number[]): Promise<readonly (ActorId | undefined)[]> {
     const buckets = placesBy(serials, (serial) => Math.floor(serial / NAMES_BUCKET));
     const asked = [...buckets].map(([bucket, places]) => {
-      return [bucket, ...places.map((at) => (serials[at] as number) % NAMES_BUCKET)];
+      return [`${bucket}`, ...places.map((at) => `${(serials[at] as number) % NAMES_BUCKET}`)];
     });
-    const found = await this.#run("dueInLane", "names", [pack(asked)]) as (Uint8Array | null)[][];
-    const names: (ActorId | undefined)[] = [];
-    [...buckets.values()].forEach((places, bucket) => {
-      places.forEach((place, at) => {
-        const name = found[bucket]?.[at];
-        names[place] = name ? TEXT.decode(name) as ActorId : undefined;
-      });
-    });
+    const answer = await this.#run("dueInLane", "names", [pack(asked)]) as Uint8Array;
+    const found = TEXT.decode(answer).split(" ") as ActorId[];
+    const names = new Array<ActorId | undefined>(serials.length);
+    let next = 0;
+    for (const places of buckets.values()) {
+      for (const place of places) names[place] = found[next++] || undefined;
+    }
     return names;
   }
 

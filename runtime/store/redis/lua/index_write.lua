@@ -43,23 +43,42 @@ local function joined(lists)
   return all
 end
 
-local function listLabel(name)
-  if call('EXISTS', G .. 'd:' .. name) == 1 then call('ZADD', G .. 'l', 0, name) else call('ZREM', G .. 'l', name) end
+-- Gives `command` the remainders of each of a label's sets. Answers the numbers of these sets, and their keys.
+local function changeSets(command, name, sets)
+  local prefix, numbers, keys = G .. 'p:' .. name .. ':', {}, {}
+  for number, lists in pairs(sets) do
+    local at = #numbers + 1
+    numbers[at] = digits(number)
+    keys[at] = prefix .. numbers[at]
+    call(command, keys[at], unpack(joined(lists)))
+  end
+  return numbers, keys
 end
 
-local function writeLabels(command, notes)
-  for name, sets in pairs(notes) do
-    for number, lists in pairs(sets) do
-      local set = digits(number)
-      local key = G .. 'p:' .. name .. ':' .. set
-      call(command, key, unpack(joined(lists)))
-      if command == 'SADD' then
-        call('ZADD', G .. 'd:' .. name, set, set)
-      elseif call('EXISTS', key) == 0 then
-        call('ZREM', G .. 'd:' .. name, set)
-      end
+local function isCounted(name) return string.find(name, '\n#', 1, true) end
+
+local function addLabel(name, sets)
+  local scored = {}
+  for at, number in ipairs((changeSets('SADD', name, sets))) do scored[2 * at - 1], scored[2 * at] = number, number end
+  call('ZADD', G .. 'd:' .. name, unpack(scored))
+  if isCounted(name) then call('ZADD', G .. 'l', '0', name) end
+end
+
+local function removeLabel(name, sets)
+  local numbers, keys = changeSets('SREM', name, sets)
+  -- Most often all of the sets are left, or none.
+  local left, emptied = call('EXISTS', unpack(keys)), {}
+  if left < #keys then
+    for at, key in ipairs(keys) do
+      if left == 0 or call('EXISTS', key) == 0 then emptied[#emptied + 1] = numbers[at] end
     end
-    if string.find(name, '\n#', 1, true) then listLabel(name) end
+    call('ZREM', G .. 'd:' .. name, unpack(emptied))
+  end
+  if not isCounted(name) then return end
+  if left > 0 or call('EXISTS', G .. 'd:' .. name) == 1 then
+    call('ZADD', G .. 'l', '0', name)
+  else
+    call('ZREM', G .. 'l', name)
   end
 end
 
@@ -74,8 +93,8 @@ local function writeMoves()
       if after ~= ABSENT then count('t:' .. kind, after[3], #seqs) end
     end
   end
-  writeLabels('SADD', come)
-  writeLabels('SREM', gone)
+  for name, sets in pairs(come) do addLabel(name, sets) end
+  for name, sets in pairs(gone) do removeLabel(name, sets) end
 end
 
 -- `change`: the serials that have come and are gone, by shard.
