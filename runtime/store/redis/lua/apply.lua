@@ -11,7 +11,7 @@ local BODY_INLINE_MAX = 1024
 local ARGUMENTS_MAX = 4000
 -- A shape gets a number when a batch brings it so often; of rarer ones one in SHAPE_CHANCE does.
 local SHAPE_USES_MIN, SHAPE_CHANCE = 8, 16
-local pack, packHeader, unpackHeader, sub, char = cmsgpack.pack, struct.pack, struct.unpack, string.sub, string.char
+local pack, packHeader, unpackHeader, sub = cmsgpack.pack, struct.pack, struct.unpack, string.sub
 -- In MessagePack: the beginning of a list of six values, and false.
 local SIX_VALUES, BODY_APART = '\150', '\194'
 local shapes, ids, fields, hasInserts, fenced = unpack(cmsgpack.unpack(ARGV[1]))
@@ -68,20 +68,15 @@ local function shapeFor(kind, place, seq)
   return shape, shape.keep
 end
 
--- What precedes a text in MessagePack. `pack` would copy the text.
-local function tagOf(text)
-  local bytes = #text
-  if bytes < 32 then return char(0xa0 + bytes) end
-  if bytes < 256 then return char(0xd9, bytes) end
-  if bytes < 65536 then return char(0xda, (bytes - bytes % 256) / 256, bytes % 256) end
-  return struct.pack('>I1I4', 0xdb, bytes)
-end
-
 -- What a record keeps of a body, packed, in two parts. A long one is stored apart.
 local function keepBody(id, body)
-  if #body <= BODY_INLINE_MAX then return tagOf(body), body end
-  call('SET', G .. 'b:' .. id, body)
-  return BODY_APART, ''
+  local bytes = #body
+  if bytes > BODY_INLINE_MAX then
+    call('SET', G .. 'b:' .. id, body)
+    return BODY_APART, ''
+  end
+  if bytes < 256 then return pack(body), '' end
+  return string.char(0xda, (bytes - bytes % 256) / 256, bytes % 256), body
 end
 
 -- `least`: the lowest serial that it may get; or a list of that and its first version.
@@ -94,8 +89,8 @@ local function insert(id, key, record, shard, head, wake, expire, place, kind, c
   last = seq
   noteCreation(seq, created)
   local opening, text = keepBody(id, body)
-  local values = pack(version, wake >= 0 and wake - created, expire, keep)
-  put(key, packHeader(HEADER, seq, created, shard) .. SIX_VALUES .. values .. tagOf(head) .. head .. opening .. text)
+  local values = pack(version, wake >= 0 and wake - created, expire, keep, head)
+  put(key, packHeader(HEADER, seq, created, shard) .. SIX_VALUES .. values .. opening .. text)
   useShape(keep, 1)
   local bucket = of(names, seq - seq % BUCKET)
   local named = #bucket
@@ -182,8 +177,8 @@ local function transition(id, key, record, shard, head, wake, expire, place, epo
     setExpiry(seq, expire, 'come')
   end
   if carried then inline = carry(id, inline, unpack(carried)) end
-  local values = pack(version + 1, wake >= 0 and wake - created, expire, keep)
-  put(key, sub(record, 1, HEADER_BYTES) .. SIX_VALUES .. values .. tagOf(head) .. head .. inline)
+  local values = pack(version + 1, wake >= 0 and wake - created, expire, keep, head)
+  put(key, sub(record, 1, HEADER_BYTES) .. SIX_VALUES .. values .. inline)
 end
 
 local function append(id, _, record, shard, epoch, stream, lines, linesMax)

@@ -19,10 +19,6 @@ local function of(all, key)
   return part
 end
 
--- A whole number as text. Lua and Redis would format it as a float, which takes several times as long.
-local format = string.format
-local function digits(number) return format('%d', number) end
-
 local function useShape(shape, by)
   if type(shape) == 'number' then shapeUses[shape] = (shapeUses[shape] or 0) + by end
 end

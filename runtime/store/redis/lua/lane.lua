@@ -14,7 +14,8 @@ local function mayHave(shard)
 end
 
 local texts = {}
-for at, shard in ipairs(shards) do
+for at, number in ipairs(shards) do
+  local shard = digits(number)
   texts[at] = mayHave(shard) and table.concat(readEntries('u:' .. shard .. ':' .. place, from, till, most, past), ' ') or ''
 end
 return texts

@@ -35,6 +35,10 @@ end
 -- room.
 local function letIn() call('DEL', KEYS[2]) end
 
+-- A whole number as text. Lua and Redis would format it as a float, which takes several times as long.
+local format = string.format
+local function digits(number) return format('%d', number) end
+
 -- Whether a lane is one of many that its line has, each for a key.
 local function hasKey(lane)
   local slash = string.find(lane, '/', 1, true)
@@ -53,7 +57,7 @@ local shapeTexts, shapesRead = {}, {}
 -- The packed shape with a number; false for a shape that the record holds itself.
 local function shapeText(shape)
   if type(shape) ~= 'number' then return false end
-  if not shapeTexts[shape] then shapeTexts[shape] = call('HGET', G .. 'k', shape) end
+  if not shapeTexts[shape] then shapeTexts[shape] = call('HGET', G .. 'k', digits(shape)) end
   return shapeTexts[shape]
 end
 
@@ -104,7 +108,7 @@ end
 -- beginning is read, unless its shape is long.
 local function indexOf(id)
   local key = G .. 'a:' .. id
-  local start = call('GETRANGE', key, 0, 2047)
+  local start = call('GETRANGE', key, '0', '2047')
   if start == '' then return call('GET', key) end
   local behind = select(5, recordFrom(start))
   if not behind or behind < 0 or behind > #start then

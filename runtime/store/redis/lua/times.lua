@@ -25,17 +25,17 @@ end
 
 -- The bounds that follow one.
 local function boundsAfter(name, bound, limit)
-  return call('ZRANGEBYLEX', G .. name, '(' .. bound, '+', 'LIMIT', 0, limit)
+  return call('ZRANGEBYLEX', G .. name, '(' .. bound, '+', 'LIMIT', '0', digits(limit))
 end
 
 -- The first `limit` entries behind (from, past) with time <= to, a score bound of Redis: members and times in turn, as
 -- Redis tells them. Cost: O(limit), and one call a chunk.
 local function readEntries(name, from, to, limit, past)
-  local entries = {}
+  local entries, least = {}, digits(math.ceil(from))
   -- Takes what is wanted of the first `most` entries of a chunk from `from` on; whether there was any, and whether the
   -- chunk may have more.
   local function read(bound, most)
-    local part = call('ZRANGEBYSCORE', chunkKey(name, bound), from, to, 'WITHSCORES', 'LIMIT', 0, most)
+    local part = call('ZRANGEBYSCORE', chunkKey(name, bound), least, to, 'WITHSCORES', 'LIMIT', '0', digits(most))
     local first = 1
     while part[first] and seqOf(part[first]) <= past and tonumber(part[first + 1]) == from do first = first + 2 end
     if first == 1 and #entries == 0 and most <= limit then

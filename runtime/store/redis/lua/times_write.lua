@@ -73,7 +73,7 @@ local function add(name, bound, seqs, times, first, last)
   local kept = call('ZCARD', key)
   local total, size = kept + last - first + 1, CHUNK_TIMES
   if total <= size then return addTo(key, seqs, times, first, last) end
-  if #boundsAfter(name, bound, '1') > 0 then size = math.ceil(total / math.ceil(total / (size * 3 / 4))) end
+  if #boundsAfter(name, bound, 1) > 0 then size = math.ceil(total / math.ceil(total / (size * 3 / 4))) end
   local time = times[seqs[first]]
   if kept > size or not endsBefore(key, time, seqs[first]) then
     kept = math.min(size, call('ZCOUNT', key, '-inf', '(' .. digits(time)))
