@@ -254,4 +254,12 @@ export function dueContract(check: Check): void {
       assert.deepEqual(idsOf(found), ordered.slice(0, 1_200).map(({ id }) => id));
     },
   );
+
+  check("dueInLane() returns all of a short lane that lies in one shard", async (store) => {
+    // More than Redis keeps in one chunk of its index.
+    const ids = Array.from({ length: 100 }, (_, at) => `flow/${at}`);
+    await store.apply(ids.map((id, at) => insert(id, { wakeAtMs: at })));
+    const found = await store.dueInLane({ lane: "default", untilMs: 89, limit: 100 });
+    assert.deepEqual(idsOf(found), ids.slice(0, 90));
+  });
 }
