@@ -10,6 +10,7 @@
  * @module
  */
 import { invariant } from "./fault.ts";
+import { unitAt } from "./units.ts";
 
 declare const brand: unique symbol;
 type Branded<Base, Name extends string> = Base & { readonly [brand]: Name };
@@ -69,7 +70,7 @@ export function actorId(text: string): ActorId {
 export function shardOf(id: ActorId, shards: number): ShardId {
   let hash = HASH_START;
   for (let at = 0, end = id.length; at < end; at++) {
-    const unit = id.charCodeAt(at);
+    const unit = unitAt(id, at);
     if (unit === 0x40 || unit === 0x2f) break;
     hash = hashWith(hash, unit);
   }

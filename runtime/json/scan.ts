@@ -5,6 +5,7 @@
  * Intuition: one pass over the text finds all that, without recursion or allocation; strings are skipped.
  * @module
  */
+import { unitAt } from "../units.ts";
 
 export interface JsonScan {
   /** How deep arrays and objects nest; 0 for a bare value. */
@@ -44,10 +45,11 @@ export function scanJson(text: string): JsonScan {
   let hasPlainNumbers = true;
   let mayLoseDigits = false;
   let mayLoseOrder = false;
-  for (let at = 0; at < text.length; at++) {
-    const unit = text.charCodeAt(at);
+  const { length } = text;
+  for (let at = 0; at < length; at++) {
+    const unit = unitAt(text, at);
     if (unit === QUOTE) {
-      const isNumeric = isDigit(text.charCodeAt(at + 1));
+      const isNumeric = isDigit(unitAt(text, at + 1));
       at = stringEnd(text, at);
       if (isNumeric) mayLoseOrder ||= isColonNext(text, at + 1);
     } else if (unit === 0x7b || unit === 0x5b) {
@@ -60,9 +62,9 @@ export function scanJson(text: string): JsonScan {
       depth--;
     } else if (unit <= NINE && (unit >= ZERO || unit === MINUS)) {
       let end = at;
-      while (isDigit(text.charCodeAt(end))) end++;
-      if (end === at || end - at > DIGITS_SAFE || isPart(text.charCodeAt(end))) {
-        while (isPart(text.charCodeAt(end))) end++;
+      while (isDigit(unitAt(text, end))) end++;
+      if (end === at || end - at > DIGITS_SAFE || isPart(unitAt(text, end))) {
+        while (isPart(unitAt(text, end))) end++;
         hasPlainNumbers &&= isPlain(text, at, end);
         mayLoseDigits ||= !hasPlainNumbers && !isShort(text, at, end) && !isPlain(text, at, end);
       }
@@ -77,7 +79,7 @@ export function stringEnd(text: string, start: number): number {
   let at = text.indexOf('"', start + 1);
   while (at !== -1) {
     let slashes = 0;
-    while (text.charCodeAt(at - 1 - slashes) === BACKSLASH) slashes++;
+    while (unitAt(text, at - 1 - slashes) === BACKSLASH) slashes++;
     if (slashes % 2 === 0) return at;
     at = text.indexOf('"', at + 1);
   }
@@ -86,8 +88,8 @@ export function stringEnd(text: string, start: number): number {
 
 function isColonNext(text: string, start: number): boolean {
   let at = start;
-  while (text.charCodeAt(at) <= SPACE) at++;
-  return text.charCodeAt(at) === COLON;
+  while (unitAt(text, at) <= SPACE) at++;
+  return unitAt(text, at) === COLON;
 }
 
 function isDigit(unit: number): boolean {
@@ -102,7 +104,7 @@ function isPart(unit: number): boolean {
 /** Tells whether a number keeps the value of the text that it is parsed from, if perhaps not its form. */
 function isShort(text: string, start: number, end: number): boolean {
   if (end - start > DIGITS_SAFE) return false;
-  for (let at = start; at < end; at++) if ((text.charCodeAt(at) | 0x20) === LETTER_E) return false;
+  for (let at = start; at < end; at++) if ((unitAt(text, at) | 0x20) === LETTER_E) return false;
   return true;
 }
 
