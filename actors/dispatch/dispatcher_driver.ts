@@ -151,8 +151,11 @@ export class Dispatcher implements WakeAdmission {
         "no-lane";
     }
     if (here !== "no-slot") return here;
-    const away = this.#peers?.reserve(run, handler);
-    return typeof away === "object" ? away : here;
+    if (this.#peers === undefined) return here;
+    const away = this.#peers.reserve(run, handler);
+    if (typeof away === "object") return away;
+    // Nodes that lack this handler may still have slots for other jobs.
+    return handler === undefined ? here : "no-queue";
   }
 
   #run(id: ActorId, effect: RunEffect): void {

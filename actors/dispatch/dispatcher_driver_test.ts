@@ -60,6 +60,14 @@ Deno.test("a job gets a slot of another node only when this one is full", () => 
   assert.equal(dispatcher.startOf(three.id), undefined);
 });
 
+Deno.test("a handler that no free node has doesn't say that there is no slot for any job", () => {
+  const { dispatcher, peers } = setup({ isInCluster: true });
+  peers.push(PEER);
+  dispatcher.reserve([due("1"), due("2")]);
+  assert.equal(dispatcher.reserve([{ ...due("3"), lane: "job/default%40noop" }]), "no-queue");
+  assert.equal(dispatcher.reserve([ENTRY]), 1);
+});
+
 Deno.test("no job of a queue with a limit of its own goes to another node without an offer", () => {
   const { dispatcher, peers, slots } = setup({ isInCluster: true });
   peers.push(PEER);

@@ -67,13 +67,22 @@ export class JobEvents {
     return told;
   }
 
-  /** `events` are committed. */
+  /** `events` are committed. If a subscriber throws all the same, the others hear of them before this does. */
   publish(events: readonly JobEvent[]): void {
-    for (const changed of this.#changed) changed(events);
+    const errors: unknown[] = [];
+    const tell = <News>(subscriber: (news: News) => void, news: News) => {
+      try {
+        subscriber(news);
+      } catch (error) {
+        errors.push(error);
+      }
+    };
+    for (const changed of this.#changed) tell(changed, events);
     const ends = events.filter(({ before, after }) =>
       before.finishedAtMs === null && after.finishedAtMs !== null
     );
-    for (const ended of this.#ended) for (const end of ends) ended(end);
+    for (const ended of this.#ended) for (const end of ends) tell(ended, end);
+    if (errors.length > 0) throw errors[0];
   }
 }
 

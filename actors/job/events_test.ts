@@ -23,6 +23,15 @@ Deno.test("every subscriber hears of a change, and of an end once", () => {
   assert.deepEqual(heard, ["one completed", "two completed"]);
 });
 
+Deno.test("a subscriber that throws keeps no other from hearing of the batch", () => {
+  let ends = 0;
+  const broken = () => assert.fail("broken");
+  const events = new JobEvents([{ changed: broken, ended: broken }, { ended: () => ends++ }]);
+  const end = jobEventOf({ before: jobIn("running"), after: jobIn("completed") });
+  assert.throws(() => events.publish([end, end]), /broken/);
+  assert.equal(ends, 2);
+});
+
 Deno.test("what subscribers have to tell is committed with the change, and the job knows its ordered messages", () => {
   const asked: JobEvent[] = [];
   const entry = (id: string) => draftOfJob(specOf(), { id: actorId(id), nowMs: NOW_MS });

@@ -140,7 +140,7 @@ export class Lease implements Execution {
   #asked: { readonly seq: number | undefined; readonly verdict: Promise<LocalVerdict> } | undefined;
   /** The end that came from its worker, if one did. */
   #reportedEnd: AttemptOutcome["kind"] | undefined;
-  #onEnded: OnVerdict | undefined;
+  #onEnded: OnVerdict[] | undefined;
 
   constructor(public order: AttemptOrder, readonly terms: LeaseTerms, host: LeaseHost) {
     this.token = workerToken(order.key);
@@ -203,13 +203,14 @@ export class Lease implements Execution {
   acknowledged(reply: JobReply | undefined): void {
     const answer = reply?.kind === "done" ? this.#answerTo(reply) : undefined;
     this.#host.gone(this, this.hasReportedEnd ? answer : undefined);
-    this.#onEnded?.(answer === undefined ? null : { verdict: "ok", ...answer });
+    const verdict: LocalVerdict = answer === undefined ? null : { verdict: "ok", ...answer };
+    for (const act of this.#onEnded ?? []) act(verdict);
   }
 
   /** Calls `act` when the job has handled the end of this attempt, which is ending. */
   whenEnded(act: OnVerdict): void {
-    const before = this.#onEnded;
-    this.#onEnded = before === undefined ? act : (verdict) => (before(verdict), act(verdict));
+    if (this.#onEnded === undefined) this.#onEnded = [act];
+    else this.#onEnded.push(act);
   }
 
   /** Its lease runs from now on. `handout`: by this node. */
@@ -354,8 +355,8 @@ export class Lease implements Execution {
 
   async #askAboutWaits(request: WaitRequest, key: WorkerKey): Promise<LocalVerdict> {
     const { hooks, reports } = this.#host;
-    const checked = hooks?.checkWaits(this.order, request, key) ?? request;
     try {
+      const checked = hooks?.checkWaits(this.order, request, key) ?? request;
       const { refusal, ...answer } = "kind" in checked
         ? await reports.wait(this.order.key, checked)
         : checked;

@@ -87,11 +87,11 @@ export class Directory {
     this.#options = options;
     this.loader = new SnapshotLoader(options.store);
     const { clock, commits, moved } = options;
-    const performed = () => this.#afterEffects.forEach((act) => act());
+    const performed = (first: ActorId) => this.#performed(first);
     this.#rounds = new Rounds({ clock, commits, moved, performed });
   }
 
-  /** Registers a kind of actor. `afterEffects` is called when those of a batch are performed; it must not throw. */
+  /** Registers a kind of actor. `afterEffects` is called when those of a batch are performed. */
   register<State, Message, Reply, Effect>(
     behaviour: Behaviour<State, Message, Reply, Effect>,
     perform: Perform<Effect>,
@@ -108,6 +108,11 @@ export class Directory {
   /** Actors in memory. */
   get size(): number {
     return this.#cells.size;
+  }
+
+  /** True while a message waits for the next round. */
+  get isPending(): boolean {
+    return this.#rounds.isPending;
   }
 
   /** True while `id` is in memory. */
@@ -182,6 +187,17 @@ export class Directory {
       },
       retryLater: (act) => void clock.after(STORE_RETRY_MIN_MS, act),
     };
+  }
+
+  /** Like an effect, this can fail without harm to what is committed. */
+  #performed(first: ActorId): void {
+    for (const act of this.#afterEffects) {
+      try {
+        act();
+      } catch (error) {
+        this.#crashed(first, { directive: { kind: "resume", setAside: false }, error });
+      }
+    }
   }
 
   #left(cell: HostedCell): void {

@@ -117,6 +117,28 @@ Deno.test("the messages of one turn share a commit, in which a crash or a confli
   ]);
 });
 
+Deno.test("a batch is answered although what follows its effects throws (system.C1)", async () => {
+  const { create, send, ends, directory } = await setup();
+  directory.register({ ...counter, kind: "other" }, () => {}, () => assert.fail("broken"));
+  await Promise.all([create("a"), create("b")]);
+  for (const id of ["a", "b"]) send(id, ADD);
+  await settle();
+  assert.deepEqual([ends, directory.size], [["a handled", "b handled"], 0]);
+});
+
+Deno.test("a shard that is lost or retires before the round leaves no message without an outcome (system.C1, system.Y2)", async () => {
+  for (const leave of ["drop", "retire"] as const) {
+    const { create, send, ends, effects, directory } = await setup();
+    await create("a", { resident: true });
+    send("a", GET);
+    await settle();
+    send("a", { kind: "add", by: 1, effects: ["rang"] });
+    await directory[leave](shardsOf(SHARDS));
+    await settle();
+    assert.deepEqual([ends, effects, directory.size], [["a handled", "a busy"], [], 0]);
+  }
+});
+
 Deno.test("deliver() gives every message a unique text and the node that handles it (actor.B3)", async () => {
   const { create, send, contexts } = await setup();
   await create("c");

@@ -229,7 +229,7 @@ export class NodeSystem implements ActorSystem {
     this.#wakeups.close();
     this.#sweeper.close();
     // On a store that is slow to fail, actors repeat their writes before the others' have ended, so it is never idle.
-    await deadline(this.#commits.idle(), HANDOVER_QUIET_MS, this.#options).catch(() => {});
+    await deadline(this.#idle(), HANDOVER_QUIET_MS, this.#options).catch(() => {});
     this.#closed = true;
     await this.#ownership.close();
   }
@@ -368,6 +368,13 @@ export class NodeSystem implements ActorSystem {
   scheduled(entries: readonly DueEntry[]): void {
     this.#notices += entries.length;
     this.#wakeups.scheduled(entries.filter(({ id }) => this.ownsShardOf(id)));
+  }
+
+  /** An actor whose write is answered goes on with its next message. */
+  async #idle(): Promise<void> {
+    do await this.#commits.idle(); while (
+      !this.#closed && (this.#directory.isPending || this.#commits.pending > 0)
+    );
   }
 
   #makeOwnership(): ShardOwnership {

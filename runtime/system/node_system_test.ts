@@ -375,6 +375,16 @@ Deno.test("close() waits for writes under way, releases the shards and answers w
   assert.equal(clock.timers, 0, "nothing goes on");
 });
 
+Deno.test("close() lets an actor handle the messages that wait behind its write", async () => {
+  const { start, create, add, system, count } = setup();
+  await start();
+  await create("c", { resident: true });
+  await add("c", 0);
+  for (let at = 0; at < 5; at++) void add("c");
+  await system.close();
+  assert.equal(await count("c"), 5);
+});
+
 Deno.test("close() doesn't wait for ever for a store that doesn't answer", async () => {
   const { start, create, add, system, wire, clock } = setup();
   await start();

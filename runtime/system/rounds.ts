@@ -7,12 +7,13 @@
  * row. An actor still handles one message at a time, and one that fails only leaves its round.
  *
  * Invariants: system.R1. Actors take each step in the order in which they joined. system.R2. The effects of all actors
- * that were committed together are performed before the first of their replies, and before a refused write of that
- * commit can drop any of them.
+ * whose writes are answered together are performed before the first of their replies, and before a refused write among
+ * them can drop any actor.
  * @module
  */
 import type { Clock } from "../clock.ts";
 import type { Fault } from "../fault.ts";
+import type { ActorId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
 import { type GroupCommit, isApplied } from "../store/group_commit.ts";
 import type { Transition, WriteOutcome } from "../store/port.ts";
@@ -29,6 +30,7 @@ export type Refusal = Exclude<WriteOutcome, { readonly kind: "applied" }>;
 
 /** The steps of an actor in a round, in their order. None throws. */
 export interface RoundMember {
+  readonly id: ActorId;
   /** Reads its state, unless it has it. */
   decode(): void;
   /** Passes its next message through its reducer; false: it leaves the round. */
@@ -47,8 +49,8 @@ export interface RoundsOptions {
   readonly clock: Pick<Clock, "wallMs">;
   readonly commits: Pick<GroupCommit, "submitAll">;
   readonly moved: (moves: readonly Move[]) => void;
-  /** The effects of a batch have been performed. */
-  readonly performed: () => void;
+  /** The effects of a batch, of which this actor is the first, have been performed. It must not throw. */
+  readonly performed: (first: ActorId) => void;
 }
 
 /** One per node. */
@@ -56,6 +58,11 @@ export class Rounds {
   #next: RoundMember[] = [];
 
   constructor(private readonly options: RoundsOptions) {}
+
+  /** True while an actor waits for the next round. */
+  get isPending(): boolean {
+    return this.#next.length > 0;
+  }
 
   /** Lets an actor join the next round. */
   add(member: RoundMember): void {
@@ -115,7 +122,7 @@ export class Rounds {
   #conclude(members: readonly RoundMember[]): void {
     if (members.length === 0) return;
     for (const member of members) member.perform();
-    this.options.performed();
+    this.options.performed(members[0]!.id);
     for (const member of members) member.reply();
   }
 }
