@@ -178,21 +178,11 @@ export class GroupCommit {
     return this.#queue.length - this.#first >= (this.#inFlight === 0 ? 1 : BATCH_BEHIND_WRITES_MIN);
   }
 
-  /**
-   * How many of the waiting writes the next batch may take. A store that likes small commits gets two halves when it is
-   * idle, so that it works on one while the node answers the other; else they would take turns.
-   */
-  #share(): number {
-    const waiting = this.#queue.length - this.#first;
-    const splits = this.#inFlight === 0 && waiting < (this.#store.commitWritesMax ?? 0);
-    return splits && waiting >= 2 * BATCH_BEHIND_WRITES_MIN ? Math.ceil(waiting / 2) : waiting;
-  }
-
   /** The next batch (store.G1, store.G3). */
   #take(): Waiting[] {
     let end = this.#first;
     let [bytes, writes] = [0, 0];
-    for (const last = end + this.#share(); end < last; end++) {
+    for (; end < this.#queue.length; end++) {
       const next = this.#queue[end] as Waiting;
       bytes += next.bytes;
       writes += next.weight;

@@ -75,14 +75,12 @@ Deno.test("submit() of one turn goes as one batch, in order (store.G1)", async (
   assert.deepEqual(ids, Array.from({ length: 100 }, (_, at) => `job-${at}`));
 });
 
-Deno.test("submit() gives an idle store that likes small commits two halves, if both are worth it", async () => {
-  for (const [count, sizes] of [[47, [47]], [51, [26, 25]], [400, [160, 160]]] as const) {
-    const store = Object.assign(new HeldStore(), { commitWritesMax: 160 });
-    const commit = new GroupCommit(store);
-    for (let at = 0; at < count; at++) commit.submit(insert(`job-${at}`), () => {});
-    await settled();
-    assert.deepEqual(store.sizes(), sizes);
-  }
+Deno.test("submit() keeps to the size of commit that the store likes (store.G3)", async () => {
+  const store = Object.assign(new HeldStore(), { commitWritesMax: 160 });
+  const commit = new GroupCommit(store);
+  for (let at = 0; at < 400; at++) commit.submit(insert(`job-${at}`), () => {});
+  await settled();
+  assert.deepEqual(store.sizes(), [160, 160]);
 });
 
 Deno.test("submit() sends a full batch within the turn", () => {

@@ -150,10 +150,6 @@ export class NodeSystem implements ActorSystem {
         : { owned: () => this.#ownership.owned() }),
       activeCount: () => this.#directory.size,
       wake: (entries, ended) => this.#wakeMessages.wake(entries, ended),
-      prefetch: (ids) =>
-        this.#directory.loader.prefetch(
-          ids.filter((id) => !this.isActive(id) && this.ownsShardOf(id)),
-        ),
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
       bounds: options.window,
     });

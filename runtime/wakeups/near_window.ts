@@ -44,8 +44,6 @@ interface Held extends DueEntry {
   waitsSinceMs: number;
   /** False once it was moved, removed or taken: heaps drop it when they reach it. */
   live: boolean;
-  /** It was among the `upcoming` ones. */
-  isPrefetched: boolean;
 }
 
 /** A read of the time ahead that is under way. */
@@ -76,7 +74,6 @@ export class NearWindow {
   #blockedAtMs: number | null = null;
   readonly #rounds = new LanePager();
   readonly #pace = new LanePace();
-  #upcoming: ActorId[] = [];
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
   #arrivals = 0;
@@ -178,22 +175,9 @@ export class NearWindow {
       held.live = false;
       this.#held.delete(id);
       this.#waking.set(id, null);
-      const ahead = this.#pace.taken(lane);
-      if (ahead > 0) this.#noteUpcoming(lane, ahead);
+      this.#pace.taken(lane);
     }
     return taken;
-  }
-
-  /** Actors whose turns will come soon, and that are worth reading now. Each is returned once. */
-  upcoming(): readonly ActorId[] {
-    return this.#upcoming.splice(0);
-  }
-
-  #noteUpcoming(lane: string, count: number): void {
-    for (const held of this.#queues.upcoming(lane, count)) {
-      if (!held.isPrefetched) this.#upcoming.push(held.id);
-      held.isPrefetched = true;
-    }
   }
 
   /** When the next future entry can be taken (ms), or undefined when none is held. */
@@ -273,7 +257,6 @@ export class NearWindow {
       arrival,
       waitsSinceMs,
       live: true,
-      isPrefetched: false,
     };
     this.#held.set(id, held);
     return held;

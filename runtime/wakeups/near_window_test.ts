@@ -423,21 +423,6 @@ function withBacklog() {
   return { window, take };
 }
 
-Deno.test("upcoming() names the actors of a busy lane before their turn, once each", () => {
-  const { window, take } = withBacklog();
-  take(3);
-  assert.deepEqual(window.upcoming(), [], "a slow lane is not read ahead");
-  take(50);
-  const named = [...window.upcoming()];
-  for (let round = 0; round < 20; round++) {
-    const taken = take(10);
-    assert.deepEqual(taken.filter((id) => !named.includes(id)), []);
-    named.push(...window.upcoming());
-  }
-  assert.equal(new Set(named).size, named.length);
-  assert.ok(named.length < 600, `${named.length} were read for 250`);
-});
-
 Deno.test("overdue() leaves out a lane while it is emptied faster than its actors can be told", () => {
   const { window, take } = withBacklog();
   const overdue = () => window.overdue({ dueBeforeMs: NOW_MS, limit: 100 }).length;

@@ -165,16 +165,6 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
     return this.#isBeyondCutoff(best) ? undefined : best;
   }
 
-  /** The valid ones of the best `count` entries, left in place. */
-  upcoming(count: number): Entry[] {
-    const found: Entry[] = [];
-    for (let at = 0, end = Math.min(count, this.size); at < end; at++) {
-      const entry = this.#entries.at(at)!;
-      if (this.isLive(entry)) found.push(entry);
-    }
-    return found;
-  }
-
   /** The entry that `peek` returned, and those right behind it that could be taken by `untilMs`: `most` in all. */
   run(most: number, untilMs: number): Run<Entry> {
     const run: [Entry, ...Entry[]] = [this.#entries.at(0)!];

@@ -173,11 +173,6 @@ export class ReadyQueues<Entry extends DueEntry> {
     return this.#lanes.get(name)?.peek() !== undefined;
   }
 
-  /** Up to `count` entries of a lane whose turns come next. */
-  upcoming(name: string, count: number): Entry[] {
-    return this.#lanes.get(name)?.upcoming(count) ?? [];
-  }
-
   /**
    * The store has these lanes: each may have entries that were not announced. `first`: the first page of all.
    * `isRoutine`: there is no special reason to think so.

@@ -31,12 +31,8 @@ import type { WakeAdmission, WakeDecision } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
 
-/**
- * Wake-ups begun in one pump; the rest follow in the next turn of the event loop. Half of a node's default slots: the
- * store commits the first half while the node works on the second, instead of each waiting for the other.
- */
-const PUMP_WAKES_MAX = 50;
-
+/** Wake-ups begun in one pump; the rest follow in the next turn of the event loop, so that requests don't wait. */
+const PUMP_WAKES_MAX = 128;
 /** Rescans without a write, a wake-up or an incomplete read after which a node counts as idle. */
 const IDLE_AFTER_RESCANS = 3;
 const IDLE_RESCANS_PER_READ = 10;
@@ -64,8 +60,6 @@ export interface WakeupsOptions {
     entries: readonly DueEntry[],
     ended: (entry: DueEntry, end: WakeEnd) => void,
   ) => void;
-  /** These actors will be woken soon. */
-  readonly prefetch?: (ids: readonly ActorId[]) => void;
   /** Notifies an actor that it became due and waits. */
   readonly overdue: (entry: DueEntry) => void;
   /** How much the window may hold; by default as in limits.ts. */
@@ -193,8 +187,6 @@ export class WakeupsDriver {
     if (taken.length === PUMP_WAKES_MAX) this.#pumpInNextTurn();
     const now = taken.filter((entry) => !this.#isPutOff(entry, gate.beforeWake?.(entry)));
     this.#options.wake(now, this.#ended);
-    const upcoming = this.#window.upcoming();
-    if (upcoming.length > 0) this.#options.prefetch?.(upcoming);
     this.#feed({ kind: "tick" }, { pump: false });
     this.#setNextTimer();
   }

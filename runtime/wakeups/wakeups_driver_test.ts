@@ -258,7 +258,7 @@ Deno.test("a big backlog is woken in several turns, all of it", async () => {
   await settle();
   for (let at = 0; at < 1_200; at++) announce(dueEntry(`j${at}`, clock.wallMs()));
   await settle();
-  assert.equal(woken.length, 50);
+  assert.equal(woken.length, 128);
   await clock.pass(0);
   assert.equal(new Set(woken).size, 1_200);
 });

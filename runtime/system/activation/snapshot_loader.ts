@@ -5,7 +5,6 @@
  * event loop go out together, `LOAD_IDS_MAX` per call.
  * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent, or
  *   by the actor itself when it leaves.
- * system.L5. A snapshot that was read ahead is only used if its actor was not activated since that read was sent.
  * @module
  */
 import type { ActorId } from "../../ids.ts";
@@ -17,20 +16,11 @@ import type { HostedCell } from "../cell_host.ts";
 import { IdleActors } from "./idle_actors.ts";
 import { SnapshotCache } from "./snapshot_cache.ts";
 
-/** Characters of the snapshots that were read ahead, and of those that are being read. */
-const PREFETCHED_CHARS_MAX = 8 * 1024 * 1024;
-const PREFETCHING_CHARS_MAX = PREFETCHED_CHARS_MAX / 8;
-
-/** Batches loads, and caches the snapshots of recent inserts and of actors that will be woken next. */
+/** Batches loads, and caches the snapshots of recent inserts and of actors that will be woken soon. */
 export class SnapshotLoader {
   readonly idle = new IdleActors();
   #asked: HostedCell[] = [];
   readonly #fresh = new SnapshotCache(FRESH_CHARS_MAX);
-  readonly #prefetched = new SnapshotCache(PREFETCHED_CHARS_MAX);
-  /** Actors that are being read ahead, each with the ids of its read (system.L5). */
-  readonly #prefetching = new ChurnMap<ActorId, readonly ActorId[]>();
-  /** The mean size of the snapshots of the latest read. */
-  #charsEach = 1_024;
   /** Inserts under way whose actors were not read yet. */
   readonly #expected = new ChurnMap<ActorId, true>();
 
@@ -39,21 +29,11 @@ export class SnapshotLoader {
   /** Answers `cell` soon (system.L1). A cached snapshot answers at once, and is then dropped. */
   load(cell: HostedCell): void {
     this.#expected.delete(cell.id);
-    this.#prefetching.delete(cell.id);
-    const prefetched = this.#prefetched.take(cell.id);
     const idle = this.idle.take(cell.id);
     if (idle) return cell.loaded(idle.snapshot, idle.state);
-    const cached = this.#fresh.take(cell.id) ?? prefetched;
+    const cached = this.#fresh.take(cell.id);
     if (cached) return cell.loaded(cached);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
-  }
-
-  /** Reads the first of these actors ahead, as far as there is room. They are this node's, and not in memory. */
-  prefetch(ids: readonly ActorId[]): void {
-    const room = Math.floor(PREFETCHING_CHARS_MAX / this.#charsEach) - this.#prefetching.size;
-    const wanted = ids.filter((id) => !this.#fresh.has(id) && !this.#prefetched.has(id))
-      .slice(0, Math.max(0, Math.min(LOAD_IDS_MAX, room)));
-    if (wanted.length > 0) void this.#readAhead(wanted);
   }
 
   /** An insert of `id` is under way: its snapshot may be cached soon. */
@@ -85,8 +65,6 @@ export class SnapshotLoader {
     this.idle.clear();
     this.#expected.clear();
     this.#fresh.clear();
-    this.#prefetched.clear();
-    this.#prefetching.clear();
   }
 
   #forget(id: ActorId): void {
@@ -105,7 +83,7 @@ export class SnapshotLoader {
   async #read(cells: readonly HostedCell[]): Promise<void> {
     let snapshots: readonly (Snapshot | undefined)[];
     try {
-      snapshots = await this.#load(cells.map((cell) => cell.id));
+      snapshots = await this.store.load(cells.map((cell) => cell.id));
     } catch {
       for (const cell of cells) cell.loadFailed();
       return;
@@ -116,28 +94,5 @@ export class SnapshotLoader {
       if (snapshot !== undefined) this.#forget(cell.id);
       cell.loaded(snapshot);
     }
-  }
-
-  async #readAhead(ids: readonly ActorId[]): Promise<void> {
-    for (const id of ids) this.#prefetching.set(id, ids);
-    // If this fails, they are read when their turn has come.
-    const snapshots = await this.#load(ids).catch(() => []);
-    ids.forEach((id, at) => {
-      if (this.#prefetching.get(id) !== ids) return; // (system.L5)
-      this.#prefetching.delete(id);
-      const snapshot = snapshots[at];
-      // Any node may delete an actor that has an expiry.
-      if (snapshot?.index.expireAtMs === null) this.#prefetched.put(snapshot);
-    });
-  }
-
-  async #load(ids: readonly ActorId[]): Promise<readonly (Snapshot | undefined)[]> {
-    const snapshots = await this.store.load(ids);
-    let chars = ids.length;
-    for (const snapshot of snapshots) {
-      if (snapshot) chars += snapshot.head.length + snapshot.body.length;
-    }
-    this.#charsEach = chars / ids.length;
-    return snapshots;
   }
 }
