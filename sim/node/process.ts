@@ -176,7 +176,7 @@ export class SimProcess {
       abort: (token, reason) => executor.abort(token, reason),
       knows: (name) => executor.knows(name),
     });
-    this.#observeStarts();
+    this.#observeGuests();
     this.#permits = permitsOf(this.system, {
       clock: this.clock,
       boot,
@@ -276,7 +276,9 @@ export class SimProcess {
     const { mutation } = this.#options;
     const real: Perform<JobEffect> = (effect, snapshot) => {
       if (!this.life.cross()) return;
-      if (effect.kind === "abort" && effect.reason === "cancelled") {
+      if (effect.kind === "run" && effect.boot === this.boot && effect.worker === undefined) {
+        this.#starting(effect.order.key, snapshot.index.lane);
+      } else if (effect.kind === "abort" && effect.reason === "cancelled") {
         this.#endUnordered(effect.key.token, { kind: "cancelled" });
       }
       this.#dispatcher.perform(effect, snapshot);
@@ -294,24 +296,21 @@ export class SimProcess {
     );
   }
 
-  /** Of the attempts that run in this process, whoever owns their jobs. */
-  #observeStarts(): void {
+  /** Other processes' attempts begin here without an effect. */
+  #observeGuests(): void {
     const begin = this.#attempts.begin.bind(this.#attempts);
     this.#attempts.begin = (dispatch, execution) => {
       const { lane, order: { key } } = dispatch;
-      if (execution.supervisor === undefined) {
-        const { token, jobId } = key;
-        this.#preparing.set(token, key);
-        this.#options.observe({
-          kind: "starting",
-          boot: this.boot,
-          id: actorId(jobId),
-          token,
-          lane,
-        });
-      }
+      const isGuest = execution.supervisor === undefined && !this.#preparing.has(key.token);
+      if (isGuest) this.#starting(key, lane);
       begin(dispatch, execution);
     };
+  }
+
+  #starting(key: AttemptKey, lane: string): void {
+    const { jobId, token } = key;
+    this.#preparing.set(token, key);
+    this.#options.observe({ kind: "starting", boot: this.boot, id: actorId(jobId), token, lane });
   }
 
   #registerOthers(): void {
