@@ -146,13 +146,31 @@ Deno.test("a submission that fails is an error, and still fails", async () => {
 Deno.test("each submission of a list has a span of its own, below the one that it names", async () => {
   const { traces, spans } = setup();
   const parents: unknown[] = [];
-  traces.tracer.runInSpan = (parent, run) => (parents.push(parent), run());
+  traces.tracer.runInSpan = (parent, run) => (parent && parents.push(parent), run());
   const { jobs } = traces.services(submitting(() => Promise.resolve({ kind: "taken", id: "a" })));
   const plain = { spec: specOf(), naming: { kind: "generated" } } as const;
   await new Promise((answered) =>
     jobs.submitAll([plain, { ...plain, traceparent: PARENT }], answered)
   );
   assert.deepEqual([parents, spans.map(({ ended }) => ended)], [[PARENT], ["well", "well"]]);
+});
+
+Deno.test("a submission is answered in the span of its request", async () => {
+  const { traces, traceparent } = setup({ active: { sampled: true } });
+  let current: string | undefined;
+  traces.tracer.runInSpan = (parent, run) => {
+    current = parent;
+    try {
+      return run();
+    } finally {
+      current = undefined;
+    }
+  };
+  const { jobs } = traces.services(submitting(() => Promise.resolve({ kind: "taken", id: "a" })));
+  const answeredIn = await new Promise((resolve) =>
+    jobs.submitAll([{ spec: specOf(), naming: { kind: "generated" } }], () => resolve(current))
+  );
+  assert.equal(answeredIn, traceparent);
 });
 
 Deno.test("a submission under an unsampled span has none", async () => {

@@ -41,9 +41,11 @@ function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
         const trace = spans[at] && traceOf(spans[at]);
         return trace ? { ...submission, spec: { ...submission.spec, ...trace } } : submission;
       });
+      // The answers come from a commit that many requests share, but what they log belongs to this one.
+      const request = traces.tracer.active()?.traceparent;
       jobs.submitAll(traced, (at, result) => {
         endSpan(spans[at], result);
-        answer(at, result);
+        traces.tracer.runInSpan(request, () => answer(at, result));
       });
     },
   });

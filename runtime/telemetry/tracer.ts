@@ -92,7 +92,7 @@ export function otelTracer(): Tracer {
       const span = trace.getActiveSpan();
       return span && activeOf(span);
     },
-    runInSpan: (traceparent, run) => context.with(contextOf(traceparent), run),
+    runInSpan: (traceparent, run) => context.with(parentOf(traceparent), run),
   };
 }
 

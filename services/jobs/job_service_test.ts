@@ -40,7 +40,7 @@ const keyed = (fingerprint: string) => specOf({ fingerprint });
 
 // Submissions -------------------------------------------------------------------------------------
 
-Deno.test("submit() accepts a job under a new id, stores it and tells the feed", async () => {
+Deno.test("a submission is accepted under a new id, stored, and told to the feed", async () => {
   const { service, system, events } = setup();
   const outcome = await submit(service, specOf({ name: "pay" }), GENERATED);
   assert.ok(outcome.kind === "accepted");
@@ -54,7 +54,15 @@ Deno.test("submit() accepts a job under a new id, stores it and tells the feed",
   );
 });
 
-Deno.test("submit() tries another id when a generated one is taken", async () => {
+Deno.test("a submission is answered even if the feed fails (submit.L1)", async () => {
+  const { service, feed } = setup();
+  feed.publish = () => {
+    throw new Error("the feed failed");
+  };
+  await assert.rejects(submit(service, specOf(), GENERATED), /the feed failed/);
+});
+
+Deno.test("a submission tries another id when a generated one is taken", async () => {
   const { service, system } = setup();
   const twin = new IdMaker((count) => new Uint8Array(count));
   const taken = twin.next(NOW_MS);
@@ -63,7 +71,7 @@ Deno.test("submit() tries another id when a generated one is taken", async () =>
   assert.ok(outcome.kind === "accepted" && outcome.record.id !== taken);
 });
 
-Deno.test("submit() under an own id keeps it, and says so when it is taken", async () => {
+Deno.test("a submission under an own id keeps it, and says so when it is taken", async () => {
   const { service, events } = setup();
   const own = { kind: "own", id: "order-7" } as const;
   const first = await submit(service, specOf(), own);
@@ -72,13 +80,13 @@ Deno.test("submit() under an own id keeps it, and says so when it is taken", asy
   assert.equal(events.length, 1);
 });
 
-Deno.test("submit() keeps own ids away from queues' settings", async () => {
+Deno.test("a submission keeps own ids away from queues' settings", async () => {
   const { service } = setup();
   const id = queueId("mail");
   assert.deepEqual(await submit(service, specOf(), { kind: "own", id }), { kind: "taken", id });
 });
 
-Deno.test("submit() with the same key and request makes one job (submit.U2)", async () => {
+Deno.test("a submission with the same key and request makes one job (submit.U2)", async () => {
   const { service, events } = setup();
   const first = await submit(service, keyed("f1"), idempotent("order-7"));
   const again = await submit(service, keyed("f1"), idempotent("order-7"));
@@ -88,20 +96,20 @@ Deno.test("submit() with the same key and request makes one job (submit.U2)", as
   assert.equal(events.length, 1);
 });
 
-Deno.test("submit() with the same key and another request is refused", async () => {
+Deno.test("a submission with the same key and another request is refused", async () => {
   const { service } = setup();
   await submit(service, keyed("f1"), idempotent("order-7"));
   assert.equal((await submit(service, keyed("f2"), idempotent("order-7"))).kind, "key-reused");
   assert.equal((await submit(service, keyed("f1"), idempotent("order-8"))).kind, "accepted");
 });
 
-Deno.test("submit() takes two jobs without fingerprints for two requests", async () => {
+Deno.test("a submission takes two jobs without fingerprints for two requests", async () => {
   const { service } = setup();
   await submit(service, specOf(), idempotent("order-7"));
   assert.equal((await submit(service, specOf(), idempotent("order-7"))).kind, "key-reused");
 });
 
-Deno.test("submit() replays a job in the state it has come to", async () => {
+Deno.test("a submission replays a job in the state it has come to", async () => {
   const { service } = setup();
   const first = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.ok(first.kind === "accepted");
@@ -110,7 +118,7 @@ Deno.test("submit() replays a job in the state it has come to", async () => {
   assert.equal(again.kind === "replayed" && again.record.job.state, "cancelled");
 });
 
-Deno.test("submit() makes the job anew when its key's old one is swept meanwhile", async () => {
+Deno.test("a submission makes the job anew when its key's old one is swept meanwhile", async () => {
   const { service, system } = setup();
   const first = await submit(service, keyed("f1"), idempotent("order-7"));
   assert.ok(first.kind === "accepted");

@@ -200,6 +200,7 @@ export class Session {
       else if (this.#waitingPoll === exchange) this.#pause("polls", this.#backOff(error as Error));
     }
     if (reports === undefined) this.#waitingPoll = undefined;
+    else this.#reporting = undefined;
     this.#schedule();
     if (free > 0) this.#finishPoll(answer, CLOCK.monotonicMs() - sentAtMs);
   }

@@ -63,6 +63,7 @@ export function submitOne<Item>(
   );
 }
 
-function errorOf(thrown: unknown): Error {
+/** What was thrown, as the error that a submission is answered with. */
+export function errorOf(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
 }

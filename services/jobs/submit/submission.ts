@@ -19,6 +19,7 @@ import type { QuotaAccount } from "../../../actors/quota/quota_counter.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem, NewActor } from "../../../runtime/system/actor_system.ts";
 import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
 import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
@@ -26,7 +27,7 @@ import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { whyReserved } from "./job_ids.ts";
-import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
+import { answerWith, errorOf, layer, type SubmitAll, submitOne } from "./lists.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota } from "../reserve_quota.ts";
@@ -136,21 +137,28 @@ export class UnorderedSubmissions {
   }
 
   #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
-    const { system, feed, queues } = this.deps;
-    system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
+    this.deps.system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
       if (outcome instanceof Error) return answer(at, outcome);
       const insert = inserts[at]!;
       if (outcome.kind === "exists") return answerWith(this.#meetExisting(insert), at, answer);
-      const { job } = insert;
-      const { snapshot } = outcome;
-      const nowMs = job.createdAtMs;
+      answer(at, this.#accept(insert.job, outcome.snapshot));
+    });
+  }
+
+  /** Tells the feed of a job that is stored. Never throws, because the submission must be answered (submit.L1). */
+  #accept(job: JobState, snapshot: Snapshot): SubmitOutcome | Error {
+    const { feed, queues } = this.deps;
+    const nowMs = job.createdAtMs;
+    try {
       feed.publish(
         jobChangeOf({ id: snapshot.id, version: snapshot.version, atMs: nowMs, after: job }),
       );
       // In its workers' lane, it doesn't wait for a missing handler.
       const shown = job.waiting === null ? job : { ...job, waiting: null };
-      answer(at, { kind: "accepted", record: recordOfState(shown, snapshot, { nowMs, queues }) });
-    });
+      return { kind: "accepted", record: recordOfState(shown, snapshot, { nowMs, queues }) };
+    } catch (error) {
+      return errorOf(error);
+    }
   }
 
   /** The outcome of a submission whose id is in use, or may have been. */

@@ -1,6 +1,6 @@
 -- Short lane: all entries of one lane and rank in some shards, in their order, if they are few.
 -- ARGV: lane, rank, how many are few, and the shards, separated by spaces. Returns one text as lane.lua does for a shard;
--- false if the lane has more, or some are not in the first chunk of their shard.
+-- false if this rank of the lane has more in the group, or some are not in the first chunk of their shard.
 -- Cost: O(shards + entries), in three calls.
 local lane, rank = ARGV[1], ARGV[2]
 if tonumber(call('HGET', G .. 'r:' .. lane, rank) or 0) > tonumber(ARGV[3]) then return false end
