@@ -23,7 +23,7 @@ export class LanePace {
 
   /** Begins the next period. */
   tick(): void {
-    this.#total = this.#lanes.values().reduce((sum, count) => sum + count, 0);
+    this.#total = [...this.#lanes.values()].reduce((sum, count) => sum + count, 0);
     this.#lanes.clear();
   }
 }

@@ -392,7 +392,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       else isUnsure ||= !lane.isSpent;
     }
     heads.sort((one, other) => goesBefore(one.entry, other.entry) ? -1 : 1);
-    const isAlone = heads.length === 1 && line.turns.isSubsetOf(new Set(open));
+    const isAlone = heads.length === 1 && !hasOthers(line.turns, open);
     let stop: Stop = "nothing";
     for (const { lane } of isUnsure ? [] : heads) {
       const refusal = this.#takeRun(lane, options, into, isAlone);
@@ -514,4 +514,9 @@ export class ReadyQueues<Entry extends DueEntry> {
 function firstOf<Item>(items: ReadonlySet<Item>): Item | undefined {
   for (const item of items) return item;
   return undefined;
+}
+
+/** Node.js 20, where the test node runs, has no `isSubsetOf`. */
+function hasOthers<Item>(items: ReadonlySet<Item>, known: readonly Item[]): boolean {
+  return known.filter((item) => items.has(item)).length < items.size;
 }

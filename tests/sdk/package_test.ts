@@ -22,7 +22,11 @@ await client.submitMany(Array(3).fill({ name: "noop" }));
 await pass("2m");
 const { cursor } = await client.jobs({ limit: 2 });
 const { jobs } = await client.jobs({ limit: 2, cursor });
-console.log(jobs.length, (await client.history()).total.completed);`;
+console.log(jobs.length, (await client.history()).total.completed);
+await client.queues.put("accounts", { perKey: { ordered: true } });
+const ordered = await client.submit("noop", {}, { queue: "accounts", concurrencyKey: "a" });
+await ordered.result();
+console.log((await ordered.get()).state);`;
 /** A workflow that fails once, with all that a test may ask of it. */
 const WORKFLOW_TEST = `import { createTestNode } from "orrery-sdk/testing";
 let [runs, charges] = [0, 0];
@@ -200,8 +204,8 @@ Deno.test({
         await run(dir, orrery, "init");
         await run(dir, "npm", "test");
       });
-      await test.step("a test node has pages and a history in Node.js", async () => {
-        assert.equal(await run(dir, "node", "paging.js"), "1 3\n");
+      await test.step("a test node has pages, a history and ordered jobs in Node.js", async () => {
+        assert.equal(await run(dir, "node", "paging.js"), "1 3\ncompleted\n");
       });
       await test.step("a test node runs a worker's handler from CommonJS", async () => {
         assert.equal(await run(dir, "node", "common.cjs"), "true\n");
