@@ -97,6 +97,13 @@ Deno.test("another node's attempt runs once, and is refused without room (dispat
   assert.deepEqual([events, slots.running], [["run t1", "run t2"], 2]);
 });
 
+Deno.test("an attempt that was given back doesn't run when its order comes late (dispatch.X4)", () => {
+  const { fromPeer, events, sent } = setup({ isInCluster: true });
+  fromPeer("attempt/confirm", KEY);
+  fromPeer("attempt/run", { order: orderOf(KEY.token), lane: "job/x", repeated: false });
+  assert.deepEqual([events, sent.map(({ message }) => message.kind)], [[], ["ended"]]);
+});
+
 Deno.test("an offered job takes the slot that was reserved for it, or gives it back (dispatch.HL1)", async () => {
   for (const starts of [true, false]) {
     const { dispatcher, fromPeer, slots } = setup({ isInCluster: true });
