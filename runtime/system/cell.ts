@@ -14,6 +14,8 @@
  *   system.C3. After an unknown outcome nothing is handled before the shard was re-acquired and the store read. If the
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
+ *   system.C5. No fence protects an answer without a write. So a system message that changes nothing waits for a valid
+ *     lease: its sender would forget it, though another node may own the actor and need it.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -176,6 +178,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const epoch = this.host.epochOf(this.shard);
     if (this.#status !== "deciding" || epoch === undefined) return void this.#refuse();
     if (step.state === this.#state) {
+      if (envelope.lane === "system" && !this.host.hasValidLease()) return void this.#awaitLease();
       this.#status = "performing";
       return "unchanged";
     }
@@ -244,6 +247,16 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (this.#status !== "gone") this.#status = "ready";
     this.#envelope!.settle({ kind: "busy" });
     this.#goOn();
+  }
+
+  /** (system.C5) */
+  #awaitLease(): void {
+    this.#mailbox.putBack(this.#envelope!);
+    this.#status = "resting";
+    this.host.retryLater(() => {
+      if (this.#status === "resting") this.#status = "ready";
+      this.#goOn();
+    });
   }
 
   /** Waits for the next round if there is a message, and otherwise leaves unless it must stay. */

@@ -26,6 +26,8 @@ export interface CellHost<Effect> {
   readonly rounds: Pick<Rounds, "add" | "commit" | "applied">;
   /** The epoch under which this node owns `shard`, or undefined. */
   epochOf(shard: ShardId): number | undefined;
+  /** False while other nodes may have taken this node's shards without its knowing (shards.T1). */
+  hasValidLease(): boolean;
   context(id: ActorId, nextVersion: number, nowMs: number): ReducerContext;
   /** Reads the cell's snapshot; answers with `loaded` or `loadFailed`. */
   load(cell: HostedCell): void;

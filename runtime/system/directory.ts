@@ -171,6 +171,7 @@ export class Directory {
       clock,
       rounds: this.#rounds,
       epochOf: (shard) => ownership.epochOf(shard),
+      hasValidLease: () => ownership.hasValidLease,
       context: (id, nextVersion, nowMs) => this.#context(id, nextVersion, nowMs),
       load: (cell) => this.loader.load(cell),
       readBehindFence: (id, shard, done) => void this.#readBehindFence({ id, shard }, done),

@@ -30,7 +30,7 @@ export function setup() {
   const events: string[] = [];
   const commits: { transition: Transition; done: (outcome: WriteOutcome | Fault) => void }[] = [];
   const repairs: ((snapshot: Snapshot | undefined) => void)[] = [];
-  const owned = { epoch: 1 as number | undefined };
+  const owned = { epoch: 1 as number | undefined, hasValidLease: true };
   const performing = { act: (_effect: string) => {} };
   const rounds = new Rounds({
     clock,
@@ -60,6 +60,7 @@ export function setup() {
       applied: (members) => rounds.applied(members),
     },
     epochOf: () => owned.epoch,
+    hasValidLease: () => owned.hasValidLease,
     context: (id, nextVersion, nowMs) => ({
       id,
       isAlive: () => false,

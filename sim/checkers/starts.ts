@@ -40,16 +40,21 @@ export const startedAsCommitted: Checker = {
   name: "started-as-committed",
   proves:
     "an attempt is ordered once, begun once, and only while its start is the job's committed state (promise.P6)",
-  watch: ({ fail, ledger }) => {
+  watch: ({ fail, ledger, time }) => {
     const robbed = new TakenOverShards(ledger);
+    // A process whose session lapses also loses the attempts that it runs for other owners.
+    const lapsedAtMs = new Map<string, number>();
     return {
       see: (event) => {
-        robbed.see(event);
+        const victim = robbed.see(event);
+        if (victim !== undefined) lapsedAtMs.set(victim, time.nowMs);
         if (event.kind !== "ordered" && event.kind !== "begun") return;
         const { jobId, token, attempt } = keyOf(event);
         const running = ledger.committed(jobId)?.job.running;
         const committed = running?.token === token && running.number === attempt;
-        if (!committed && !robbed.of(jobId, event.boot)) {
+        const hasLapsed = () =>
+          (lapsedAtMs.get(event.boot) ?? -1) >= (startOf(ledger, keyOf(event))?.atMs ?? Infinity);
+        if (!committed && !robbed.of(jobId, event.boot) && !hasLapsed()) {
           fail(
             jobId,
             `${token} was ${event.kind}, but ${running?.token ?? "no attempt"} is committed`,
@@ -75,15 +80,16 @@ export class TakenOverShards {
 
   constructor(private readonly ledger: Ledger) {}
 
-  see(event: SimEvent): void {
+  /** Returns the process that loses a shard by this event, if any. */
+  see(event: SimEvent): string | undefined {
     if (event.kind === "released") {
       if (this.#owners.get(event.shard) === event.boot) this.#owners.delete(event.shard);
     } else if (event.kind === "acquired") {
       const before = this.#owners.get(event.shard);
-      if (before !== undefined && before !== event.boot) {
-        this.#robbed.add(`${before} ${event.shard}`);
-      }
       this.#owners.set(event.shard, event.boot);
+      if (before === undefined || before === event.boot) return;
+      this.#robbed.add(`${before} ${event.shard}`);
+      return before;
     }
   }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { ShardId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { BOOT, CheckerFixture, JOB, runningOf } from "../testing/checker_fixture.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
@@ -88,6 +89,24 @@ Deno.test("started-as-committed accepts a late call by a process whose shard was
     return run.failures.length;
   };
   assert.deepEqual([late("robbed"), late("released"), late("kept")], [0, 1, 1]);
+});
+
+Deno.test("started-as-committed accepts a late call for another owner only after a lapse since the start", () => {
+  const late = (when: "before" | "after") => {
+    const run = new CheckerFixture(startedAsCommitted);
+    const shard = (run.insert().snapshot.shard + 1) as ShardId;
+    const lapse = () => run.tell({ kind: "acquired", boot: "b.1", shard, epoch: 2 });
+    run.tell({ kind: "acquired", boot: BOOT, shard, epoch: 1 });
+    if (when === "before") lapse();
+    run.time.nowMs = 1;
+    run.move(ARMED);
+    run.order("t1");
+    if (when === "after") lapse();
+    run.move({ state: "pending", running: null });
+    run.begin("t1");
+    return run.failures.length;
+  };
+  assert.deepEqual([late("before"), late("after")], [1, 0]);
 });
 
 Deno.test("cancelled catches a call of the handler after a confirmed cancellation", () => {
