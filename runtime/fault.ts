@@ -61,6 +61,11 @@ export function invariant(condition: unknown, message: string): asserts conditio
   if (!condition) throw new InvariantError(message);
 }
 
+/** What was thrown, as an error. */
+export function errorOf(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
+}
+
 /** For the end of a switch over a union: the compiler proves that no case is missing. */
 export function unreachable(value: never): never {
   throw new InvariantError(`unexpected case: ${JSON.stringify(value)}`);

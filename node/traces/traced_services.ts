@@ -6,6 +6,7 @@
  * @module
  */
 import type { JobTrace } from "../../actors/trace/job_trace.ts";
+import { errorOf } from "../../runtime/fault.ts";
 import { decorate } from "../../services/decorate.ts";
 import type { FlowService } from "../../services/flows/service.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
@@ -101,7 +102,7 @@ async function inSpan<Result extends Made>(
     endSpan(span, result);
     return result;
   } catch (error) {
-    endSpan(span, error instanceof Error ? error : new Error(String(error)));
+    endSpan(span, errorOf(error));
     throw error;
   }
 }

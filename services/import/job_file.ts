@@ -8,6 +8,7 @@
  * API are counted.
  * @module
  */
+import { errorOf } from "../../runtime/fault.ts";
 import { LINE_END } from "../../runtime/files/text.ts";
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import type { FileInput, TextInput } from "./file_input.ts";
@@ -241,6 +242,6 @@ function attempt<Value>(read: () => Value): Value | Error {
   try {
     return read();
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error));
+    return errorOf(error);
   }
 }

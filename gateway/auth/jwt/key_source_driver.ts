@@ -8,6 +8,7 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import { errorOf } from "../../../runtime/fault.ts";
 import { JWKS_FRESH_MS, JWKS_RETRY_MS, JWKS_STALE_MS } from "../../limits.ts";
 import type { JWTHeaderParameters, LocalJWKSet } from "./deps.ts";
 import { parseKeySet } from "./key_set.ts";
@@ -97,7 +98,7 @@ export class KeySource {
       this.generation++;
       if (!await canProve(keys)) failed("it contains no RS256, ES256 or EdDSA key");
     } catch (error) {
-      const { message, cause } = error instanceof Error ? error : new Error(String(error));
+      const { message, cause } = errorOf(error);
       failed(message, cause);
     }
   }

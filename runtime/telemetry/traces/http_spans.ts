@@ -17,6 +17,7 @@ import {
   SpanStatusCode,
   trace,
 } from "../../../deps.ts";
+import { errorOf } from "../../fault.ts";
 import { isTracingSuppressed } from "./deps.ts";
 
 type Handler<Connection> = (request: Request, over?: Connection) => Response | Promise<Response>;
@@ -85,7 +86,7 @@ async function ending(
     setStatus(span, response.status, errorFrom);
     return response;
   } catch (error) {
-    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    const { name, message } = errorOf(error);
     span.setAttribute("error.type", name).setStatus({ code: SpanStatusCode.ERROR, message });
     throw error;
   } finally {

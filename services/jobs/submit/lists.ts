@@ -8,6 +8,7 @@
  * submit.L2. Those that stay in the list keep their order.
  * @module
  */
+import { errorOf } from "../../../runtime/fault.ts";
 import type { Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 
 /** Takes a list of submissions, or of what a layer has made of them. Never throws. */
@@ -61,9 +62,4 @@ export function submitOne<Item>(
       (_, result) => result instanceof Error ? reject(result) : resolve(result),
     )
   );
-}
-
-/** What was thrown, as the error that a submission is answered with. */
-export function errorOf(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
 }
