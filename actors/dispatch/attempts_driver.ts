@@ -11,7 +11,8 @@
  *   dispatch.X2. A step or checkpoint resolves when it is durable, never before; after the attempt's end it is refused.
  *   dispatch.X3. Progress is sent at most once per `PROGRESS_EVERY_MS` and attempt; the latest value wins.
  *   dispatch.X4. A start whose commit was confirmed only after its actor was dropped is not lost: when a job says that
- *     an attempt runs here which was never ordered, it gets an end for it.
+ *     an attempt runs here which was never ordered, it gets an end for it, and an order that comes later doesn't run.
+ *     An at-most-once attempt whose end was acknowledged but not kept is reported as lost, not as never begun.
  *   dispatch.X5. An attempt that is aborted while its steps are being read is never passed to the executor.
  *   dispatch.X7. An attempt that is no longer its job's current one is aborted. The job's owner says so when it gives
  *     the attempt up; since that message may be lost, every attempt on a node of a cluster also asks, each
@@ -57,6 +58,17 @@ import { encodeStep, stepStream, withoutValues } from "./step_journal.ts";
 export const PROGRESS_EVERY_MS = 250;
 /** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
 export const CHECK_EVERY_MS = 1_000;
+
+/** How many attempts that are over are remembered, the latest ones. */
+const PAST_MAX = 16_384;
+
+const END_NOT_KEPT: AttemptOutcome = {
+  kind: "lost",
+  error: {
+    name: "AttemptLost",
+    message: "the attempt has ended, but the store did not keep its end",
+  },
+};
 
 const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
 
@@ -116,6 +128,7 @@ interface Attempt {
   readonly run: number | undefined;
   readonly queue: string | undefined;
   readonly execution: Execution;
+  readonly isAtMostOnce: boolean;
   /** `reading`: its steps, so its execution doesn't have it yet (dispatch.X5). */
   state: "reading" | "running" | "ended";
   writer: AttemptWriter | undefined;
@@ -131,6 +144,8 @@ export class Attempts implements AttemptReports {
   readonly #options: AttemptsOptions;
   /** By token. */
   readonly #attempts = new ChurnMap<string, Attempt>();
+  /** By token, for dispatch.X4: attempts that `confirm` gave back, and at-most-once ones that have ended. */
+  readonly #past = new Map<string, "given-back" | "ended">();
   #unacknowledged = 0;
   readonly #progress = new Map<Attempt, number>();
   #progressTimed = false;
@@ -155,6 +170,11 @@ export class Attempts implements AttemptReports {
     return this.#attempts.get(token)?.lane;
   }
 
+  /** True: an order for the attempt `token` must not run, because it came before or was given back. */
+  knows(token: string): boolean {
+    return this.#attempts.has(token) || this.#past.has(token);
+  }
+
   /** Runs an attempt whose start is committed, in a slot that is reserved for it. */
   begin({ order, lane, repeated }: AttemptDispatch, execution: Execution): void {
     const { key, run } = order;
@@ -166,6 +186,7 @@ export class Attempts implements AttemptReports {
       run,
       queue: order.submitter?.queue,
       execution,
+      isAtMostOnce: order.exclusive,
       state: hasHistory ? "reading" : "running",
       writer: undefined,
     };
@@ -221,6 +242,7 @@ export class Attempts implements AttemptReports {
     const outcome = this.#checked(reported, attempt);
     const { execution, lane, writer } = attempt;
     attempt.state = "ended";
+    if (attempt.isAtMostOnce) this.#remember(key, "ended");
     this.#unacknowledged++;
     execution.histories?.ended(key.token);
     execution.ended?.(key);
@@ -251,14 +273,22 @@ export class Attempts implements AttemptReports {
    */
   confirm(key: AttemptKey, supervisor?: InstanceId): void {
     if (this.#attempts.has(key.token)) return;
+    if (this.#past.get(key.token) === "ended") {
+      return this.#sendOutcome(strangerOf(key, supervisor), END_NOT_KEPT);
+    }
+    this.#remember(key, "given-back");
     this.giveBack(key, "its start was lost before it began", supervisor);
   }
 
   /** Tells the job of an attempt that is not supervised here that it never began: the job may start again at once. */
   giveBack(key: AttemptKey, why: string, supervisor?: InstanceId): void {
     const error = { name: "AttemptInterrupted", message: why };
-    const sender = { id: key.jobId as ActorId, key, execution: supervisor ? { supervisor } : {} };
-    this.#sendOutcome(sender, { kind: "interrupted", error, begun: false });
+    this.#sendOutcome(strangerOf(key, supervisor), { kind: "interrupted", error, begun: false });
+  }
+
+  #remember({ token }: AttemptKey, how: "given-back" | "ended"): void {
+    this.#past.set(token, how);
+    if (this.#past.size > PAST_MAX) this.#past.delete(this.#past.keys().next().value!);
   }
 
   #open(token: string): Attempt | undefined {
@@ -450,6 +480,11 @@ export class Attempts implements AttemptReports {
     const message: JobMessage = { kind: "progress", token: attempt.key.token, percent };
     this.#options.signal(attempt.id, signed(message, attempt.execution.supervisor), () => {});
   }
+}
+
+/** The addressee for an attempt that is not supervised here. */
+function strangerOf(key: AttemptKey, supervisor: InstanceId | undefined): Sender {
+  return { id: key.jobId as ActorId, key, execution: supervisor ? { supervisor } : {} };
 }
 
 function signed(message: JobMessage, supervisor: InstanceId | undefined): JobMessage {

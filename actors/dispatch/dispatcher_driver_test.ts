@@ -98,10 +98,24 @@ Deno.test("another node's attempt runs once, and is refused without room (dispat
 });
 
 Deno.test("an attempt that was given back doesn't run when its order comes late (dispatch.X4)", () => {
-  const { fromPeer, events, sent } = setup({ isInCluster: true });
+  for (const newOwner of ["another node", "this node"]) {
+    const { fromPeer, perform, events, sent } = setup({ isInCluster: true });
+    if (newOwner === "this node") perform({ kind: "confirm", boot: HERE, key: KEY });
+    else fromPeer("attempt/confirm", KEY);
+    fromPeer("attempt/run", { order: orderOf(KEY.token), lane: "job/x", repeated: false });
+    assert.deepEqual([events, sent.map(({ message }) => message.kind)], [[], ["ended"]], newOwner);
+  }
+});
+
+Deno.test("an at-most-once attempt whose acknowledged end was not kept is lost, not unbegun (dispatch.X4)", () => {
+  const { fromPeer, attempts, answer } = setup({ isInCluster: true });
+  const order = { ...orderOf(), exclusive: true };
+  fromPeer("attempt/run", { order, lane: "job/x", repeated: false });
+  attempts.ended(KEY, { kind: "ok", result: "1" });
+  answer({ kind: "handled" });
   fromPeer("attempt/confirm", KEY);
-  fromPeer("attempt/run", { order: orderOf(KEY.token), lane: "job/x", repeated: false });
-  assert.deepEqual([events, sent.map(({ message }) => message.kind)], [[], ["ended"]]);
+  const message = answer({ kind: "handled" });
+  assert.equal(message.kind === "ended" && message.outcome.kind, "lost");
 });
 
 Deno.test("an offered job takes the slot that was reserved for it, or gives it back (dispatch.HL1)", async () => {

@@ -43,9 +43,6 @@ const RESERVED_MS = 5_000;
 /** Offers under way: of one lane, of one lane with a key, and in all. */
 const OFFERS_MAX = { lane: 64, key: 4, all: 8_192 } as const;
 
-/** How many confirmed tokens are remembered, the latest ones. */
-const CONFIRMED_MAX = 16_384;
-
 /** `busy`: the job's turn didn't come in time. `refused`: the node drains, or lacks the handler. */
 type OfferAnswer = "reserved" | "busy" | "refused";
 
@@ -85,7 +82,7 @@ export interface PeerRunnerOptions {
   readonly chance: () => number;
   readonly link: PeerLink;
   readonly here: Pick<NodeRunner, "knows" | "reserve" | "runIfFree">;
-  readonly attempts: Pick<Attempts, "laneOf" | "abort" | "confirm" | "giveBack">;
+  readonly attempts: Pick<Attempts, "knows" | "abort" | "confirm" | "giveBack">;
   readonly system: () => Wakeups;
   /** Begins that span, for the node `to`; absent: tracing is off. */
   readonly traceDispatch?:
@@ -102,8 +99,6 @@ export class PeerRunner implements Runner {
   readonly #offers = new Set<ActorId>();
   readonly #offersIn = new Map<string, number>();
   readonly #guests = new Map<ActorId, Guest>();
-  /** The tokens that other nodes have asked about: their attempts run here already, or were given back. */
-  readonly #confirmed = new Set<string>();
 
   constructor(options: PeerRunnerOptions) {
     const { clock, chance, link, attempts } = options;
@@ -113,7 +108,7 @@ export class PeerRunner implements Runner {
     link.calls.serve(OFFER, (entry) => this.#receive(entry as DueEntry));
     link.calls.serve(RELEASE, (id) => this.#dismiss(id as ActorId));
     link.calls.serve(RUN, (dispatch) => this.#accept(dispatch as AttemptDispatch));
-    link.calls.serve(CONFIRM, (key) => this.#confirmHere(key as AttemptKey));
+    link.calls.serve(CONFIRM, (key) => attempts.confirm(key as AttemptKey));
     link.calls.serve(ABORT, (body) => {
       const { token, reason } = body as AttemptAbort;
       attempts.abort(token, reason);
@@ -264,21 +259,11 @@ export class PeerRunner implements Runner {
     return new Promise((decide) => guest.held = { room, end: () => decide("drop") });
   }
 
-  /** The question may overtake the order, for example from the job's new owner. That order must then not run. */
-  #confirmHere(key: AttemptKey): void {
-    this.#confirmed.add(key.token);
-    for (const oldest of this.#confirmed) {
-      if (this.#confirmed.size <= CONFIRMED_MAX) break;
-      this.#confirmed.delete(oldest);
-    }
-    this.#options.attempts.confirm(key);
-  }
-
   /** Runs an attempt of another node's job; false: there is no room for it (dispatch.X6). */
   #accept(dispatch: AttemptDispatch): boolean {
     const { attempts, here, system } = this.#options;
     const { token, jobId } = dispatch.order.key;
-    if (attempts.laneOf(token) !== undefined || this.#confirmed.has(token)) return true;
+    if (attempts.knows(token)) return true;
     if (!system().mayWork) return false;
     const room = this.#guests.get(jobId as ActorId)?.held?.room;
     const isHeld = room !== undefined && baseLane(room.start.lane ?? "") === dispatch.lane;

@@ -53,7 +53,8 @@ export const startedAsCommitted: Checker = {
         const running = ledger.committed(jobId)?.job.running;
         const committed = running?.token === token && running.number === attempt;
         const hasLapsed = () =>
-          (lapsedAtMs.get(event.boot) ?? -1) >= (startOf(ledger, keyOf(event))?.atMs ?? Infinity);
+          event.kind === "begun" && wasGivenUp(ledger, event.key) &&
+          (lapsedAtMs.get(event.boot) ?? -1) >= (startOf(ledger, event.key)?.atMs ?? Infinity);
         if (!committed && !robbed.of(jobId, event.boot) && !hasLapsed()) {
           fail(
             jobId,
@@ -156,6 +157,15 @@ function keyOf(event: Extract<SimEvent, { kind: "ordered" | "begun" }>) {
 
 function startOf(ledger: Ledger, key: { jobId: string; token: string }) {
   return ledger.jobs.get(key.jobId)?.commits.find(({ job }) => job.running?.token === key.token);
+}
+
+/** True: its job has recorded the attempt as lost or interrupted, so it knows that the handler may be called. */
+function wasGivenUp(ledger: Ledger, { jobId, token }: { jobId: string; token: string }): boolean {
+  const commits = ledger.jobs.get(jobId)?.commits ?? [];
+  const last = commits.findLastIndex(({ job }) => job.running?.token === token);
+  const [before, after] = [last, last + 1].map((at) => commits[at]?.job.attempts.at(-1));
+  return after?.startedAtMs !== before?.startedAtMs &&
+    (after?.outcome === "lost" || after?.outcome === "interrupted");
 }
 
 function retriedSince(ledger: Ledger, { jobId, version }: { jobId: string; version: number }) {

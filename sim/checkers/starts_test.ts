@@ -7,6 +7,14 @@ import { backoff, cancelled, noEarlyStart, startedAsCommitted } from "./starts.t
 
 const DUE_MS = RUN_BEGAN_MS + 1_000;
 const ARMED = { state: "running", running: runningOf("t1", { startedAtMs: DUE_MS }) } as const;
+const LOST = {
+  number: 1,
+  node: "a",
+  startedAtMs: DUE_MS,
+  finishedAtMs: DUE_MS,
+  outcome: "lost",
+  error: null,
+} as const;
 
 Deno.test("no-early-start accepts an armed start whose handler waits for its time", () => {
   const run = new CheckerFixture(noEarlyStart);
@@ -92,7 +100,7 @@ Deno.test("started-as-committed accepts a late call by a process whose shard was
 });
 
 Deno.test("started-as-committed accepts a late call for another owner only after a lapse since the start", () => {
-  const late = (when: "before" | "after") => {
+  const late = (when: "before" | "after", attempts = [LOST]) => {
     const run = new CheckerFixture(startedAsCommitted);
     const shard = (run.insert().snapshot.shard + 1) as ShardId;
     const lapse = () => run.tell({ kind: "acquired", boot: "b.1", shard, epoch: 2 });
@@ -102,11 +110,11 @@ Deno.test("started-as-committed accepts a late call for another owner only after
     run.move(ARMED);
     run.order("t1");
     if (when === "after") lapse();
-    run.move({ state: "pending", running: null });
+    run.move({ state: "pending", running: null, attempts });
     run.begin("t1");
     return run.failures.length;
   };
-  assert.deepEqual([late("before"), late("after")], [1, 0]);
+  assert.deepEqual([late("before"), late("after"), late("after", [])], [1, 0, 1]);
 });
 
 Deno.test("cancelled catches a call of the handler after a confirmed cancellation", () => {
