@@ -27,7 +27,7 @@ import { addTotals, judgeRun, type TestTotals } from "./test_totals.ts";
 const RUNS_PER_CORE = 3;
 const BUNDLE_FROM_RUNS = 10;
 /** Ends tests that hang: many times what the longest takes on a busy machine, ms. */
-const RUN_MS_MAX = 1_800_000;
+const RUN_MS_MAX = (Deno.env.get("ORRERY_TESTS") === "long" ? 8 : 1) * 1_800_000;
 /** After this time without output, the running files are printed, ms. */
 const SILENCE_MS_MAX = 20_000;
 
