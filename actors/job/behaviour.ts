@@ -89,6 +89,7 @@ export function jobBehaviour(
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
     },
+    isSentOnce: ({ kind }) => kind === "ended" || kind === "ended-submitting",
     resident: (job) => job.running !== null,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakes: {

@@ -163,13 +163,18 @@ export class ShardOwnership {
    * after a write with an unknown outcome. Resolves to false when another node owns the shard, or should (shards.O5).
    */
   async reacquire(shard: ShardId): Promise<boolean> {
-    const { store, claimant, gained } = this.#options;
+    const { store, claimant, gained, observed } = this.#options;
     if (this.#closed || !this.#shards.concerns(shard)) return false;
     const outcomes = await store.acquire(claimant, [shard]);
     if (this.#closed) return false;
+    // After a lapse, and before the fences were compared, another node may have had it in between (shards.O2).
+    const [outcome] = outcomes;
+    const skipsEpochs = outcome?.kind === "acquired" &&
+      outcome.epoch > (this.epochOf(shard) ?? Infinity) + 1;
+    if (skipsEpochs && !this.#open && observed !== undefined) this.#lost([shard]);
     const shards = this.#shards.noteAcquired(outcomes);
     if (shards.length > 0) gained(shards);
-    if (outcomes[0]?.kind === "acquired") return true;
+    if (outcome?.kind === "acquired") return true;
     this.#lost([shard]);
     return false;
   }

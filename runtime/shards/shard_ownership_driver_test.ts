@@ -216,6 +216,21 @@ Deno.test("reacquire() gives up a shard that another live node owns (shards.O2)"
   assert.deepEqual(events, ["lost 0"]);
 });
 
+Deno.test("reacquire() after a lapse announces the loss of a shard that another node had in between (shards.O2)", async () => {
+  const { ownership, wire, clock, start, events, rival } = setup({ observed: () => {} });
+  await start();
+  wire.always(({ op }) => op === "renew" ? { fault: "unavailable" } : {});
+  await clock.pass(SESSION_TTL_MS + 1);
+  await rival();
+  await wire.truth.leave(claimantOf("b1"));
+  // The session is open again, but the fences can't be read.
+  wire.always(({ op }) => op === "fences" ? { fault: "unavailable" } : {});
+  await clock.pass(SESSION_RENEW_MS);
+  events.length = 0;
+  assert.equal(await ownership.reacquire(S0), true);
+  assert.deepEqual(events, ["lost 0", "gained 0"]);
+});
+
 Deno.test("reacquire() announces a shard that was lost while it was under way (shards.O4)", async () => {
   const { ownership, wire, clock, start, events } = setup();
   await start();

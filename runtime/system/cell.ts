@@ -14,8 +14,8 @@
  *   system.C3. After an unknown outcome nothing is handled before the shard was re-acquired and the store read. If the
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
- *   system.C5. No fence protects an answer without a write. So a system message that changes nothing waits for a valid
- *     lease: its sender would forget it, though another node may own the actor and need it.
+ *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a system
+ *     message that changes nothing is handled again on the stored state if the lease has run out, or its kind asks for it.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -56,6 +56,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   #state: State | undefined;
   #restarts = NO_RESTARTS;
   #reread = false;
+  /** The message for which the actor was read again last (system.C5). */
+  #readFor: Envelope<Message, Reply> | undefined;
   #retiring = false;
   /** It waits for its next round. */
   #isListed = false;
@@ -178,7 +180,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const epoch = this.host.epochOf(this.shard);
     if (this.#status !== "deciding" || epoch === undefined) return void this.#refuse();
     if (step.state === this.#state) {
-      if (envelope.lane === "system" && !this.host.hasValidLease()) return void this.#awaitLease();
+      if (this.#mustReadAgain(envelope)) return void this.#handleAgain(envelope);
       this.#status = "performing";
       return "unchanged";
     }
@@ -216,9 +218,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (this.#status !== "committing") return envelope.settle(afterDrop(outcome));
     if (outcome instanceof Fault) return this.#faulted(envelope, outcome);
     if (outcome.kind === "fenced") return this.#fenced(envelope);
-    // Another writer moved or deleted it: handle the message again, on the committed state.
-    this.#mailbox.putBack(envelope);
-    this.#reload();
+    this.#handleAgain(envelope); // Another writer moved or deleted it.
   }
 
   /** In order, now that the state is committed (actor.B2). What speaks to this actor meanwhile waits (actor.B1). */
@@ -249,14 +249,18 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#goOn();
   }
 
-  /** (system.C5) */
-  #awaitLease(): void {
-    this.#mailbox.putBack(this.#envelope!);
-    this.#status = "resting";
-    this.host.retryLater(() => {
-      if (this.#status === "resting") this.#status = "ready";
-      this.#goOn();
-    });
+  /** True once for a message that must not be answered from a state that may be out of date (system.C5). */
+  #mustReadAgain(envelope: Envelope<Message, Reply>): boolean {
+    if (envelope.lane === "user" || this.#readFor === envelope) return false;
+    if (this.host.hasValidLease() && !this.behaviour.isSentOnce?.(envelope.message)) return false;
+    this.#readFor = envelope;
+    return true;
+  }
+
+  /** Handles the message again, on the committed state. */
+  #handleAgain(envelope: Envelope<Message, Reply>): void {
+    this.#mailbox.putBack(envelope);
+    this.#reload();
   }
 
   /** Waits for the next round if there is a message, and otherwise leaves unless it must stay. */

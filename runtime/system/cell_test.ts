@@ -57,21 +57,14 @@ Deno.test("a message that changes nothing is answered without a commit", () => {
   assert.deepEqual(settled, ["get handled 0"]);
 });
 
-Deno.test("without a lease, a system message that changes nothing waits for it (system.C5)", async () => {
-  const after = async (how: "renewed" | "taken") => {
-    const { cell, clock, send, loaded, owned, settled } = setup();
-    owned.hasValidLease = false;
-    send(GET, "system");
-    loaded();
-    await clock.advance(500);
-    assert.deepEqual(settled, []);
-    owned.hasValidLease = true;
-    if (how === "taken") cell.drop();
-    await clock.advance(50);
-    return settled;
-  };
-  assert.deepEqual(await after("renewed"), ["get handled 0"]);
-  assert.deepEqual(await after("taken"), ["get busy"]);
+Deno.test("without a lease, a system message that changes nothing is answered from the stored state (system.C5)", () => {
+  const { cell, send, loaded, owned, settled, events } = setup();
+  owned.hasValidLease = false;
+  send(GET, "system");
+  cell.loaded(SNAPSHOT);
+  assert.deepEqual([settled, events], [[], ["load"]]);
+  loaded();
+  assert.deepEqual(settled, ["get handled 0"]);
 });
 
 Deno.test("a resident actor stays in memory", () => {

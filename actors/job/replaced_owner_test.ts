@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { NodeSystem } from "../../runtime/system/node_system.ts";
+import { claimantOf, ControlledStore } from "../../runtime/testing/controlled_store.ts";
+import { settle, VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { jobBehaviour } from "./behaviour.ts";
+import { decodeJob, draftOfJob } from "./codec.ts";
+import type { JobMessage } from "./messages.ts";
+import { specOf } from "./testing/samples.ts";
+
+const JOB = { kind: "job", id: actorId("job-1") };
+
+Deno.test("a node whose name was just taken does not acknowledge the end of its successor's attempt (system.C5)", async () => {
+  const clock = new VirtualClock();
+  const wire = new ControlledStore(clock, { shards: 1 });
+  const tokens: string[] = [];
+  const start = async (boot: string) => {
+    const system = new NodeSystem({
+      clock,
+      store: wire.store,
+      claimant: claimantOf(boot),
+      shards: 1,
+      chance: () => 0.5,
+      admission: { reserve: () => 1, wakeEnded: () => {} },
+      log: () => {},
+    });
+    system.register(jobBehaviour(), (effect) => {
+      if (effect.kind === "run") tokens.push(effect.order.key.token);
+    });
+    system.start();
+    await settle();
+    return system;
+  };
+  const old = await start("a1");
+  const nowMs = clock.wallMs();
+  await old.create(draftOfJob(specOf({ runAtMs: nowMs }), { id: JOB.id, nowMs }));
+  await clock.pass(10);
+  const successor = await start("a2");
+  await clock.pass(10);
+  assert.equal(tokens.length, 2, "each has started an attempt");
+  assert.ok(old.hasValidLease);
+
+  const end: JobMessage = {
+    kind: "ended",
+    token: tokens[1]!,
+    outcome: { kind: "ok", result: "1" },
+  };
+  const send = (to: NodeSystem) =>
+    new Promise<MessageOutcome<unknown>>((resolve) => to.signal(JOB, end, resolve));
+  assert.equal((await send(old)).kind, "busy");
+  assert.equal((await send(successor)).kind, "handled");
+  assert.equal(decodeJob((await successor.read(JOB.id))!).state, "completed");
+});
