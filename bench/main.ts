@@ -10,6 +10,7 @@
 import { CASE_JOBS, compare } from "./application/comparison.ts";
 import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
+import { installedCommand, installProject } from "./application/project.ts";
 import { measureScale } from "./application/scale.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
 import { measureFanOut, measureSleepers, measureWorkflows } from "./application/workflows.ts";
@@ -23,7 +24,7 @@ import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureHistory } from "./standalone/history.ts";
 import { measureInbox } from "./standalone/inbox.ts";
 import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
-import { measureRecovery } from "./standalone/recovery.ts";
+import { measureRecovery, measureStalls } from "./standalone/recovery.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureTraces } from "./standalone/traces.ts";
@@ -60,6 +61,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "postgres-idle": measurePostgresIdle,
   /** How soon a cluster goes on after a fault. */
   "recovery": measureRecovery,
+  /** The same for a node that is paused or cut off: the long form of those tests. */
+  "stalls": measureStalls,
   /** How late jobs start during a rolling upgrade, and during a backup. */
   "upgrade": measureUpgrade,
   "backup": measureBackup,
@@ -84,6 +87,9 @@ console.log(
   `Node.js ${(await run(["node", "--version"])).slice(1)}, Deno ${Deno.version.deno}, ` +
     `${navigator.hardwareConcurrency} cores; medians of ${options.pairs} (lowest–highest)\n`,
 );
+await installProject();
+// For the scenarios that are shared with the tests.
+Deno.env.set("TEST_NODE_COMMAND", JSON.stringify(await installedCommand()));
 const cases = caseNames.filter((name) => options.only.includes(name));
 if (cases.length > 0) console.log((await compare(cases, options)).join("\n"));
 for (const [name, measure] of Object.entries(BENCHMARKS)) {

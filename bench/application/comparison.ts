@@ -8,7 +8,7 @@ import { describe, short, table } from "../report.ts";
 import { median, ratios } from "../stats.ts";
 import { Installation, type ProgramName, type Run } from "./installation.ts";
 import type { CaseName } from "./program/cases.ts";
-import { installProject, PEERS } from "./project.ts";
+import { PEERS } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WARM_UP_JOBS = 2_000;
@@ -76,7 +76,6 @@ export async function compare(
   cases: readonly CaseName[],
   options: BenchOptions,
 ): Promise<string[]> {
-  await installProject();
   const chosen = (all: readonly Contestant[]) => all.filter(({ program }) => options.runs(program));
   const tables = options.stores.map((store) => ({
     store,

@@ -14,12 +14,6 @@ import type { Store } from "./stores.ts";
 /** A peer, or Orrery with its jobs in the handlers folder or in a worker. */
 export type ProgramName = Exclude<SideName, "orrery"> | "folder" | "worker";
 
-/** Starts `orrery node` of the installed package, in the project's folder. */
-export function startInstalledNode(store: string, ...flags: string[]): Promise<NodeProcess> {
-  const command = ["node", "node_modules/orrery/bin/orrery.cjs", "node"] as const;
-  return startNodeProcess(store, { command, cwd: PROJECT, more: flags });
-}
-
 /** A process of the application. */
 class Application {
   readonly process: ChildProcess;
@@ -55,7 +49,7 @@ export class Installation implements AsyncDisposable {
       const peer = nodes.length === 0 ? [seed] : [`127.0.0.1:${freePort()}`, "--seeds", seed];
       const cluster = count > 1 ? ["--id", `node-${nodes.length}`, "--peer", ...peer] : [];
       const handlers = program === "worker" ? ["--handlers", await emptyFolder()] : [];
-      nodes.push(await startInstalledNode(store.url, ...cluster, ...handlers));
+      nodes.push(await startNodeProcess(store.url, { more: [...cluster, ...handlers] }));
     }
     const address = isOrrery ? nodes.map(({ url }) => url.origin).join() : store.url;
     const application = () => new Application(isOrrery ? "orrery" : program, address);

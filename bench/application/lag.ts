@@ -7,7 +7,6 @@ import type { BenchOptions } from "../options.ts";
 import { describe, table } from "../report.ts";
 import { quantile, summarize } from "../stats.ts";
 import { Installation } from "./installation.ts";
-import { installProject } from "./project.ts";
 import { STORES } from "./stores.ts";
 
 const JOBS = 3_000;
@@ -15,7 +14,6 @@ const OVER_MS = 6_000;
 
 /** Submits the jobs `aheadMs` before the first is due, to processes that have just started. Returns a Markdown table. */
 export async function measureLag(options: BenchOptions, aheadMs: number): Promise<string[]> {
-  await installProject();
   const programs = [
     ...options.stores.flatMap((store) =>
       (["folder", "worker"] as const).map((program) => ({ program, store }))

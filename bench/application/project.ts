@@ -12,6 +12,9 @@ import { run } from "../harness/command.ts";
 /** The project's folder. */
 export const PROJECT = resolve("data/bench-app");
 
+/** The installed program `orrery`. */
+export const PROGRAM = `${PROJECT}/node_modules/orrery/bin/orrery.cjs`;
+
 /** The peers' packages. */
 export const PEERS = {
   "@agendajs/mongo-backend": "4.0.3",
@@ -30,6 +33,9 @@ export const PEERS = {
 const PROGRAMS = {
   "main": "application/program/main.ts",
   "handlers/work": "application/program/handler.ts",
+  "handlers/empty": "orrery/handlers/bench_worker.ts",
+  "handlers/inline": "orrery/handlers/bench_inline.ts",
+  "handlers/lag": "orrery/handlers/bench_lag.ts",
   "workflows": "application/program/workflow_main.ts",
   "workflow-handlers/workflows": "application/program/workflow_handlers.ts",
 } as const;
@@ -61,6 +67,16 @@ export async function installProject(): Promise<void> {
     packages: "external",
   });
   await esbuild.stop();
+}
+
+/**
+ * The command of Deno that the installed `orrery node` turns into. Before Node.js 22.15 it would run as a child, where
+ * signals and measurements of memory would miss it.
+ */
+export async function installedCommand(): Promise<[string, ...string[]]> {
+  const script = `process.execve = (_, words) => process.exit(console.log(JSON.stringify(words)));
+    require(process.argv[1]);`;
+  return JSON.parse(await run(["node", "-e", script, PROGRAM, "node"]));
 }
 
 /** Changes with the peers, and with every file of the checkout outside `bench/`. */

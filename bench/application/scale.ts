@@ -10,7 +10,6 @@ import { peakMiB } from "../orrery/node_process.ts";
 import { describe, short, table } from "../report.ts";
 import { median, ratios } from "../stats.ts";
 import { Installation, type Run, totalUs } from "./installation.ts";
-import { installProject } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WARM_UP_JOBS = 10_000;
@@ -29,7 +28,6 @@ interface Setting {
 
 /** Returns a Markdown table for each store. */
 export async function measureScale(options: BenchOptions): Promise<string[]> {
-  await installProject();
   const small = { title: `${short(JOBS)} jobs`, jobs: JOBS, queues: 1, nodes: 1 };
   const backlog = Math.max(JOBS, Math.min(options.jobs, BACKLOG));
   const lines: string[] = [];
@@ -88,5 +86,5 @@ async function drain(
   const run = await site.measure(async () =>
     await until(Math.min(jobs, before + TIMED_JOBS)) - before
   );
-  return { ...run, peakMiB: Math.max(...site.nodes.map(({ ownPid }) => peakMiB(ownPid))) };
+  return { ...run, peakMiB: Math.max(...site.nodes.map(({ pid }) => peakMiB(pid))) };
 }

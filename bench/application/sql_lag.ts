@@ -10,7 +10,6 @@ import type { BenchOptions } from "../options.ts";
 import { describe, table } from "../report.ts";
 import { quantile, summarize } from "../stats.ts";
 import { Installation } from "./installation.ts";
-import { installProject } from "./project.ts";
 import { STORES } from "./stores.ts";
 
 /** Transactions a second. The first is so low that the node polls at its slower pace. */
@@ -21,7 +20,6 @@ const WARM_UP_MS = 2_000;
 
 /** Returns a Markdown table. */
 export async function measureSqlLag(options: BenchOptions): Promise<string[]> {
-  await installProject();
   const rows: string[][] = [];
   for (const program of (["folder", "worker"] as const).filter(options.runs)) {
     for (const rate of RATES) {

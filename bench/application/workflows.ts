@@ -7,12 +7,11 @@
 import { ChildProcess } from "../harness/process.ts";
 import { processorMs } from "../harness/processor_time.ts";
 import type { BenchOptions } from "../options.ts";
-import { residentMiB } from "../orrery/node_process.ts";
+import { residentMiB, startNodeProcess } from "../orrery/node_process.ts";
 import { describe, short, table } from "../report.ts";
 import { quantile, ratios, summarize } from "../stats.ts";
-import { startInstalledNode } from "./installation.ts";
 import type { WorkflowRequests } from "./program/workflow_main.ts";
-import { installProject, PROJECT } from "./project.ts";
+import { PROJECT } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WORKFLOWS = 5_000;
@@ -36,7 +35,7 @@ async function start(program: Program, storeName: StoreName) {
   await Deno.mkdir(`${PROJECT}/${folder}`, { recursive: true });
   const node = program === "dbos"
     ? undefined
-    : await startInstalledNode(store.url, "--handlers", folder);
+    : await startNodeProcess(store.url, { more: ["--handlers", folder] });
   const args = node === undefined ? ["dbos", store.url] : ["orrery", node.url.origin];
   const application = new ChildProcess([`${PROJECT}/workflows.js`, ...args], {}, "node");
   const ask = <Name extends keyof WorkflowRequests>(name: Name, count = 0) =>
@@ -46,7 +45,7 @@ async function start(program: Program, storeName: StoreName) {
   if (program === "worker") await ask("work");
   return {
     ask,
-    nodeMiB: () => residentMiB(node!.ownPid),
+    nodeMiB: () => residentMiB(node!.pid),
     async measure(name: "workflows" | "fanOut", count: number): Promise<Run> {
       const [beforeMs, startMs] = [usedMs(), performance.now()];
       await ask(name, count);
@@ -89,7 +88,6 @@ function ratio(ours: readonly Run[], theirs: readonly Run[], name: keyof Run): s
 
 /** Workflows of three steps, each from its start to its result. In every round, DBOS runs first. */
 export async function measureWorkflows(options: BenchOptions): Promise<string[]> {
-  await installProject();
   const ours = sidesOf(options).filter(([, store]) => store !== "redis");
   const sides = [["dbos", "postgres"] as const, ...ours];
   const runs = sides.map((): Run[] => []);
@@ -110,7 +108,6 @@ export async function measureWorkflows(options: BenchOptions): Promise<string[]>
 
 /** One `ctx.callEach` whose outcomes the parent reads, beside one of a tenth of its size. */
 export async function measureFanOut(options: BenchOptions): Promise<string[]> {
-  await installProject();
   const count = Math.min(FAN_OUT_MAX, options.jobs);
   const tenth = Math.ceil(count / 10);
   const rows: string[][] = [];
@@ -131,7 +128,6 @@ export async function measureFanOut(options: BenchOptions): Promise<string[]> {
 
 /** The node's memory without and with sleeping jobs, each after a rest of `seconds`; then signals among them. */
 export async function measureSleepers(options: BenchOptions): Promise<string[]> {
-  await installProject();
   const { jobs, seconds } = options;
   const rest = () => new Promise((resume) => setTimeout(resume, seconds * 1_000));
   const rows: string[][] = [];

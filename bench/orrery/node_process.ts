@@ -1,44 +1,34 @@
 /**
- * NodeProcess: a node as users start it: `main.ts` in a process of its own, used over HTTP.
+ * NodeProcess: a node of the installed package in a process of its own, used over HTTP.
  *
  * @module
  */
-import manifest from "../../deno.json" with { type: "json" };
+import { installedCommand, PROJECT } from "../application/project.ts";
 import { lines } from "../harness/lines.ts";
-
-/** The command of `deno task node`, without the task's own process, with the handlers of the benchmarks. */
-const FROM_SOURCE = [
-  Deno.execPath(),
-  ...manifest.tasks.node.split(" ").slice(1),
-  ...["--handlers", "bench/orrery/handlers"],
-] as const;
 
 /** A ready node. */
 export interface NodeProcess {
   readonly url: URL;
   readonly pid: number;
-  /** Deno's process, which npm's program starts as its child on Node.js 20. */
-  readonly ownPid: number;
   /** From the start of the process to its ready line. */
   readonly readyMs: number;
   stop(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
 }
 
-/** Starts a node on a free port and the store at `url`, with further flags and variables; rejects when it ends before it is ready. */
+/** Starts a node in the project's folder, on a free port and the store at `url`; rejects when it ends before it is ready. */
 export async function startNodeProcess(
   url: string,
-  { command: [program, ...args] = FROM_SOURCE, cwd = ".", more = [], env = {} }: {
-    readonly command?: readonly [string, ...string[]];
-    readonly cwd?: string;
+  { more = [], env = {} }: {
     readonly more?: readonly string[];
     readonly env?: Readonly<Record<string, string>>;
   } = {},
 ): Promise<NodeProcess> {
+  const [program, ...args] = await installedCommand();
   const startedMs = performance.now();
   const flags = ["--http", "127.0.0.1:0", "--store", url, ...more];
   const child = new Deno.Command(program, {
     args: [...args, ...flags],
-    cwd,
+    cwd: PROJECT,
     env: { ...env },
     stdin: "null",
     stdout: "piped",
@@ -54,7 +44,6 @@ export async function startNodeProcess(
     return {
       url: new URL(String(line["http"])),
       pid: child.pid,
-      ownPid: denoOf(child.pid),
       readyMs: performance.now() - startedMs,
       stop: async (signal) => {
         child.kill(signal);
@@ -118,11 +107,6 @@ export function peakMiB(pid: number): number {
 function statusMiB(pid: number, field: string): number {
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1] ?? NaN) / 1_024;
-}
-
-function denoOf(pid: number): number {
-  if (Deno.readLinkSync(`/proc/${pid}/exe`).endsWith("deno")) return pid;
-  return parseInt(Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`));
 }
 
 function parse(line: string): Readonly<Record<string, unknown>> {

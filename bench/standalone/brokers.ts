@@ -17,12 +17,18 @@ import {
 } from "../../tests/brokers/test_broker.ts";
 import type { Consumer } from "../../services/brokers/port.ts";
 import type { ConnectionList } from "../../sdk/typescript/client/api_types.ts";
-import { startInstalledNode } from "../application/installation.ts";
-import { installProject, PROJECT } from "../application/project.ts";
+import { PROJECT } from "../application/project.ts";
 import { type Store, type StoreName, STORES } from "../application/stores.ts";
 import { processorMs } from "../harness/processor_time.ts";
 import type { BenchOptions } from "../options.ts";
-import { type NodeProcess, pause, peakMiB, residentMiB, send } from "../orrery/node_process.ts";
+import {
+  type NodeProcess,
+  pause,
+  peakMiB,
+  residentMiB,
+  send,
+  startNodeProcess,
+} from "../orrery/node_process.ts";
 import { describe, short, table } from "../report.ts";
 import { quantile, summarize } from "../stats.ts";
 
@@ -37,7 +43,7 @@ type Config = Readonly<Record<string, unknown>>;
 
 async function startNode(store: Store, config: Config): Promise<NodeProcess & AsyncDisposable> {
   await Deno.writeTextFile(`${PROJECT}/brokers.json`, JSON.stringify(config));
-  const node = await startInstalledNode(store.url, "--config", "brokers.json");
+  const node = await startNodeProcess(store.url, { more: ["--config", "brokers.json"] });
   return { ...node, [Symbol.asyncDispose]: () => node.stop("SIGTERM") };
 }
 
@@ -62,7 +68,6 @@ async function submitAll(node: NodeProcess, lines: string): Promise<void> {
 
 /** The time from a message's due time until a consumer in this process has it. */
 export async function measureBrokerLag({ stores, seconds }: BenchOptions): Promise<string[]> {
-  await installProject();
   const rows: string[][] = [];
   for (const [title, Server] of [["Kafka", KafkaServer], ["RabbitMQ", RabbitMqServer]] as const) {
     await using server = await Server.start();
@@ -139,7 +144,6 @@ const bodyOf = (at: number) =>
 
 /** A source beside bulk submission of the same payloads. The jobs' queue is paused in both, so all of them wait. */
 export async function measureKafkaSource({ stores, jobs }: BenchOptions): Promise<string[]> {
-  await installProject();
   await using server = await KafkaServer.start();
   const place = await server.create("backlog");
   await publishAll(
@@ -182,7 +186,7 @@ async function intake(name: StoreName, config: Config, work: Intake) {
   return {
     rate: jobs / (end.atMs - start.atMs) * 1_000,
     us: (end.usedMs - start.usedMs) / jobs * 1_000,
-    peak: peakMiB(node.ownPid),
+    peak: peakMiB(node.pid),
   };
 }
 
@@ -209,7 +213,6 @@ async function untilTaken(node: NodeProcess, jobs: number): ReturnType<Intake> {
 
 /** Start time and memory of an idle node, without a connection and with one of each type. */
 export async function measureBrokerStart({ pairs, store: name }: BenchOptions): Promise<string[]> {
-  await installProject();
   const rows: string[][] = [];
   for (const Server of [undefined, KafkaServer, RabbitMqServer, ElasticMqServer]) {
     await using server = await Server?.start();
@@ -219,7 +222,7 @@ export async function measureBrokerStart({ pairs, store: name }: BenchOptions): 
       await using node = await startNode(store, { connections: { main: server?.connection } });
       await untilConnected(node);
       readyMs.push(node.readyMs);
-      resident.push(residentMiB(node.ownPid));
+      resident.push(residentMiB(node.pid));
     }
     rows.push([
       server?.type ?? "none",

@@ -2,15 +2,14 @@
  * Operations: how late jobs start during a rolling upgrade, and during a backup. The scenarios are those of the tests.
  * @module
  */
-import { fileURLToPath } from "node:url";
 import { backup } from "../../tests/scenarios/backup.ts";
 import { THERE_AND_BACK, upgrade } from "../../tests/scenarios/upgrade.ts";
 import type { CliOutcome } from "../../tests/support/cli.ts";
 import { deliveryText } from "../../tests/support/delivery.ts";
 import { lagText } from "../../tests/support/start_lag_probe.ts";
+import { PROGRAM } from "../application/project.ts";
 
 const JOBS_PER_SECOND = 500;
-const CLI = fileURLToPath(new URL("../../gateway/cli.ts", import.meta.url));
 
 /** Three nodes from the previous release to this one, and back. */
 export async function measureUpgrade(): Promise<string[]> {
@@ -29,7 +28,7 @@ export async function measureBackup(): Promise<string[]> {
 
 /** In a process of its own, because checking the file would hold up the load. */
 async function cli(...words: string[]): Promise<CliOutcome> {
-  const args = ["run", "--allow-all", CLI, ...words];
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+  const args = [PROGRAM, ...words];
+  const { code, stdout, stderr } = await new Deno.Command("node", { args }).output();
   return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
 }

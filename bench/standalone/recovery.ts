@@ -16,6 +16,7 @@ import { startTimes } from "../../tests/scenarios/start.ts";
 import { ClusterRig } from "../../tests/support/cluster_rig.ts";
 import { NODE_NAMES } from "../../tests/support/test_length.ts";
 import { lagText, percentile } from "../../tests/support/start_lag_probe.ts";
+import { run } from "../harness/command.ts";
 
 /** Runs all scenarios, with `pairs` faults each; returns the lines of a Markdown table. */
 export async function measureRecovery(
@@ -72,6 +73,14 @@ export async function measureRecovery(
   const { ticks } = await hostile(pairs);
   row("small jobs beside handlers that loop and leak", lagText(ticks), "p99 ≤ 50 ms");
   return rows;
+}
+
+/** Returns what the tests of a paused node and of a partition report. */
+export async function measureStalls(): Promise<string[]> {
+  const tests = ["tests/cluster/pause_test.ts", "tests/cluster/cut_test.ts"];
+  return [
+    await run(["env", "ORRERY_TESTS=long", "deno", "test", "--allow-all", "--no-check", ...tests]),
+  ];
 }
 
 function times(ms: readonly number[]): string {

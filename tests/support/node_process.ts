@@ -60,7 +60,7 @@ export class NodeProcess implements AsyncDisposable {
   #over = false;
 
   private constructor({ cwd, args, env, through = [], source }: LaunchOptions) {
-    const words = [...through, Deno.execPath(), ...nodeArguments(source), ...args];
+    const words = [...through, ...nodeCommand(source), ...args];
     this.#child = new Deno.Command(words[0] as string, {
       args: words.slice(1),
       cwd,
@@ -207,7 +207,10 @@ export class NodeProcess implements AsyncDisposable {
 }
 
 /** The command of `deno task node`, with its permissions and flags, so that tests run what users start. */
-function nodeArguments(asked: string | undefined): string[] {
+function nodeCommand(asked: string | undefined): string[] {
+  // The benchmarks have the installed package's.
+  const installed = asked === undefined && Deno.env.get("TEST_NODE_COMMAND");
+  if (installed) return JSON.parse(installed);
   const source = asked ?? ROOT;
   const bundle = asked === undefined ? Deno.env.get("TEST_NODE_BUNDLE") : undefined;
   const manifest = Deno.readTextFileSync(`${source}deno.json`);
@@ -218,7 +221,7 @@ function nodeArguments(asked: string | undefined): string[] {
   }
   // The bundler has found the packages installed.
   const main = bundle ? ["--node-modules-dir=manual", "--no-lock", bundle] : [`${source}main.ts`];
-  return ["run", ...flags, `--config=${source}deno.json`, ...main];
+  return [Deno.execPath(), "run", ...flags, `--config=${source}deno.json`, ...main];
 }
 
 function parse(text: string): LogRecord {
