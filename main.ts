@@ -24,7 +24,7 @@ import { type RunningNode, startNode } from "./node.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
 import { configureLog, log, type LogOptions, takeConsole } from "./runtime/telemetry/log.ts";
-import { VERSION } from "./version.ts";
+import { VERSION } from "./runtime/version.ts";
 
 const EXIT_FAILED = 1;
 const EXIT_MISCONFIGURED = 2;

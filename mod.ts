@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { defineJob } from "./actors/executor/define.ts";
+export { defineJob } from "./handler/define.ts";
 export type {
   CallEachOptions,
   CallOptions,
@@ -25,5 +25,5 @@ export type {
   UndoOptions,
   WaitForOptions,
   WaitOptions,
-} from "./actors/executor/define.ts";
+} from "./handler/define.ts";
 export type { AsJson } from "./sdk/typescript/client/handler_types.ts";

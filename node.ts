@@ -7,21 +7,22 @@
  * executor → runtime (writes flushed, session ended) → store → all remaining timers.
  * @module
  */
-import type { Executor } from "./actors/executor/port.ts";
 import type { HistoryDriver } from "./actors/history/history_driver.ts";
 import type { PermitsDriver } from "./actors/limiter/local/permits_driver.ts";
 import type { RetryPolicy } from "./actors/job/spec.ts";
-import type { Attempts } from "./actors/dispatch/attempts_driver.ts";
-import type { Slots } from "./actors/dispatch/slots.ts";
+import type { Attempts } from "./dispatch/attempts_driver.ts";
+import type { Executor } from "./dispatch/executor.ts";
+import type { Slots } from "./dispatch/slots.ts";
 import { Recurrences } from "./actors/schedule/recurrence/recurrences.ts";
-import type { RemoteWorkers } from "./actors/worker/remote_workers_driver.ts";
-import { OPEN_GATE } from "./actors/versions/version_gate.ts";
+import type { RemoteWorkers } from "./dispatch/workers/remote_workers_driver.ts";
+import type { GatewayServices } from "./gateway/options.ts";
+import type { NodeOptions } from "./node/options.ts";
+import { OPEN_GATE } from "./services/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
-import type { Config } from "./config/schema.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
 import { decorate } from "./services/decorate.ts";
 import { feeding } from "./services/events/buffered_feed.ts";
-import { createGateway, type Gateway, type GatewayServices } from "./gateway/gateway.ts";
+import { createGateway, type Gateway } from "./gateway/gateway.ts";
 import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
 import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/service.ts";
@@ -39,7 +40,7 @@ import { memoryBudgetOf } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
-import { type NodeSecurity, type NodeSecurityOptions, openSecurity } from "./node/security.ts";
+import { type NodeSecurity, openSecurity } from "./node/security.ts";
 import { applyQueues, makeSlots, pollSettings, queueCacheOf, quotasOf } from "./node/queues.ts";
 import { watchUpcomingJobs } from "./node/executor/upcoming_jobs.ts";
 import { submissionsOf } from "./node/executor/submissions.ts";
@@ -47,7 +48,6 @@ import { servicesOf } from "./node/services.ts";
 import type { Intake } from "./node/sql_jobs/intake.ts";
 import { sqlJobsOf } from "./node/sql_jobs/node_sql_jobs.ts";
 import { feedOf, notificationsOf } from "./node/notifications.ts";
-import type { NodeTraces } from "./node/traces/node_traces.ts";
 import type { NodeWebhooks } from "./node/webhooks.ts";
 import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
@@ -58,23 +58,8 @@ import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
 import type { Store } from "./runtime/store/port.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import type { NodeSystem } from "./runtime/system/node_system.ts";
-import type { Log } from "./runtime/telemetry/log.ts";
-import { VERSION } from "./version.ts";
-
-export interface NodeOptions {
-  readonly config: Config;
-  readonly log: Log;
-  /** Creates the spans; absent: none. */
-  readonly traces?: NodeTraces | undefined;
-  /** Called when a drain begins that was requested over HTTP. */
-  readonly onDrain?: () => void;
-  /** Cancels the start while the store is unreachable; once it is open, use `stop`. */
-  readonly giveUp?: AbortSignal;
-  /** Reads the present keys of the configuration file; absent: they stay as they are. */
-  readonly loadKeys?: NodeSecurityOptions["loadKeys"];
-  /** Ids of the nodes that share its HTTP port; absent: the port is its own. */
-  readonly siblings?: readonly string[] | undefined;
-}
+import { VERSION } from "./runtime/version.ts";
+export type { NodeOptions } from "./node/options.ts";
 
 /** A running node and the services behind its API, for programs that embed a node. */
 export interface RunningNode extends Omit<GatewayServices, "node"> {

@@ -10,9 +10,9 @@
  * needs no permissions and leaves no files behind.
  * @module
  */
-import type { JobDefinition } from "./actors/executor/define.ts";
-import type { Middleware } from "./actors/executor/middleware.ts";
-import { checkedMiddleware } from "./executor/attempt/middleware_chain.ts";
+import type { JobDefinition } from "./handler/define.ts";
+import type { Middleware } from "./handler/middleware.ts";
+import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";

@@ -7,7 +7,7 @@
  */
 import { orderOf } from "../executor/testing/orders.ts";
 import { createExecutor } from "../executor/executor.ts";
-import type { AttemptKey, AttemptOutcome } from "../actors/executor/port.ts";
+import type { AttemptKey, AttemptOutcome } from "../actors/job/attempt/attempt.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 
 const [seconds = 5, inFlight = 100, workers = 2] = Deno.args.map(Number);

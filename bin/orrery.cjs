@@ -35,10 +35,10 @@ function findDeno() {
 /** Verbs that start a node or use its store, with its programs; every other one is the command line's. */
 const NODES = {
   node: "main.js",
-  dev: "dev.js",
-  doctor: "doctor.js",
-  "copy-store": "copy_store.js",
-  "prepare-store": "prepare_store.js",
+  dev: "node/dev/main.js",
+  doctor: "node/doctor/main.js",
+  "copy-store": "node/copy/main.js",
+  "prepare-store": "node/prepare_store.js",
 };
 
 function argumentsOf(words) {

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { parseAsWritten } from "../runtime/json/numbers.ts";
 import type { KeyChoice } from "./credentials.ts";
 import { type OptionForm, type OptionName, OPTIONS } from "./options.ts";
-import type { World } from "./world.ts";
+import type { ReadText, World } from "./world.ts";
 
 /** An answer of the API, parsed. */
 export type Answer = Readonly<Record<string, unknown>>;
@@ -64,9 +64,6 @@ export type Request =
   & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "failed">>
   & Pick<RequestPlan, "path" | "show">
   & { readonly next?: (answer: Answer) => Pick<ProgramPlan, "operands" | "run"> };
-
-/** Reads a file's text, or stdin's for `-`; throws when it cannot. */
-export type ReadText = (path: string) => string;
 
 /** What a command takes, and how it is explained. */
 export interface CommandForm {

@@ -9,18 +9,7 @@
  */
 import { readTextFileSync } from "../runtime/files/text_file_driver.ts";
 import { commandHint, didYouMean } from "./arguments/suggestions.ts";
-import {
-  type Command,
-  type Commands,
-  EXIT,
-  operandRange,
-  outlineOf,
-  parseCommand,
-  type ProgramCommand,
-  type ProgramPlan,
-  type ReadText,
-  type RequestPlan,
-} from "./command.ts";
+import { type Command, type Commands, EXIT, operandRange, outlineOf, parseCommand, type ProgramCommand, type ProgramPlan, type RequestPlan } from "./command.ts";
 import { BACKUP_COMMANDS } from "./requests/backup_commands.ts";
 import { helpOf, overview, type Section } from "./help.ts";
 import { HISTORY_COMMAND } from "./requests/history_command.ts";
@@ -45,6 +34,7 @@ import { WEBHOOK_COMMANDS } from "./requests/webhook_commands.ts";
 import { CONNECTION_COMMANDS } from "./requests/connection_commands.ts";
 import { WORKER_COMMANDS } from "./requests/worker_commands.ts";
 import { RUN_COMMANDS } from "./runs/run_commands.ts";
+import type { ReadText } from "./world.ts";
 
 /** Why there is no plan: wrong arguments, or a wish for help or the version. */
 export type NoPlan =

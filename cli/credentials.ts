@@ -6,7 +6,7 @@
  * @module
  */
 import { trimmed } from "../runtime/files/text.ts";
-import type { ReadText } from "./command.ts";
+import type { ReadText } from "./world.ts";
 
 /** What the arguments say of it. */
 export interface KeyChoice {

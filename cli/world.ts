@@ -4,7 +4,6 @@
  */
 import type { Wait } from "../sdk/typescript/client/requester.ts";
 import type { FileInput } from "../services/import/file_input.ts";
-import type { ReadText } from "./command.ts";
 
 /** A file of a folder. */
 export interface FolderFile {
@@ -34,3 +33,6 @@ export interface World {
   readonly wait: Wait;
   readonly randomBytes: (count: number) => Uint8Array;
 }
+
+/** Reads a file's text, or stdin's for `-`; throws when it cannot. */
+export type ReadText = (path: string) => string;

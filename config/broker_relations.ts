@@ -2,9 +2,9 @@
  * BrokerRelations: checks that each source fits its connection.
  * @module
  */
-import { covers } from "../actors/ownership/ownership.ts";
+import { covers } from "../actors/queue/namespaces.ts";
 import { consumerGroupOf } from "./brokers.ts";
-import type { KnownSections, Problem } from "./relations.ts";
+import type { KnownSections, Problem } from "./problem.ts";
 
 export function* sourceProblems({ connections, sources }: KnownSections): Generator<Problem> {
   if (connections === undefined || sources === undefined) return;

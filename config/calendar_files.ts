@@ -5,7 +5,7 @@
 import { readCalendar } from "../actors/calendar/file.ts";
 import type { EventFilter } from "../actors/calendar/ics_filter.ts";
 import { plainly, TextError } from "../runtime/files/text.ts";
-import type { Problem } from "./relations.ts";
+import type { Problem } from "./problem.ts";
 
 /** The calendars in the files, and the problems of unreadable files. */
 export interface CalendarFiles {

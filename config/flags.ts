@@ -6,7 +6,7 @@
  * variables of their own (`ORRERY_SERVICE_HOST`).
  * @module
  */
-import type { Problem } from "./relations.ts";
+import type { Problem } from "./problem.ts";
 
 export interface Flag {
   readonly name: string;

@@ -11,7 +11,8 @@ import { z } from "../deps.ts";
 import { TextError } from "../runtime/files/text.ts";
 import { readCalendarFiles } from "./calendar_files.ts";
 import { helpText, parseArguments, readEnvironment, type Setting } from "./flags.ts";
-import { checkRelations, duplicateKeys, type KnownSections, type Problem } from "./relations.ts";
+import type { KnownSections, Problem } from "./problem.ts";
+import { checkRelations, duplicateKeys } from "./relations.ts";
 import { type Config, type SectionName, SECTIONS } from "./schema.ts";
 import { warningsOf } from "./warnings.ts";
 

@@ -7,20 +7,12 @@
 import { settingProblems, SHARED_STORE_FORMS, storeKindOf } from "../runtime/store/kinds.ts";
 import { sourceProblems } from "./broker_relations.ts";
 import { formatEndpoint, isLoopback } from "./endpoint.ts";
+import type { KnownSections, Problem } from "./problem.ts";
 import type { Config } from "./schema.ts";
 import { isSafeAddress } from "./security/oidc.ts";
 
-/** A problem at a path like `queues.mail.rate` or a flag like `--http`. */
-export interface Problem {
-  readonly path: string;
-  readonly message: string;
-}
-
 /** Number of roles. */
 const ROLES = 2;
-
-/** The sections that are valid by themselves. */
-export type KnownSections = Partial<Config>;
 
 /** All contradictions between valid sections. */
 export function checkRelations(config: KnownSections): Problem[] {

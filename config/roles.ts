@@ -2,6 +2,7 @@
  * Roles: the roles of a node, by `node.roles`.
  * @module
  */
+import { PROCESSES_MAX } from "./limits.ts";
 import type { Config } from "./schema.ts";
 
 /** `gateway` answers the HTTP API, `worker` owns shards and runs jobs. */
@@ -16,9 +17,6 @@ export function hasRole({ node }: Pick<Config, "node">, role: Role): boolean {
 export function slotsOf(config: Pick<Config, "node">): number {
   return hasRole(config, "worker") ? config.node.slots : 0;
 }
-
-/** The most nodes that one command starts: each has a link to every other. */
-export const PROCESSES_MAX = 64;
 
 /** How many nodes the command starts. */
 export function processCount({ processes }: Config["node"]): number {

@@ -13,7 +13,7 @@ import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
 import { connections, sources } from "./brokers.ts";
 import { hosts } from "./hosts.ts";
-import { PROCESSES_MAX } from "./roles.ts";
+import { PROCESSES_MAX } from "./limits.ts";
 import { security } from "./security.ts";
 import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";

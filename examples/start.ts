@@ -5,7 +5,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { runDevNode } from "../dev.ts";
+import { runDevNode } from "../node/dev/main.ts";
 import { createClient } from "../sdk/typescript/client.ts";
 
 const USUAL = { hostname: "127.0.0.1", port: 8080 };

@@ -11,31 +11,23 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
+import type { Executor, HandlerInfo, HandlersStatus, SandboxWorkers } from "../dispatch/executor.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Timer } from "../runtime/clock.ts";
-import { Submissions } from "./continuation/submissions.ts";
+import { Submissions } from "./submissions/submissions.ts";
 import { builtins } from "./builtin/builtins.ts";
 import { ProcessReaper } from "./builtin/process_reaper.ts";
-import { neverBegan, stoppedBefore } from "./host/attempt_outcomes.ts";
-import { type InlineRun, InlineRunner } from "./inline.ts";
+import { neverBegan, stoppedBefore } from "../handler/attempt/outcomes.ts";
+import { type InlineRun, InlineRunner } from "../handler/inline.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
 import { maxAttemptsOf } from "../actors/job/retry_policy.ts";
-import type { HandlerRetry } from "../actors/executor/define.ts";
+import type { HandlerRetry } from "../handler/define.ts";
 import type { PlacedOrder } from "./pool/events.ts";
 import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
 import { withEnds } from "./reports.ts";
-import type {
-  AttemptKey,
-  AttemptOrder,
-  AttemptOutcome,
-  AttemptReports,
-  Executor,
-  HandlerInfo,
-  HandlersStatus,
-  SandboxWorkers,
-} from "../actors/executor/port.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../actors/job/attempt/attempt.ts";
 
 /** Attempts that an executor holds; the owner's slots are fewer. Beyond it an order ends as `interrupted`. */
 const ATTEMPTS_MAX = 8_192;

@@ -3,7 +3,7 @@
  * replaced and its last attempt has ended, or when the node stops.
  * @module
  */
-import { reportOf } from "./attempt/error_report.ts";
+import { reportOf } from "../handler/attempt/error_report.ts";
 import { FileHooks } from "./file_hooks.ts";
 import { logHookFailure } from "./hook_log.ts";
 import type { InlineModule, InlineModules } from "./inline_modules.ts";

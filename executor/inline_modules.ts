@@ -9,15 +9,15 @@
  * @module
  */
 import { builtinModule } from "../runtime/builtin_module_driver.ts";
-import { checkedRun } from "./attempt/payload_schema.ts";
+import { checkedRun } from "../handler/attempt/payload_schema.ts";
 import type { ModuleHandler } from "./catalog/catalog.ts";
 import { definitionOf, fileExports } from "./catalog/file_exports.ts";
 import type { HookedFile } from "./file_hooks.ts";
 import type { HandlerCode } from "./catalog/handler_code.ts";
-import type { InlineRun } from "./inline.ts";
+import type { InlineRun } from "../handler/inline.ts";
 import { forgetChangedFiles } from "./require_cache.ts";
-import { COMMON_JS, isPackage, NATIVE } from "./worker/module_kinds.ts";
-import { ORRERY_URL } from "./worker/orrery_url.ts";
+import { COMMON_JS, isPackage, NATIVE } from "./sandbox/module_kinds.ts";
+import { ORRERY_URL } from "./sandbox/orrery_url.ts";
 
 /** Imported code. */
 export interface InlineModule {
@@ -135,7 +135,7 @@ async function importAsRead(url: string, code: HandlerCode): Promise<unknown> {
 }
 
 async function importCompiledInline(url: string, code: HandlerCode): Promise<unknown> {
-  const modules = await import("./worker/compiled_modules.ts");
+  const modules = await import("./sandbox/compiled_modules.ts");
   try {
     await modules.useCompiled(code);
     return await modules.importFile([url]);

@@ -10,7 +10,8 @@
  * Not here: reading files (catalog/handler_folder.ts), checking handlers (catalog/catalog.ts), running them (pool/).
  * @module
  */
-import { reportOf } from "./attempt/error_report.ts";
+import type { HandlerProblem } from "../dispatch/executor.ts";
+import { reportOf } from "../handler/attempt/error_report.ts";
 import {
   buildCatalog,
   type Catalog,
@@ -31,7 +32,6 @@ import { importInline, type InlineModules } from "./inline_modules.ts";
 import type { ExecutorEnv, ExecutorOptions } from "./options.ts";
 import type { Pools } from "./pool/pools.ts";
 import type { Profile } from "./pool/protocol.ts";
-import type { HandlerProblem } from "../actors/executor/port.ts";
 
 export interface LoaderParts {
   readonly options: ExecutorOptions;

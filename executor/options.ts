@@ -4,13 +4,13 @@
  */
 import type { CheckSchedule } from "./catalog/catalog.ts";
 import type { Clock } from "../runtime/clock.ts";
-import type { ReadSubmission } from "../actors/continuation/submit_call.ts";
-import type { CodeSpans } from "./attempt/spans.ts";
-import type { HandlerPermissions, HandlerRetry } from "../actors/executor/define.ts";
-import type { NamedSecret } from "../actors/secret/source.ts";
+import type { ReadSubmission } from "../actors/job/submitting/submit_call.ts";
+import type { CodeSpans } from "../handler/attempt/spans.ts";
+import type { HandlerPermissions, HandlerRetry } from "../handler/define.ts";
+import type { NamedSecret } from "../runtime/secrets/source.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
-import type { InlineRun } from "./inline.ts";
-import type { AttemptOrder } from "../actors/executor/port.ts";
+import type { InlineRun } from "../handler/inline.ts";
+import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
 
 /** A built-in handler that gives way to a handler file with the same name. */
 export interface ReplaceableHandler {

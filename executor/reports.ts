@@ -2,7 +2,7 @@
  * Reports: intercepts the ends of attempts before the receiver of the reports.
  * @module
  */
-import type { AttemptReports } from "../actors/executor/port.ts";
+import type { AttemptReports } from "../actors/job/attempt/attempt.ts";
 
 /** Wraps `reports`, with ends passed to `ended` instead. */
 export function withEnds(

@@ -14,106 +14,23 @@
  * Not here: sockets (serve.ts), what happens between the policy and a route (http/mount.ts).
  * @module
  */
-import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
-import type { JobTrace } from "../actors/trace/job_trace.ts";
 import type { Hono } from "../deps.ts";
-import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
 import { apiRoutes } from "./api.ts";
-import type { ConnectionStatus } from "../services/brokers/status.ts";
-import type { CalendarService } from "../services/calendars/service.ts";
-import type { Audit } from "./audit/audit.ts";
-import { Guard, type Security } from "./auth/guard.ts";
-import type { RecordService } from "../services/records/record_service.ts";
-import type { KeyService } from "../services/keys/key_service.ts";
+import { Guard } from "./auth/guard.ts";
 import { EventStreams } from "./events/event_streams.ts";
 import { BodyReader } from "./http/body.ts";
 import { Deadlines } from "./http/deadlines.ts";
 import { createRequestPolicy, Lifecycle, type RequestPolicy } from "./http/lifecycle.ts";
 import type { Connection } from "./http/connection.ts";
 import type { RequestEnv } from "./http/middleware.ts";
-import { mount, type MountOptions } from "./http/mount.ts";
+import { mount } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
-import type { QueueOf } from "./jobs/job_request.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
+import type { GatewayLog } from "./log.ts";
+import type { GatewayOptions, GatewayServices } from "./options.ts";
 import { healthRoutes } from "./routes/operations.ts";
-import type { AlertService } from "../services/alerts/alert_service.ts";
-import type { DeclaredRetry } from "../services/declarations/declarations.ts";
-import type { FlowService } from "../services/flows/service.ts";
-import type { HistoryService } from "../services/history/history_service.ts";
-import type { ScheduleService } from "../services/schedules/service.ts";
-import type { JobService, NodeService } from "../services/jobs/service.ts";
-import type { WebhookService } from "../services/webhooks/webhook_service.ts";
-import type { WorkerService } from "../services/workers/worker_service.ts";
-import type { WebhookRules } from "./webhooks/webhook_request.ts";
-
-/** Tells the operator something; `fields` are JSON. */
-export type GatewayLog = (
-  level: "info" | "warn" | "error",
-  message: string,
-  fields: Readonly<Record<string, unknown>>,
-) => void;
-
-/** What a gateway is made with beside its services; all but the clock has a default. */
-export interface GatewayOptions {
-  readonly limits?: Partial<GatewayLimits>;
-  readonly log?: GatewayLog;
-  readonly clock: Clock;
-  /** The node's memory budget; absent: one of its own, of the usual size. */
-  readonly memory?: MemoryBudget;
-  /** For jobs that say nothing about it. */
-  readonly retention?: JobSpec["retention"];
-  /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */
-  readonly retryOf?: (name: string) => RetryPolicy | undefined;
-  /** The queue that the handler of this name declares. */
-  readonly queueOf?: QueueOf;
-  /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
-  readonly declaredRetry?: DeclaredRetry;
-  /** What webhooks may do; absent: https alone, and no files of secrets. */
-  readonly webhooks?: WebhookRules;
-  /** False: health is all that is answered. For a node without the role `gateway`. */
-  readonly api?: boolean;
-  /** False: the API alone, without the pages for people. */
-  readonly pages?: boolean;
-  /** Shown in the documentation. */
-  readonly version?: string;
-  /** Where traces are looked at, with `{traceId}` in it; null: nowhere. */
-  readonly traceUrl?: string | null;
-  /** Where people find it, as in `https://example.com/orrery`; null: where they find the node. */
-  readonly publicUrl?: string | null;
-  /** Host names (without port) that requests may be addressed to; undefined: any. */
-  readonly hosts?: readonly string[];
-  /** Hosts, as in an `Origin`, whose pages are the gateway's own; absent: the one that a request is addressed to. */
-  readonly names?: readonly string[];
-  /** How callers prove who they are; undefined: nobody is asked. */
-  readonly security?: Security;
-  /** Where it is written down who changed what; undefined: nowhere. */
-  readonly audit?: Audit;
-  /** Told which route answers a request, within it; absent: nobody wants to know. */
-  readonly routed?: MountOptions["routed"];
-  /** Where the request that is being answered stands in a trace; absent: nowhere. */
-  readonly traceOf?: () => JobTrace | undefined;
-}
-
-/** The services that a gateway stands before. */
-export interface GatewayServices {
-  readonly jobs: JobService;
-  readonly node: NodeService;
-  readonly schedules: ScheduleService;
-  readonly calendars: CalendarService;
-  readonly flows: FlowService;
-  readonly history: HistoryService;
-  readonly alerts: AlertService;
-  readonly webhooks: WebhookService;
-  readonly keys: KeyService;
-  /** Absent: remote workers are refused. */
-  readonly workers?: WorkerService;
-  /** Absent: unreadable records can't be deleted. */
-  readonly records?: RecordService;
-  /** Absent: the node has no connections to brokers. */
-  readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
-}
 
 /** A gateway, not yet listening. */
 export interface Gateway {

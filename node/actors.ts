@@ -4,10 +4,10 @@
  */
 import { DEADLINE_ROUTE, deadlineBehaviour, DEADLINES } from "../actors/deadline/behaviour.ts";
 import { declarationBehaviour } from "../actors/declaration/behaviour.ts";
-import { Attempts, type AttemptsOptions } from "../actors/dispatch/attempts_driver.ts";
-import { Dispatcher, type DispatcherOptions } from "../actors/dispatch/dispatcher_driver.ts";
-import { HistoryGate } from "../actors/dispatch/history_gate_driver.ts";
-import type { Slots } from "../actors/dispatch/slots.ts";
+import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
+import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
+import { HistoryGate } from "../dispatch/history_gate_driver.ts";
+import type { Slots } from "../dispatch/slots.ts";
 import { flowBehaviourWith } from "../actors/flow/behaviour.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
 import { FlowDriver } from "../actors/flow/flow_driver.ts";
@@ -42,9 +42,9 @@ import {
   type UniqueKeyEffect,
 } from "../actors/unique/behaviour.ts";
 import { performUniqueKeys } from "../actors/unique/unique_key_driver.ts";
-import { RemoteWorkers } from "../actors/worker/remote_workers_driver.ts";
+import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { STORED_KINDS } from "../actors/stored_kinds.ts";
-import type { Quotas } from "../actors/quota/quotas_driver.ts";
+import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import { historyBehaviour } from "../actors/history/behaviour.ts";

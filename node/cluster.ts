@@ -3,10 +3,10 @@
  * queues, calendars, keys and drains.
  * @module
  */
-import { linkOf, type PeerLink } from "../actors/dispatch/peer_handlers_driver.ts";
+import { linkOf, type PeerLink } from "../dispatch/peer_handlers_driver.ts";
 import { laneOf } from "../actors/job/codec.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
-import { VersionGate } from "../actors/versions/version_gate.ts";
+import { VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
 import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
@@ -24,7 +24,7 @@ import type { Transport } from "../runtime/transport/port.ts";
 import { PROTOCOL } from "../runtime/transport/wire/message.ts";
 import { readKeys } from "../runtime/transport/zmq/keys.ts";
 import { openZmqTransport } from "../runtime/transport/zmq/driver.ts";
-import { VERSION } from "../version.ts";
+import { VERSION } from "../runtime/version.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 
 export interface NodeClusterOptions {

@@ -4,12 +4,13 @@
  * @module
  */
 import type { Declarer, LiveVersion } from "../actors/declaration/live.ts";
-import { PeerAnnouncements } from "../actors/dispatch/peer_announcements_driver.ts";
-import type { PeerLink } from "../actors/dispatch/peer_handlers_driver.ts";
-import type { HandlerInfo } from "../actors/executor/port.ts";
-import { OPEN_GATE, type VersionGate } from "../actors/versions/version_gate.ts";
-import { scheduleQueueOf, type WorkerKey } from "../actors/worker/protocol.ts";
-import type { WorkerRegistry } from "../actors/worker/registry_driver.ts";
+import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
+import type { HandlerInfo } from "../dispatch/executor.ts";
+import { PeerAnnouncements } from "../dispatch/peer_announcements_driver.ts";
+import type { PeerLink } from "../dispatch/peer_handlers_driver.ts";
+import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
+import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
+import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
 import type { QueueOf } from "../gateway/jobs/job_request.ts";
 import { readDeclaredSchedule } from "../gateway/schedules/declared_schedule.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import { HistoryDriver } from "../actors/history/history_driver.ts";
-import { Keyring } from "../actors/secret/keyring_driver.ts";
-import { OPEN_GATE } from "../actors/versions/version_gate.ts";
+import { Keyring } from "../runtime/secrets/keyring_driver.ts";
+import { OPEN_GATE } from "../services/versions/version_gate.ts";
 import type { Config } from "../config/schema.ts";
 import { BufferedFeed, type WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";

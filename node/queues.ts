@@ -5,15 +5,14 @@
  * the limiters. A namespace's slots are the concurrency of an internal queue that stands for all of its queues.
  * @module
  */
-import { type GroupsOf, Slots } from "../actors/dispatch/slots.ts";
+import { covers, OWN_PREFIX } from "../actors/queue/namespaces.ts";
+import { type GroupsOf, Slots } from "../dispatch/slots.ts";
 import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
-import { OWN_PREFIX } from "../actors/alert/job_alert_events.ts";
-import { covers } from "../actors/ownership/ownership.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
 import { updatedQueue } from "../actors/queue/state.ts";
-import { Quotas } from "../actors/quota/quotas_driver.ts";
+import { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import { slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
 import {

@@ -2,14 +2,15 @@
  * Services of a node: all services behind its API, except that of the node itself.
  * @module
  */
-import type { Dispatcher } from "../actors/dispatch/dispatcher_driver.ts";
-import type { Executor } from "../actors/executor/port.ts";
+import type { Dispatcher } from "../dispatch/dispatcher_driver.ts";
 import type { HistoryDriver } from "../actors/history/history_driver.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
-import type { Quotas } from "../actors/quota/quotas_driver.ts";
+import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { Recurrences } from "../actors/schedule/recurrence/recurrences.ts";
-import { OPEN_GATE } from "../actors/versions/version_gate.ts";
-import type { RemoteWorkers } from "../actors/worker/remote_workers_driver.ts";
+import type { Executor } from "../dispatch/executor.ts";
+import type { GatewayServices } from "../gateway/options.ts";
+import { OPEN_GATE } from "../services/versions/version_gate.ts";
+import type { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WorkerService } from "../services/workers/worker_service.ts";
 import type { KeyCache } from "../services/keys/key_cache.ts";
 import { Keys } from "../services/keys/key_service.ts";
@@ -19,7 +20,6 @@ import { createCalendarService } from "../services/calendars/calendar_service.ts
 import type { WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
-import type { GatewayServices } from "../gateway/gateway.ts";
 import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";

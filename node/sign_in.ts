@@ -2,7 +2,7 @@
  * Users' sign-in on this node, as configured.
  * @module
  */
-import { SECRET_STORE, Secrets } from "../actors/secret/secrets_driver.ts";
+import { SECRET_STORE, Secrets } from "../runtime/secrets/secrets_driver.ts";
 import { hasRole } from "../config/roles.ts";
 import { Cookies } from "../gateway/auth/oidc/cookies.ts";
 import { OidcClient } from "../gateway/auth/oidc/oidc_client_driver.ts";

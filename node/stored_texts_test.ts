@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { calendarBehaviour } from "../actors/calendar/behaviour.ts";
 import { ALERT_OUTBOX } from "../actors/alert/outbox.ts";
 import { DEADLINES } from "../actors/deadline/behaviour.ts";
-import { decodeLine } from "../actors/dispatch/step_journal.ts";
+import { decodeLine } from "../actors/job/attempt/step_journal.ts";
 import { flowBehaviour } from "../actors/flow/behaviour.ts";
 import { decodeFlow, encodeFlowBody } from "../actors/flow/codec.ts";
 import { jobBehaviour } from "../actors/job/behaviour.ts";

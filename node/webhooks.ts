@@ -2,7 +2,7 @@
  * Webhooks of a node: the outbox entries of jobs' events, the webhooks, and the deliveries to their receivers.
  * @module
  */
-import type { SecretStore } from "../actors/secret/secrets_driver.ts";
+import type { SecretStore } from "../runtime/secrets/secrets_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
 import { outboxBehaviour } from "../actors/outbox/outbox.ts";
 import { OutboxDriver } from "../actors/outbox/outbox_driver.ts";

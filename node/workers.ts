@@ -2,12 +2,12 @@
  * Workers of a node: connects the attempts of remote workers with its metrics, traces and submissions.
  * @module
  */
-import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/continuation/submission.ts";
-import { type ReadSubmission, SubmissionRefused } from "../actors/continuation/submit_call.ts";
-import { covers } from "../actors/ownership/ownership.ts";
-import type { AttemptHooks } from "../actors/worker/attempt_hooks.ts";
-import type { WorkerKey } from "../actors/worker/protocol.ts";
-import { Submissions } from "../executor/continuation/submissions.ts";
+import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
+import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/job/submitting/submission.ts";
+import { type ReadSubmission, SubmissionRefused } from "../actors/job/submitting/submit_call.ts";
+import { covers } from "../actors/queue/namespaces.ts";
+import type { AttemptHooks } from "../dispatch/workers/attempt_hooks.ts";
+import { Submissions } from "../executor/submissions/submissions.ts";
 import type { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { AttemptTraces } from "./traces/attempt_traces.ts";

@@ -8,7 +8,8 @@
  * Invariant: sim.P1 (plan.ts).
  * @module
  */
-import { type Plan, type PlannedAction, planOf } from "./plan.ts";
+import { type Plan, planOf } from "./plan.ts";
+import type { PlannedAction } from "./plans/planned_action.ts";
 import { Random } from "./world/random.ts";
 
 /** The plan of several nodes under `seed`. */

@@ -8,98 +8,25 @@
  * Invariant: sim.P1. The same seed, the same plan.
  * @module
  */
-import {
-  RETENTION_DEFAULT,
-  RETRY_DEFAULT,
-  type RetryPolicy,
-  type SlaSpec,
-} from "../actors/job/spec.ts";
+import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../actors/job/spec.ts";
 import { HANDLERS, UNWANTED_ERROR } from "./node/scripts.ts";
-import { flowPlanOf, type PlannedFlow, type PlannedFlowCommand } from "./plans/flows.ts";
-import { changePlanOf, type PlannedChange } from "./plans/changes.ts";
+import { flowPlanOf, type PlannedFlow } from "./plans/flows.ts";
+import { changePlanOf } from "./plans/changes.ts";
 import { deadlinePlanOf } from "./plans/deadlines.ts";
 import { keyPlanOf, type PlannedKeyed } from "./plans/keys.ts";
 import { limitPlanOf, type PlannedLimits } from "./plans/limits.ts";
-import { type PlannedSignals, workflowPlanOf } from "./plans/workflows.ts";
+import type { PlannedAction } from "./plans/planned_action.ts";
+import type { PlannedJob } from "./plans/planned_job.ts";
+import { workflowPlanOf } from "./plans/workflows.ts";
 import { orderedPlanOf, type PlannedProducer } from "./plans/ordered_keys.ts";
-import { ownerPlanOf, type PlannedTeamCommand } from "./plans/owners.ts";
+import { ownerPlanOf } from "./plans/owners.ts";
 import { submissionPlanOf } from "./plans/submissions.ts";
-import {
-  type PlannedSchedule,
-  type PlannedScheduleCommand,
-  schedulePlanOf,
-} from "./plans/schedules.ts";
+import { type PlannedSchedule, schedulePlanOf } from "./plans/schedules.ts";
 import { Random } from "./world/random.ts";
 import type { WindowBounds } from "../runtime/wakeups/window_events.ts";
 
 /** The character of a run. */
 export type Character = "calm" | "crowded" | "stormy" | "crashing" | "jumping";
-
-/** A job to be submitted; times are virtual, ms. */
-export interface PlannedJob {
-  readonly id: string;
-  readonly atMs: number;
-  readonly delayMs: number;
-  readonly name: string;
-  /** JSON text; absent: null. */
-  readonly payload?: string;
-  readonly queue: string;
-  /** Absent: none. */
-  readonly concurrencyKey?: string | null;
-  readonly sla?: SlaSpec;
-  readonly priority: number;
-  readonly retry: RetryPolicy;
-  readonly timeoutMs: number | null;
-  readonly atMostOnce: boolean;
-  readonly retention: { readonly completedMs: number; readonly failedMs: number };
-  /** How long after its time it may begin; absent: without limit. */
-  readonly expiresMs?: number;
-  /** When the same request is sent again, whatever the first outcome; empty: never. */
-  readonly repeatsAtMs: readonly number[];
-}
-
-/** An action or a fault at `atMs`. */
-export type PlannedAction =
-  | PlannedChange
-  | PlannedSignals
-  /** Another node cancels it by its version; see concurrent_writer.ts. */
-  | {
-    readonly kind: "interfere";
-    readonly atMs: number;
-    readonly id: string;
-    readonly thinkMs: number;
-  }
-  | {
-    readonly kind: "limit";
-    readonly atMs: number;
-    readonly queue: string;
-    readonly paused: boolean;
-    readonly concurrency: number | null;
-  }
-  | { readonly kind: "crash"; readonly atMs: number; readonly downMs: number }
-  | { readonly kind: "leave"; readonly atMs: number; readonly downMs: number }
-  | { readonly kind: "pause"; readonly atMs: number; readonly forMs: number }
-  | {
-    readonly kind: "jump";
-    readonly atMs: number;
-    readonly clock: "node" | "store";
-    readonly byMs: number;
-  }
-  /** Its messages to and from other nodes are lost for a while. */
-  | { readonly kind: "cut"; readonly atMs: number; readonly forMs: number }
-  | { readonly kind: "newcomer"; readonly atMs: number }
-  | PlannedScheduleCommand
-  | PlannedFlowCommand
-  | PlannedTeamCommand
-  | {
-    readonly kind: "weather";
-    readonly atMs: number;
-    readonly forMs: number;
-    readonly profile: FaultProfile;
-  };
-
-/** The faults of store calls. */
-export type FaultProfile = "fair" | "slow" | "flaky" | "outage" | "full";
 
 export interface Plan {
   readonly seed: number;

@@ -16,6 +16,7 @@ import { MemoryHub } from "../runtime/transport/memory.ts";
 import { CHECKERS } from "./checkers/all.ts";
 import type { CheckerRun } from "./checkers/checker.ts";
 import { FUTURE_MS, HEALING_MS_MAX, restless } from "./checkers/rest.ts";
+import type { PlannedAction } from "./plans/planned_action.ts";
 import { Clients } from "./world/clients.ts";
 import {
   cancelByVersion,
@@ -28,7 +29,7 @@ import type { Mutation } from "./mutations/mutation.ts";
 import { Machine, type MachineOptions } from "./node/machine.ts";
 import { clusterPlanOf } from "./cluster_plan.ts";
 import { addressOf } from "./node/cluster_node.ts";
-import { type Plan, type PlannedAction, planOf } from "./plan.ts";
+import { type Plan, planOf } from "./plan.ts";
 import { Random } from "./world/random.ts";
 import { Recorder } from "./record/recorder.ts";
 import { Trace } from "./record/trace.ts";

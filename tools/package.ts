@@ -18,18 +18,17 @@ const FOLDERS = [
   "cli",
   "config",
   "dashboard",
+  "dispatch",
   "executor",
   "gateway",
+  "handler",
   "node",
   "runtime",
   "sdk/typescript",
   "services",
 ];
 const MODULES = [
-  ...["deps.ts", "dev.ts", "main.ts", "mod.ts", "node.ts", "testing.ts", "version.ts"],
-  "copy_store.ts",
-  "doctor.ts",
-  "prepare_store.ts",
+  ...["deps.ts", "main.ts", "mod.ts", "node.ts", "testing.ts"],
   "sim/world/virtual_time.ts",
 ];
 /** Where gateway/docs/deps.ts looks for Swagger UI. */

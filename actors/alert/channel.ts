@@ -4,17 +4,7 @@
  * Not here: reading the configuration (config/alerts/), what is sent (channels/), sending (delivery/).
  * @module
  */
-import type { SecretSource } from "../secret/source.ts";
-
-/** An address: many are secrets themselves. */
-export type AddressSource =
-  | { readonly kind: "plain"; readonly url: string }
-  /** It is stored encrypted, and can't be decrypted. */
-  | { readonly kind: "locked"; readonly problem: string }
-  | SecretSource;
-
-/** The place of a secret; channels that were set through the API have the secret itself. */
-export type ChannelSecret = SecretSource | { readonly kind: "given"; readonly text: string };
+import type { AddressSource, ChannelSecret } from "../../runtime/secrets/source.ts";
 
 interface Shared {
   readonly url: AddressSource;

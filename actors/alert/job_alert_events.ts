@@ -8,12 +8,10 @@
  */
 import type { JobEvent } from "../job/events.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
-import { traceparentOf } from "../trace/job_trace.ts";
+import { traceparentOf } from "../job/job_trace.ts";
+import { OWN_PREFIX } from "../queue/namespaces.ts";
 import { type AlertEvent, type AlertKind, type AlertStatus, oneLine } from "./event.ts";
 import { RESOLVED_BY_SUCCESS } from "./schedule_alert_events.ts";
-
-/** What the queues and handlers of the program itself are called: `orrery.…`. */
-export const OWN_PREFIX = "orrery.";
 
 /** What is told to be over whenever it is: while nobody says so, it lasts. */
 const LASTING: ReadonlySet<AlertKind> = new Set(["schedule.missed", "sla.start"]);

@@ -10,7 +10,7 @@
  * Not here: who declares what now (live.ts), the stored form (behaviour.ts), writing (services/declarations/).
  * @module
  */
-import { covers } from "../ownership/ownership.ts";
+import { covers } from "../queue/namespaces.ts";
 
 /** How long the version in force must be gone before an earlier one returns, ms: longer than a usual restart. */
 export const ROLLBACK_AFTER_MS = 30_000;

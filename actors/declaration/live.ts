@@ -3,8 +3,8 @@
  * @module
  */
 import { fingerprint } from "../alert/ids.ts";
-import type { WorkerHandler, WorkerKey } from "../worker/protocol.ts";
 import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declaration.ts";
+import type { WorkerHandler, WorkerKey } from "./worker_handler.ts";
 
 const VERSION_CHARS = 12;
 

@@ -18,7 +18,7 @@ import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
-import { isMissing, ownJob } from "../ownership/ownership.ts";
+import { isMissing, ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
 import { flowAsMaker } from "./ids.ts";
 import type {

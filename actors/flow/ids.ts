@@ -6,7 +6,7 @@
  * @module
  */
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import type { OnBehalfOf } from "../ownership/ownership.ts";
+import type { OnBehalfOf } from "../job/messages.ts";
 
 /** The end of every flow's actor id; jobs' own ids must not end so. */
 export const FLOW_ID_SUFFIX = "@flow";

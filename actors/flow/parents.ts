@@ -6,7 +6,7 @@
  * @module
  */
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
-import type { ErrorReport } from "../executor/port.ts";
+import type { ErrorReport } from "../job/attempt/error.ts";
 import { NODE_STATES, type NodeEnd } from "./state.ts";
 
 /** How a parent ended, with its result. */

@@ -4,7 +4,7 @@
  * Not here: how requests are validated (gateway/schemas), execution (behaviour.ts).
  * @module
  */
-import type { JobTemplate } from "../schedule/spec.ts";
+import type { JobTemplate } from "../job/spec.ts";
 
 /**
  * The effect of a parent's end on a child.

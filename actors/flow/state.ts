@@ -9,7 +9,7 @@
  *                                                                  └ its job is gone ──▶ w
  * @module
  */
-import type { ErrorReport } from "../executor/port.ts";
+import type { ErrorReport } from "../job/attempt/error.ts";
 import type { Graph } from "./graph.ts";
 import type { EdgePolicy, FlowSpec } from "./spec.ts";
 

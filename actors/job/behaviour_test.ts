@@ -1,14 +1,14 @@
 import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
-import type { AttemptOutcome } from "../executor/port.ts";
-import type { Submission } from "../continuation/submission.ts";
+import type { AttemptOutcome } from "./attempt/attempt.ts";
+import type { Submission } from "./submitting/submission.ts";
 import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob, newJob } from "./codec.ts";
 import { isExpired } from "./deadlines/expiry.ts";
-import { JOB_STATES, type JobMessage, type JobStateName } from "./messages.ts";
+import type { JobMessage } from "./messages.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
-import type { JobState } from "./state.ts";
+import { JOB_STATES, type JobState, type JobStateName } from "./state.ts";
 
 /** Dismissing changes no state: tests/node/failures_test.ts has it. */
 type Kind = Exclude<JobMessage["kind"], "dismiss" | "restore">;

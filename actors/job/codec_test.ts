@@ -14,8 +14,8 @@ import {
   parseTally,
   queueOfLane,
 } from "./codec.ts";
-import { JOB_STATES } from "./messages.ts";
 import { type JobSpec, TAGS_MAX } from "./spec.ts";
+import { JOB_STATES } from "./state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
 import { NO_WAITS } from "./waits/state.ts";
 

@@ -9,10 +9,10 @@
  * Not here: the children of the earlier run, and the journals of its fan-outs (waits/outbox.ts).
  * @module
  */
-import { continuedReport } from "../continuation/postponement.ts";
-import { stepStream } from "../dispatch/step_journal.ts";
-import type { TakenSignal } from "../executor/port.ts";
-import { type BeginTrace, traceparentOf } from "../trace/job_trace.ts";
+import { continuedReport } from "./attempt/postponement.ts";
+import { stepStream } from "./attempt/step_journal.ts";
+import type { TakenSignal } from "./attempt/attempt.ts";
+import { type BeginTrace, traceparentOf } from "./job_trace.ts";
 import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";

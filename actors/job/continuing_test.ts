@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { alertEventsOf } from "../alert/job_alert_events.ts";
-import type { TraceOrigin } from "../trace/job_trace.ts";
+import type { TraceOrigin } from "./job_trace.ts";
 import { jobBehaviour, type JobOptions } from "./behaviour.ts";
 import type { JobState } from "./state.ts";
 import { contextOf, jobIn, TOKEN } from "./testing/samples.ts";

@@ -23,15 +23,11 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import type {
-  AttemptKey,
-  AttemptOutcome,
-  ErrorReport,
-  Rerun,
-  TakenSignal,
-} from "../executor/port.ts";
-import { draftsOfSubmissions } from "../continuation/submission_drafts.ts";
-import { refusedWaits, WAITING, type WaitReport } from "../continuation/waits.ts";
+import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
+import type { ErrorReport } from "./attempt/error.ts";
+import { refusedWaits, WAITING } from "./attempt/suspension.ts";
+import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
+import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor } from "./waits/signals.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
@@ -39,13 +35,13 @@ import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
 import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
-import type { BeginTrace } from "../trace/job_trace.ts";
+import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { orderOf } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
-import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "../continuation/postponement.ts";
+import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "./attempt/postponement.ts";
 import {
   DONE,
   type JobPatch,

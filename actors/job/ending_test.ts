@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
-import type { AttemptOutcome } from "../executor/port.ts";
+import type { AttemptOutcome } from "./attempt/attempt.ts";
 import { adopted, ended, HISTORY_ERROR_CHARS_MAX } from "./ending.ts";
 import { LABEL_WAITS_FOR_HANDLER } from "./codec.ts";
 import { indexingOf } from "./stored/indexing.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { actorId } from "../../runtime/ids.ts";
-import type { AttemptOutcome } from "../executor/port.ts";
+import type { AttemptOutcome } from "./attempt/attempt.ts";
 import { jobBehaviour } from "./behaviour.ts";
 import { draftOfJob } from "./codec.ts";
 import { ended } from "./ending.ts";

@@ -3,21 +3,13 @@
  * @module
  */
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
-import type { Submission } from "../continuation/submission.ts";
-import type { WaitReport } from "../continuation/waits.ts";
-import type {
-  AttemptKey,
-  AttemptOrder,
-  AttemptOutcome,
-  ErrorReport,
-  StepTry,
-} from "../executor/port.ts";
-import type { OnBehalfOf } from "../ownership/ownership.ts";
+import type { ErrorReport } from "./attempt/error.ts";
+import type { Submission } from "./submitting/submission.ts";
+import type { StepTry, WaitReport } from "./attempt/waits.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
-import type { AssignedWorker, JobState } from "./state.ts";
-import type { Vacancy } from "./waits/children.ts";
-import type { ChildEnd } from "./waits/outbox.ts";
-import type { UndoneHistory } from "./waits/state.ts";
+import type { AssignedWorker, JobState, JobStateName } from "./state.ts";
+import type { ChildEnd, UndoneHistory, Vacancy } from "./waits/state.ts";
 
 /** An instance that runs attempts. */
 export interface ExecutorPlace {
@@ -221,20 +213,6 @@ export type JobReply =
 /** Why a signal is refused, other than for its job's state. */
 export type SignalRefusal = "mailbox-full" | "key-reused";
 
-/** The states of a job, as users see them. */
-export type JobStateName = typeof JOB_STATES[number];
-
-/** Every state, for schemas and loops. */
-export const JOB_STATES = [
-  "scheduled",
-  "pending",
-  "running",
-  "retrying",
-  "completed",
-  "failed",
-  "cancelled",
-] as const;
-
 /** Why a job stops an attempt: a user cancelled the job, or the attempt's node was taken for dead. */
 export type AbortReason = "cancelled" | "lost";
 
@@ -277,3 +255,13 @@ export type JobEffect =
 
 /** The effect of a start. */
 export type RunEffect = Extract<JobEffect, { kind: "run" }>;
+
+/** Those on whose behalf a job is read or gets a message. Absent fields are not checked. */
+export interface OnBehalfOf {
+  /** The flow or schedule that created it. */
+  readonly maker?: ActorId;
+  /** When that was created, ms: an older job was created by an earlier one with its id. */
+  readonly makerSinceMs?: number;
+  /** The job's queue belongs to one of them. */
+  readonly namespaces?: readonly string[];
+}

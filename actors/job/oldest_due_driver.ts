@@ -11,7 +11,7 @@ import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limi
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
-import type { JobStateName } from "./messages.ts";
+import type { JobStateName } from "./state.ts";
 
 /** Entries that are read of the front of the due index. */
 export const FRONT_MAX = 256;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
-import { CHECKPOINT_CHARS_MAX } from "../executor/port.ts";
+import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";

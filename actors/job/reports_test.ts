@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECKPOINT_CHARS_MAX } from "../executor/port.ts";
+import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { checkpoint, deadline, progress } from "./reports.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 

@@ -10,8 +10,8 @@
  * @module
  */
 import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
-import type { HandlerRetry } from "../executor/define.ts";
-import type { AttemptOrder } from "../executor/port.ts";
+import type { HandlerRetry } from "../../handler/define.ts";
+import type { AttemptOrder } from "./attempt/attempt.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "./spec.ts";
 import type { JobState } from "./state.ts";
 

@@ -161,3 +161,18 @@ export const SPEC_DEFAULTS: Omit<JobSpec, "name" | "runAtMs"> = {
 export const PAYLOAD_BYTES_MAX = 256 * 1024;
 /** Most tags of one job: with the job's own labels they stay well within a snapshot's 40. */
 export const TAGS_MAX = 20;
+
+/** The job of each fire, without the fields that the fire sets. */
+export type JobTemplate = Omit<
+  JobSpec,
+  | "runAtMs"
+  | "nominalAtMs"
+  | "traceId"
+  | "parentSpanId"
+  | "fingerprint"
+  | "scheduleId"
+  | "observer"
+  | "flowId"
+  | "parents"
+  | "submittedBy"
+>;

@@ -14,16 +14,16 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
-import type { AttemptOrder, StartingJob } from "../executor/port.ts";
-import type { SubmissionScope } from "../continuation/submission.ts";
+import type { AttemptOrder, StartingJob } from "./attempt/attempt.ts";
+import type { SubmissionScope } from "./submitting/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace, RunEffect } from "./messages.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
-import { wasPostponed } from "../continuation/postponement.ts";
+import { wasPostponed } from "./attempt/postponement.ts";
 import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
 import { summaryOf } from "./waits/state.ts";
-import { traceparentOf } from "../trace/job_trace.ts";
+import { traceparentOf } from "./job_trace.ts";
 
 /** Whether a job has a worker: now; perhaps in a moment, when it is woken again; or not for the time being. */
 export type WorkerAnswer = "ready" | "soon" | "none";

@@ -3,8 +3,7 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
-import type { ErrorReport } from "../executor/port.ts";
-import type { JobStateName } from "./messages.ts";
+import type { ErrorReport } from "./attempt/error.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobWaits } from "./waits/state.ts";
 
@@ -116,3 +115,17 @@ export const LOG_STREAM = "log";
 export const ATTEMPTS_KEPT_MAX = 20;
 /** Lost attempts of one job before it fails as poison. */
 export const LOST_ATTEMPTS_MAX = 3;
+
+/** The states of a job, as users see them. */
+export type JobStateName = typeof JOB_STATES[number];
+
+/** Every state, for schemas and loops. */
+export const JOB_STATES = [
+  "scheduled",
+  "pending",
+  "running",
+  "retrying",
+  "completed",
+  "failed",
+  "cancelled",
+] as const;

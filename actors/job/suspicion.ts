@@ -10,10 +10,10 @@
  *
  * Invariant: job.SU1. A loss raises the level, or else at least doubles the trial, so a job that always kills its
  * worker comes to run alone until it does.
- * Not here: how suspects are kept apart (actors/worker/trials_driver.ts).
+ * Not here: how suspects are kept apart (dispatch/workers/trials_driver.ts).
  * @module
  */
-import type { RunTime } from "../executor/port.ts";
+import type { RunTime } from "./attempt/attempt.ts";
 import type { JobState, Suspicion } from "./state.ts";
 
 /** From this level on, a job has a worker to itself. */

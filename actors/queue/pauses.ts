@@ -6,7 +6,7 @@
  * leaves those paused that were paused one by one. The program's own queues are never paused: alerts still go out.
  * @module
  */
-import { OWN_PREFIX } from "../alert/job_alert_events.ts";
+import { OWN_PREFIX } from "./namespaces.ts";
 
 const ALL = "*";
 const OF_NAMESPACE = ".*";

@@ -15,8 +15,8 @@
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { ReportEvents } from "../alert/event.ts";
-import type { QuotaCheck } from "../quota/quota_counter.ts";
-import type { BeginTrace } from "../trace/job_trace.ts";
+import type { QuotaCheck } from "../job/quota/quota_counter.ts";
+import type { BeginTrace } from "../job/job_trace.ts";
 import {
   decodeSchedule,
   encodeSchedule,

@@ -9,7 +9,7 @@ import type { Stored } from "../../runtime/actor/behaviour.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, type FieldTypes, withFields } from "../../runtime/unreadable.ts";
 import { label, queueOfTally, tallyOf } from "../job/codec.ts";
-import type { OnBehalfOf } from "../ownership/ownership.ts";
+import type { OnBehalfOf } from "../job/messages.ts";
 import { scheduleActorId } from "./ids.ts";
 import type { ScheduleSpec } from "./spec.ts";
 import { DECLARED_PAUSE_NOTE, type ScheduleState, type ScheduleStateName } from "./state.ts";

@@ -4,8 +4,8 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { ReportEvents } from "../alert/event.ts";
-import type { QuotaCheck } from "../quota/quota_counter.ts";
-import type { BeginTrace } from "../trace/job_trace.ts";
+import type { QuotaCheck } from "../job/quota/quota_counter.ts";
+import type { BeginTrace } from "../job/job_trace.ts";
 import type { ScheduleSpec } from "./spec.ts";
 import type { Timetable } from "./timetable.ts";
 

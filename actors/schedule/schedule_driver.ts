@@ -13,7 +13,7 @@ import { LOAD_IDS_MAX, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { FlowMessage } from "../flow/messages.ts";
 import type { JobMessage } from "../job/messages.ts";
-import { endFor, isOverFor } from "../ownership/ownership.ts";
+import { endFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
 import { isFlowRun } from "./run/run.ts";

@@ -4,7 +4,7 @@ import { actorId, type ShardId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { draftOfState } from "../job/codec.ts";
-import type { JobStateName } from "../job/messages.ts";
+import type { JobStateName } from "../job/state.ts";
 import { jobIn, NOW_MS, specOf } from "../job/testing/samples.ts";
 import { draftOfSchedule } from "./codec.ts";
 import { specOf as scheduleSpecOf } from "./testing/samples.ts";

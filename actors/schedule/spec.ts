@@ -5,7 +5,7 @@
  * @module
  */
 import type { FlowPlan } from "../flow/spec.ts";
-import type { JobSpec } from "../job/spec.ts";
+import type { JobTemplate } from "../job/spec.ts";
 
 /** The format of a cron text (recurrence/cron/dialects.ts). */
 export type CronDialect = "crontab" | "quartz" | "eventbridge";
@@ -51,21 +51,6 @@ export interface DailyWindow {
   readonly fromMinute: number;
   readonly toMinute: number;
 }
-
-/** The job of each fire, without the fields that the fire sets. */
-export type JobTemplate = Omit<
-  JobSpec,
-  | "runAtMs"
-  | "nominalAtMs"
-  | "traceId"
-  | "parentSpanId"
-  | "fingerprint"
-  | "scheduleId"
-  | "observer"
-  | "flowId"
-  | "parents"
-  | "submittedBy"
->;
 
 /** The interpretation of new rules. Schedules stored without this field, which means 1, fire as before. */
 export const READING = 2;

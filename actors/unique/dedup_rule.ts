@@ -21,27 +21,10 @@
 import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
+import type { DedupRule } from "./spec.ts";
 
 /** How long the first job of a throttle is given to start before a later submission replaces it, ms. */
 export const THROTTLE_START_WAIT_MS = 500;
-
-/** The key that a submission shares, and the rule for it. Keys of different modes are independent. */
-export type DedupRule =
-  | {
-    readonly mode: "unique";
-    readonly key: string;
-    /** From the acceptance of the job that holds the key, ms; null: until that job has ended. */
-    readonly windowMs: number | null;
-    readonly onConflict: "reject" | "keep" | "replace" | "queue-one";
-  }
-  | {
-    readonly mode: "debounce";
-    readonly key: string;
-    readonly waitMs: number;
-    /** From the first submission on, ms; null: no limit. */
-    readonly maxWaitMs: number | null;
-  }
-  | { readonly mode: "throttle"; readonly key: string; readonly everyMs: number };
 
 /** The latest job of a key. */
 export interface KeyHolder {

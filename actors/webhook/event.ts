@@ -5,10 +5,9 @@
  * Jobs in queues of the program's own have no events.
  * @module
  */
-import { OWN_PREFIX } from "../alert/job_alert_events.ts";
 import type { JobEvent } from "../job/events.ts";
-import type { JobStateName } from "../job/messages.ts";
-import type { JobState } from "../job/state.ts";
+import type { JobState, JobStateName } from "../job/state.ts";
+import { OWN_PREFIX } from "../queue/namespaces.ts";
 import { webhookEventId } from "./ids.ts";
 
 /** One event: the job as the change left it, without payload and result, which may be large or secret. */

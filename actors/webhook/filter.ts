@@ -3,7 +3,7 @@
  * @module
  */
 import { fits } from "../alert/rule.ts";
-import type { JobStateName } from "../job/messages.ts";
+import type { JobStateName } from "../job/state.ts";
 import type { WebhookEvent } from "./event.ts";
 
 /** A list that is empty asks for nothing; in a pattern `*` stands for any text. */

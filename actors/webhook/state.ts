@@ -2,7 +2,7 @@
  * WebhookState: who is sent what, and how far it is.
  * @module
  */
-import type { SecretSource } from "../secret/source.ts";
+import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { WebhookFilter } from "./filter.ts";
 
 /** What deliveries are signed with: where it is to be had, or the text itself. */

@@ -7,9 +7,9 @@
  */
 import { decodeFlow, draftOfFlow, encodeFlow } from "../../actors/flow/codec.ts";
 import { draftOfJob } from "../../actors/job/codec.ts";
-import { RETENTION_DEFAULT, TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
+import { type JobTemplate, RETENTION_DEFAULT, TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
 import { decodeSchedule, draftOfSchedule, encodeSchedule } from "../../actors/schedule/codec.ts";
-import { type JobTemplate, SCHEDULE_DEFAULTS } from "../../actors/schedule/spec.ts";
+import { SCHEDULE_DEFAULTS } from "../../actors/schedule/spec.ts";
 import { hashOfKey, newKeyText } from "../../services/keys/key_ring.ts";
 import { actorId, shardOf } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";

@@ -2,9 +2,10 @@
  * Submission: the job that operands and options ask for, for `submit` and for schedules.
  * @module
  */
-import { given, readJson, readNumber, type ReadText, type Values } from "../command.ts";
+import { given, readJson, readNumber, type Values } from "../command.ts";
 import { JOB_FIELD_OPTIONS } from "../../services/import/job_fields.ts";
 import type { OptionName } from "../options.ts";
+import type { ReadText } from "../world.ts";
 
 /** The options that say when a single job runs; a schedule says so itself. */
 export const TIME_OPTIONS = ["delay", "run-at"] as const satisfies readonly OptionName[];

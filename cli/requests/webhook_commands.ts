@@ -4,15 +4,9 @@
  */
 import { FILTER_MEANINGS } from "../arguments/job_filter.ts";
 import { lenientRange } from "../arguments/time_range.ts";
-import {
-  type Answer,
-  type Command,
-  type Commands,
-  jsonBody,
-  type ReadText,
-  type Values,
-} from "../command.ts";
+import { type Answer, type Command, type Commands, jsonBody, type Values } from "../command.ts";
 import { card, table } from "../table.ts";
+import type { ReadText } from "../world.ts";
 
 const plain = (verb: string, summary: string): Command => ({
   takes: "ID",

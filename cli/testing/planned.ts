@@ -3,8 +3,9 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { ReadText, RequestPlan } from "../command.ts";
+import type { RequestPlan } from "../command.ts";
 import { planCommand } from "../commands.ts";
+import type { ReadText } from "../world.ts";
 
 function noFiles(path: string): string {
   throw new Error(`no such file: ${path}`);

@@ -3,10 +3,10 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
-import { JobSecrets } from "../../actors/secret/job_secrets_driver.ts";
-import { SECRET_STORE } from "../../actors/secret/secrets_driver.ts";
-import type { NamedSecret } from "../../actors/secret/source.ts";
-import type { InlineRun } from "../inline.ts";
+import { JobSecrets } from "./job_secrets_driver.ts";
+import { SECRET_STORE } from "../../runtime/secrets/secrets_driver.ts";
+import type { NamedSecret } from "../../runtime/secrets/source.ts";
+import type { InlineRun } from "../../handler/inline.ts";
 import { commandHandler } from "./command.ts";
 import { httpHandler } from "./http.ts";
 import { echo, fail, noop, sleep } from "./simple.ts";

@@ -12,13 +12,13 @@
  * the payload names are removed from all of that.
  * @module
  */
-import type { AttemptSecrets, JobSecrets } from "../../actors/secret/job_secrets_driver.ts";
-import type { Redactor } from "../../actors/secret/redactor.ts";
-import { fitJson } from "../attempt/json.ts";
-import { PrintedLines } from "../attempt/log.ts";
-import type { InlineRun } from "../inline.ts";
+import { invalid } from "../../handler/attempt/payload_schema.ts";
+import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
+import type { Redactor } from "../../runtime/secrets/redactor.ts";
+import { fitJson } from "../../handler/attempt/json.ts";
+import { PrintedLines } from "../../handler/attempt/log.ts";
+import type { InlineRun } from "../../handler/inline.ts";
 import { type CommandPayload, readCommandPayload } from "./command_rules.ts";
-import { invalid } from "./payload.ts";
 import { killGroup, MARK_VARIABLE } from "./process_mark.ts";
 import type { ProcessReaper } from "./process_reaper.ts";
 

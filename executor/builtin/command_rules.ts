@@ -5,8 +5,9 @@
  * a plain name there allows that name, found in the node's own PATH; a path allows exactly that path.
  * @module
  */
-import type { SecretRef } from "../../actors/secret/source.ts";
-import { invalid, record, secretRef, textsAndSecrets } from "./payload.ts";
+import { invalid } from "../../handler/attempt/payload_schema.ts";
+import type { SecretRef } from "../../runtime/secrets/source.ts";
+import { record, secretRef, textsAndSecrets } from "./payload.ts";
 
 /** A parsed payload. */
 export interface CommandPayload {

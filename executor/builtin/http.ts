@@ -9,13 +9,14 @@
  * Not here: addresses (addresses.ts), one exchange (http_request.ts), payloads and redirects (http_rules.ts).
  * @module
  */
+import { invalid } from "../../handler/attempt/payload_schema.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { RETRY_NO_SOONER, retryAfterMs } from "../../actors/job/retry_after.ts";
-import type { AttemptSecrets, JobSecrets } from "../../actors/secret/job_secrets_driver.ts";
-import { fitJson } from "../attempt/json.ts";
-import type { HandlerContext } from "../../actors/executor/define.ts";
-import type { InlineRun } from "../inline.ts";
-import { RESULT_CHARS_MAX } from "../../actors/executor/port.ts";
+import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
+import { fitJson } from "../../handler/attempt/json.ts";
+import type { HandlerContext } from "../../handler/define.ts";
+import type { InlineRun } from "../../handler/inline.ts";
+import { RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { isPublicAddress } from "../../runtime/http/addresses.ts";
 import type { ConnectionRules } from "../../runtime/http/connection.ts";
 import { type Answer, type Exchange, performExchange } from "../../runtime/http/http_request.ts";
@@ -27,7 +28,6 @@ import {
   readHttpPayload,
 } from "./http_rules.ts";
 import type { EgressSettings } from "../../runtime/http/proxy.ts";
-import { invalid } from "./payload.ts";
 
 const REDIRECTS_MAX = 5;
 /** Bytes of the answer's body that are read. */

@@ -7,12 +7,13 @@
  * builtin.Y3. No secret is in a header that builtin.Y1 allows for other origins.
  * @module
  */
+import { invalid } from "../../handler/attempt/payload_schema.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { type JsonPart, parseWithParts } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
-import type { SecretRef } from "../../actors/secret/source.ts";
+import type { SecretRef } from "../../runtime/secrets/source.ts";
 import type { Exchange } from "../../runtime/http/http_request.ts";
-import { invalid, record, textsAndSecrets } from "./payload.ts";
+import { record, textsAndSecrets } from "./payload.ts";
 
 /** A parsed payload. */
 export interface HttpPayload {

@@ -2,18 +2,8 @@
  * Payload: parses the payloads of built-in handlers; an invalid one stays invalid, so it is not retried.
  * @module
  */
-import type { SecretRef } from "../../actors/secret/source.ts";
-
-/** Fails the job without another attempt. */
-class InvalidPayloadError extends Error {
-  override readonly name = "InvalidPayloadError";
-  readonly retryable = false;
-}
-
-/** An {@link InvalidPayloadError}. */
-export function invalid(message: string): InvalidPayloadError {
-  return new InvalidPayloadError(message);
-}
+import { invalid } from "../../handler/attempt/payload_schema.ts";
+import type { SecretRef } from "../../runtime/secrets/source.ts";
 
 /** The payload of `handler` as an object; throws when it is none. */
 export function record(handler: string, payload: unknown): Record<string, unknown> {

@@ -2,10 +2,11 @@
  * Simple: the built-in handlers for experiments: `noop`, `echo`, `sleep`, `fail`.
  * @module
  */
+import { invalid } from "../../handler/attempt/payload_schema.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
-import type { InlineRun } from "../inline.ts";
-import { invalid, record } from "./payload.ts";
+import type { InlineRun } from "../../handler/inline.ts";
+import { record } from "./payload.ts";
 
 /** Longest `sleep`: a day; for longer ones there is `runAt`. */
 const SLEEP_MS_MAX = 86_400_000;

@@ -12,10 +12,10 @@
  * Not here: finding and reading files (discovery.ts, loader.ts), running (executor.ts).
  * @module
  */
-import type { HandlerInfo, HandlerProblem } from "../../actors/executor/port.ts";
+import type { HandlerInfo, HandlerProblem } from "../../dispatch/executor.ts";
 import type { ExportedHandler } from "./file_exports.ts";
 import type { HandlerCode } from "./handler_code.ts";
-import { describe, type Description, type RawDescription } from "./description.ts";
+import { describe, type Description, type RawDescription } from "../../handler/description.ts";
 import {
   ALL_PERMISSIONS,
   grantsOf,

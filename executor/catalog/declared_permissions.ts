@@ -8,8 +8,8 @@
  * Not here: computed declarations, which are found when the file runs; it is then run again (host/describer.ts).
  * @module
  */
-import type { HandlerPermissions } from "../../actors/executor/define.ts";
-import { PERMISSION_KINDS } from "./permissions.ts";
+import type { HandlerPermissions } from "../../handler/define.ts";
+import { PERMISSION_KINDS } from "../../handler/description.ts";
 
 /** Quoted text, which may look like a comment, and comments, which may look like anything. */
 const QUOTED_OR_COMMENT =

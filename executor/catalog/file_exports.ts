@@ -7,7 +7,7 @@
  * Not here: checking the handlers (description.ts), running the hooks (../file_hooks.ts).
  * @module
  */
-import { isDefinedJob } from "../../actors/executor/define.ts";
+import { isDefinedJob } from "../../handler/define.ts";
 
 export type Hook = () => unknown;
 

@@ -8,7 +8,7 @@
  */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { decodedUrl } from "../attempt/stack_url.ts";
+import { decodedUrl } from "../stack_url.ts";
 import { projectOf } from "../project/project.ts";
 import type { FoundModule } from "./catalog.ts";
 import type { ReadResult } from "./describe_files.ts";

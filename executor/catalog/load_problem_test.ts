@@ -101,7 +101,7 @@ Deno.test("loadProblem() finds the place in the stack where the message has none
 });
 
 Deno.test("loadProblem() names no place in the code that imports handlers", () => {
-  const own = new URL("../worker/describe.ts", import.meta.url).href;
+  const own = new URL("../sandbox/describe.ts", import.meta.url).href;
   const error = {
     name: "TypeError",
     message: "x is null",

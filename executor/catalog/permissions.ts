@@ -13,19 +13,8 @@
  * Not here: how they are enforced (Deno does, per worker).
  * @module
  */
-import type { HandlerPermissions } from "../../actors/executor/define.ts";
-
-/** The kinds of permission, as Deno names them. */
-export const PERMISSION_KINDS = [
-  "net",
-  "read",
-  "write",
-  "env",
-  "run",
-  "ffi",
-  "sys",
-  "import",
-] as const;
+import type { HandlerPermissions } from "../../handler/define.ts";
+import { PERMISSION_KINDS } from "../../handler/description.ts";
 
 export type PermissionKind = (typeof PERMISSION_KINDS)[number];
 /** Nothing, everything, or exactly these. An empty list is written as `false`. */

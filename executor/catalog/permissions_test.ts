@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
-import type { HandlerPermissions } from "../../actors/executor/define.ts";
-import {
-  grantsOf,
-  intersect,
-  NO_PERMISSIONS,
-  PERMISSION_KINDS,
-  profileKey,
-  reducedKinds,
-} from "./permissions.ts";
+import type { HandlerPermissions } from "../../handler/define.ts";
+import { PERMISSION_KINDS } from "../../handler/description.ts";
+import { grantsOf, intersect, NO_PERMISSIONS, profileKey, reducedKinds } from "./permissions.ts";
 
 const granted = (declared: HandlerPermissions, cap: HandlerPermissions | null) =>
   intersect(grantsOf(declared, "/srv"), cap === null ? null : grantsOf(cap, "/srv"));

@@ -14,7 +14,7 @@
  */
 import { type HandlerCode, NO_CODE } from "../catalog/handler_code.ts";
 import { declaredPermissions } from "../catalog/declared_permissions.ts";
-import { describe } from "../catalog/description.ts";
+import { describe } from "../../handler/description.ts";
 import {
   ALL_PERMISSIONS,
   grantsOf,
@@ -22,9 +22,9 @@ import {
   type PermissionSet,
   profileKey,
 } from "../catalog/permissions.ts";
-import type { HandlerPermissions } from "../../actors/executor/define.ts";
+import type { HandlerPermissions } from "../../handler/define.ts";
 import type { DescribeResult, HostCommand, HostEvent } from "../pool/protocol.ts";
-import type { DescribeMessage, DescribeSettings } from "../worker/describe.ts";
+import type { DescribeMessage, DescribeSettings } from "../sandbox/describe.ts";
 import { describeEntry } from "./entry.ts";
 import { MODULES } from "./host_environment.ts";
 import { afterOwn } from "../catalog/own_timer.ts";

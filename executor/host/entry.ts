@@ -7,14 +7,14 @@
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import { ORRERY_URL } from "../worker/orrery_url.ts";
+import { ORRERY_URL } from "../sandbox/orrery_url.ts";
 import type { Profile } from "../pool/protocol.ts";
 
 /** The entry of a worker that runs the handlers of `profile`; their code comes with its first message. */
 export function handlerEntry({ modules, code }: Profile): string {
   const uncompiled = Object.keys(code.texts).filter((url) => !code.compiled?.[url]);
   const urls = modules.map(({ url }) => url);
-  return entry({ module: "../worker/boot.ts", start: "boot", urls, code, more: uncompiled });
+  return entry({ module: "../sandbox/boot.ts", start: "boot", urls, code, more: uncompiled });
 }
 
 /** The entry of a worker that describes the files at `urls`; `code`, as far as they are compiled, comes with its first message. */
@@ -27,7 +27,7 @@ export function describeEntry(urls: readonly string[], code: HandlerCode): strin
   }
   const own = { ...code, imports: [...needs] };
   return entry({
-    module: "../worker/describe.ts",
+    module: "../sandbox/describe.ts",
     start: "describeFiles",
     urls,
     code: own,

@@ -16,7 +16,7 @@ import {
   type WorkerCommand,
   type WorkerEvent,
 } from "../pool/protocol.ts";
-import type { BootMessage, LifeEvent } from "../worker/boot.ts";
+import type { BootMessage, LifeEvent } from "../sandbox/boot.ts";
 import { handlerEntry } from "./entry.ts";
 import type { WorkerRecord } from "./worker_record.ts";
 import { MODULES } from "./host_environment.ts";

@@ -10,11 +10,12 @@
  * Not here: the consequences (scheduler.ts, watchdog.ts).
  * @module
  */
+import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { invariant } from "../../runtime/fault.ts";
 import { ClaimTable, SLOTS_PER_WORKER } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
-import type { Profile, StopReason, Suspicion, WireOrder } from "../pool/protocol.ts";
+import type { Profile, Suspicion, WireOrder } from "../pool/protocol.ts";
 
 /** A synchronous part that lasts this long blocks its neighbours: offers that were not claimed are taken back. */
 export const STALL_MS = 15;

@@ -13,7 +13,7 @@
  * Not here: the handling of a worker that does not claim (host/scheduler.ts).
  * @module
  */
-import { Atomics } from "../attempt/primordials.ts";
+import { Atomics } from "../../handler/attempt/primordials.ts";
 
 /** Attempts that one worker may hold. More would only make queues longer, because one thread runs them all. */
 export const SLOTS_PER_WORKER = 128;

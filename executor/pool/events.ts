@@ -2,6 +2,7 @@
  * Events: the input and the effects of the pool scheduler, and the format of orders for hosts.
  * @module
  */
+import { GRACE_MS } from "../../handler/attempt/outcomes.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import {
@@ -9,17 +10,10 @@ import {
   type AttemptOrder,
   idempotencyKeyOf,
   type StartingJob,
-} from "../../actors/executor/port.ts";
-import type { WaitAnswer } from "../../actors/continuation/waits.ts";
+} from "../../actors/job/attempt/attempt.ts";
+import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
 import type { HostExit } from "./host_process.ts";
-import {
-  type AttemptReport,
-  GRACE_MS,
-  type HostCommand,
-  type HostEvent,
-  type Profile,
-  type WireOrder,
-} from "./protocol.ts";
+import type { AttemptReport, HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 
 /** A due attempt, and the code that runs it. */
 export interface PlacedOrder {

@@ -12,9 +12,9 @@
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
-import { SECRET_STORE, Secrets } from "../../actors/secret/secrets_driver.ts";
-import type { SecretSource } from "../../actors/secret/source.ts";
-import { boundedLog, PrintedLines } from "../attempt/log.ts";
+import { SECRET_STORE, Secrets } from "../../runtime/secrets/secrets_driver.ts";
+import type { SecretSource } from "../../runtime/secrets/source.ts";
+import { boundedLog, PrintedLines } from "../../handler/attempt/log.ts";
 import type { LogLine } from "../options.ts";
 
 /** The pause after each piece, ms: a process that prints endlessly waits for the node, and cannot keep it busy. */

@@ -4,11 +4,10 @@
  */
 import { exponentialBackoff } from "../../runtime/backoff.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
-import type { AttemptOrder } from "../../actors/executor/port.ts";
+import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 import { type Home, type Site, wholeOf } from "./site.ts";
-import type { WorkerRequest } from "./vacancies.ts";
 
 /** Hosts for groups of suspected jobs, ~70 MB each: enough to find one job among 256 while all the others run. */
 const SUSPECT_HOSTS_MAX = 10;
@@ -266,4 +265,23 @@ export function leastLoaded(hosts: readonly HostRecord[]): HostRecord | null {
     if (host.up && (best === null || loadScore(host) < loadScore(best))) best = host;
   }
   return best;
+}
+
+/** Why a request has no worker. */
+export type Shortage = "starting" | "worker-limit" | "process-limit";
+
+/** The need for one worker: of a job that is about to start, or of an attempt. */
+export interface WorkerRequest {
+  readonly ticket: number;
+  /** Null: it stands for the jobs of its handler that were sent back to their queues. */
+  jobId: string | null;
+  readonly handler: PlacedHandler;
+  readonly site: Site;
+  /** The host that holds a worker for it; null while it waits. */
+  host: HostRecord | null;
+  /** Null until its job has started. */
+  attempt: PooledAttempt | null;
+  /** The number of jobs that it stands for. */
+  jobs: number;
+  shortage: Shortage;
 }

@@ -10,7 +10,7 @@
  * the worker may be writing.
  * @module
  */
-import { Atomics } from "../attempt/primordials.ts";
+import { Atomics } from "../../handler/attempt/primordials.ts";
 
 const HALF_BYTES = 32 * 1024;
 /** Slot, sequence number and length in bytes, before each line. */

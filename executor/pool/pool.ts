@@ -2,15 +2,15 @@
  * Pool: the driver of the pool scheduler: host processes, reports, and the answers to durable reports.
  * @module
  */
-import type { WaitAnswer } from "../../actors/continuation/waits.ts";
+import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
+import type { ReportsWithSubmit } from "../../handler/inline.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { unreachable } from "../../runtime/fault.ts";
-import type { SecretSource } from "../../actors/secret/source.ts";
-import type { ReportsWithSubmit } from "../continuation/submissions.ts";
+import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
+import type { StartingJob, WorkerNeed } from "../../actors/job/attempt/attempt.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PlacedOrder, PoolEffect, PoolEvent } from "./events.ts";
 import { logHookFailure } from "../hook_log.ts";

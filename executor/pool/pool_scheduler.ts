@@ -24,13 +24,13 @@ import {
   neverBegan,
   NO_WORKER,
   stoppedBefore,
-} from "../host/attempt_outcomes.ts";
+} from "../../handler/attempt/outcomes.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
   StartingJob,
   WorkerNeed,
-} from "../../actors/executor/port.ts";
+} from "../../actors/job/attempt/attempt.ts";
 import { type PoolEffect, type PoolEvent, wireOrderOf } from "./events.ts";
 import type { HostExit } from "./host_process.ts";
 import {

@@ -8,42 +8,28 @@
  * Not here: framing (frames.ts), delivery (channel.ts, host/worker_link.ts).
  * @module
  */
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
+import { WAITING } from "../../actors/job/attempt/suspension.ts";
+import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import {
-  SIGNAL_NAME,
-  type StoredWaits,
-  WAIT_NAME_CHARS_MAX,
-  type WaitAnswer,
-  WAITING,
-  type WaitRequest,
-} from "../../actors/continuation/waits.ts";
+import { SIGNAL_NAME, type StoredWaits, WAIT_NAME_CHARS_MAX, type WaitAnswer, type WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { isWaitReport, isWaitRequest } from "./wait_reports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { RawHandler } from "../catalog/catalog.ts";
 import type { HookName } from "../file_hooks.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
-import { isErrorReport } from "../attempt/error_report.ts";
+import { isErrorReport } from "../../handler/attempt/error_report.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { POSTPONED_NAME } from "../../actors/continuation/postponement.ts";
-import { SUBMITTED_ACTORS_MAX } from "../../actors/continuation/submission.ts";
+import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
+import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
-} from "../../actors/continuation/submit_call.ts";
-import {
-  type AttemptOrder,
-  type AttemptOutcome,
-  CHECKPOINT_CHARS_MAX,
-  type ErrorReport,
-  type KeptStep,
-  RESULT_CHARS_MAX,
-  type StepEffects,
-} from "../../actors/executor/port.ts";
+} from "../../actors/job/submitting/submit_call.ts";
+import { type AttemptOrder, type AttemptOutcome, CHECKPOINT_CHARS_MAX, type KeptStep, RESULT_CHARS_MAX, type StepEffects } from "../../actors/job/attempt/attempt.ts";
 
-/** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
-export const GRACE_MS = 5_000;
 /** A host's exit code when memory outside of V8's bound ran out; V8's own abort is a signal. */
 export const EXIT_MEMORY = 86;
 
@@ -93,9 +79,6 @@ export interface Profile {
   /** Each of its attempts has a worker to itself; absent: no. */
   readonly exclusive?: boolean;
 }
-
-/** Why an attempt is to stop. */
-export type StopReason = "timeout" | "cancelled" | "drain";
 
 /**
  * What an attempt is suspected of: blocking its worker, using up the host's memory, memory growth that led to its

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECKPOINT_CHARS_MAX, RESULT_CHARS_MAX } from "../../actors/executor/port.ts";
+import { CHECKPOINT_CHARS_MAX, RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { isAttemptReport } from "./protocol.ts";
 
 const error = { name: "E", message: "m" };

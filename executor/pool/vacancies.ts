@@ -10,35 +10,8 @@
  * workers, and as many others; but each site may have one. executor.VA3. Ordinary requests wait only for workers that are starting.
  * @module
  */
-import type { PlacedHandler } from "../catalog/profiles.ts";
-import {
-  type Generation,
-  type HostRecord,
-  type HostSet,
-  leastLoaded,
-  type PooledAttempt,
-  type WantedWorkers,
-} from "./host_record.ts";
-import { type Home, isSameSite, type Site, wholeOf } from "./site.ts";
-
-/** Why a request has no worker. */
-export type Shortage = "starting" | "worker-limit" | "process-limit";
-
-/** The need for one worker: of a job that is about to start, or of an attempt. */
-export interface WorkerRequest {
-  readonly ticket: number;
-  /** Null: it stands for the jobs of its handler that were sent back to their queues. */
-  jobId: string | null;
-  readonly handler: PlacedHandler;
-  readonly site: Site;
-  /** The host that holds a worker for it; null while it waits. */
-  host: HostRecord | null;
-  /** Null until its job has started. */
-  attempt: PooledAttempt | null;
-  /** The number of jobs that it stands for. */
-  jobs: number;
-  shortage: Shortage;
-}
+import { type Generation, type HostRecord, type HostSet, leastLoaded, type Shortage, type WantedWorkers, type WorkerRequest } from "./host_record.ts";
+import { type Home, isSameSite, wholeOf } from "./site.ts";
 
 /** What the pool has at present. */
 export interface Supply {

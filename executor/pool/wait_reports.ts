@@ -2,8 +2,8 @@
  * Checks what a sandboxed handler's worker sends about waits: its data is untrusted.
  * @module
  */
-import { BATCH_NAME } from "../../actors/continuation/child_ids.ts";
-import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/continuation/submit_call.ts";
+import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
+import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import {
   FAN_OUT_CONCURRENCY,
   FAN_OUT_ITEMS_MAX,
@@ -17,7 +17,7 @@ import {
   WAIT_PAYLOAD_CHARS_MAX,
   type WaitReport,
   type WaitRequest,
-} from "../../actors/continuation/waits.ts";
+} from "../../actors/job/attempt/waits.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { suspension } from "../../actors/continuation/waits.ts";
+import { suspension } from "../../actors/job/attempt/suspension.ts";
 import { isAttemptReport } from "./protocol.ts";
 
 const KEY = { name: "a", turn: 1 };

@@ -14,11 +14,11 @@
  * @module
  */
 import type { PlacedHandler } from "../catalog/profiles.ts";
-import type { StartingJob, WorkerNeed } from "../../actors/executor/port.ts";
+import type { StartingJob, WorkerNeed } from "../../actors/job/attempt/attempt.ts";
 import type { PoolEffect } from "./events.ts";
-import type { HostRecord, PooledAttempt } from "./host_record.ts";
+import type { HostRecord, PooledAttempt, Shortage, WorkerRequest } from "./host_record.ts";
 import { isSameSite, type Site, wholeOf } from "./site.ts";
-import type { Shortage, Vacancies, WorkerRequest } from "./vacancies.ts";
+import type { Vacancies } from "./vacancies.ts";
 
 /** A job that needs a worker. */
 export interface Applicant {

@@ -9,7 +9,7 @@
  */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { reportOf } from "../attempt/error_report.ts";
+import { reportOf } from "../../handler/attempt/error_report.ts";
 import { NO_CODE } from "../catalog/handler_code.ts";
 import { type Compilation, compile } from "../compile/compiler.ts";
 import { declaresCommonJs, isDenoProject, NO_PROJECT, type Project, projectOf } from "./project.ts";

@@ -2,7 +2,7 @@
  * Orders: attempts for tests of executors.
  * @module
  */
-import type { AttemptOrder } from "../../actors/executor/port.ts";
+import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 
 /** The first attempt of a job without payload, due at once. */
 export function orderOf(overrides: Partial<AttemptOrder> = {}): AttemptOrder {

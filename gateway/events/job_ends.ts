@@ -10,7 +10,7 @@
  * events.JE2. A wait lasts at most `EVENT_REREAD_MS`. The client then asks again, so a lost event delays no job longer.
  * @module
  */
-import type { JobStateName } from "../../actors/job/messages.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { JobFeed } from "../../services/jobs/service.ts";
 import type { Caller } from "../auth/access_requirements.ts";

@@ -11,8 +11,9 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { JobRecord } from "../../services/jobs/requests.ts";
 import { EVENT_GAP_MS, EVENT_REREAD_MS } from "../limits.ts";
-import type { JobRecord, JobService, StreamedEvent } from "../../services/jobs/service.ts";
+import type { JobService, StreamedEvent } from "../../services/jobs/service.ts";
 import { recordEventView } from "../jobs/job_view.ts";
 import { type EventStream, message } from "./event_streams.ts";
 import { type Catchup, EventSequencer } from "./event_sequencer.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { JobStateName } from "../../actors/job/messages.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { settle } from "../../runtime/testing/virtual_clock.ts";
 import { EVENT_GAP_MS, EVENT_REREAD_MS } from "../limits.ts";

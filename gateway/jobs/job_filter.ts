@@ -4,9 +4,9 @@
  */
 import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
+import type { JobFilter } from "../../services/jobs/requests.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
-import type { JobFilter } from "../../services/jobs/service.ts";
 import { given } from "../schemas/validate.ts";
 import { fromStart } from "./job_request.ts";
 import {

@@ -7,9 +7,10 @@
  * Not here: what a filter may contain (job_filter.ts).
  * @module
  */
-import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
+import { JOB_STATES, type JobStateName } from "../../actors/job/state.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { JobFilter } from "../../services/jobs/requests.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
@@ -29,7 +30,7 @@ import {
   jobRetryActionSchema,
   matchesQuery,
 } from "./job_filter.ts";
-import type { JobFilter, JobService } from "../../services/jobs/service.ts";
+import type { JobService } from "../../services/jobs/service.ts";
 import { jobText } from "./job_view.ts";
 import { iso } from "../schemas/moment.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";

@@ -4,10 +4,10 @@
  * Not here: reading bodies (http/), what happens with the spec (service.ts).
  * @module
  */
-import { type JobSpec, PAYLOAD_BYTES_MAX, QUEUE_DEFAULT, TAGS_MAX } from "../../actors/job/spec.ts";
+import { type JobSpec, type JobTemplate, PAYLOAD_BYTES_MAX, QUEUE_DEFAULT, TAGS_MAX } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
 import { jobPolicy } from "../../actors/job/retry_policy.ts";
-import type { JobTemplate } from "../../actors/schedule/spec.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
@@ -21,7 +21,6 @@ import {
   userDefinedName,
   whole,
 } from "../schemas/fields.ts";
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";

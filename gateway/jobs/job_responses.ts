@@ -2,7 +2,7 @@
  * JobResponses: what is answered about jobs, beside the job itself (job_view.ts).
  * @module
  */
-import { JOB_STATES } from "../../actors/job/messages.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_LABELS_MAX, NAMES_COUNTED_MAX } from "../../services/jobs/find/waiting_for.ts";
 import { jobId } from "../schemas/fields.ts";

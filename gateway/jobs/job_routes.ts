@@ -8,6 +8,7 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { CommandOutcome, RetryOptions } from "../../services/jobs/requests.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
@@ -20,7 +21,6 @@ import { changeWarnings } from "../schemas/request_warnings.ts";
 import { payloadText, retryRequestSchema } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
 import { logQuery, stepsQuery } from "./job_filter.ts";
-import type { CommandOutcome, RetryOptions } from "../../services/jobs/service.ts";
 import { jobJson, type JobView } from "./job_view.ts";
 
 /** The path parameters of the routes of one job. */

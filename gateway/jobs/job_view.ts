@@ -10,12 +10,12 @@
  */
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf } from "../../actors/job/failure/group.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
-import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
-import type { JobTemplate } from "../../actors/schedule/spec.ts";
+import type { JobTemplate } from "../../actors/job/spec.ts";
+import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
-import type { JobRecord, StreamedEvent } from "../../services/jobs/service.ts";
+import type { JobRecord } from "../../services/jobs/requests.ts";
+import type { StreamedEvent } from "../../services/jobs/service.ts";
 import { isUntimed, undosOf, waitingFor } from "../../services/jobs/timeline.ts";
 import { openWaitSchema, openWaitView, runSchema, undoSchema, undoView } from "./timeline_view.ts";
 import { z } from "../../deps.ts";

@@ -2,8 +2,8 @@ import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import assert from "node:assert/strict";
 import { type JobSpec, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import type { JobRecord } from "../../services/jobs/requests.ts";
 import { jobResponseSchema } from "./job_view.ts";
-import type { JobRecord } from "../../services/jobs/service.ts";
 import { newJob } from "../../actors/job/codec.ts";
 import { jobText, recordEventView, shownState } from "./job_view.ts";
 

@@ -2,7 +2,7 @@
  * TimelineView: a job's steps and waits as users see them.
  * @module
  */
-import { WAIT_KINDS } from "../../actors/continuation/waits.ts";
+import { WAIT_KINDS } from "../../actors/job/attempt/waits.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import {

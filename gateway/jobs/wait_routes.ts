@@ -2,7 +2,7 @@
  * The routes for jobs that wait: `POST /job/{id}/signal/{name}` and `GET /job/{id}/timeline`.
  * @module
  */
-import { SIGNAL_NAME, SIGNAL_NAME_RULE } from "../../actors/continuation/waits.ts";
+import { SIGNAL_NAME, SIGNAL_NAME_RULE } from "../../actors/job/attempt/waits.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { type BodyReader, JSON_TYPES } from "../http/body.ts";

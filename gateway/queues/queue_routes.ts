@@ -6,7 +6,6 @@
  * one wins, as with any PUT. Changes of different keys' limits all count.
  * @module
  */
-import { OWN_PREFIX } from "../../actors/alert/job_alert_events.ts";
 import {
   LIMITED_KEYS_MAX,
   type Rate,
@@ -14,6 +13,7 @@ import {
   sameKeyLimits,
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
+import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import {
   isQueuePattern,
   namespaceOfPattern,

@@ -5,8 +5,8 @@
 import { z } from "../../deps.ts";
 import type { HealthView } from "../../services/brokers/health.ts";
 import type { ConnectionStatus, SourceStatus } from "../../services/brokers/status.ts";
-import type { GatewayServices } from "../gateway.ts";
 import { type Route, route } from "../http/route.ts";
+import type { GatewayServices } from "../options.ts";
 import { iso } from "../schemas/moment.ts";
 
 const time = z.string().meta({ format: "date-time" });

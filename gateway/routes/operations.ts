@@ -6,8 +6,8 @@
  * a node unready, not dead.
  * @module
  */
-import type { HandlersStatus } from "../../actors/executor/port.ts";
 import { z } from "../../deps.ts";
+import type { HandlersStatus } from "../../dispatch/executor.ts";
 import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";

@@ -10,6 +10,7 @@
  * are the default's in every field count as none when they are sent again.
  * @module
  */
+import type { JobTemplate } from "../../actors/job/spec.ts";
 import { dayCaution, weekdayStepCaution } from "../../actors/schedule/recurrence/cron.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { hourCaution } from "../../actors/schedule/recurrence/rrule.ts";
@@ -20,12 +21,7 @@ import {
 } from "../../actors/schedule/recurrence/zone.ts";
 import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { namedRun } from "../../actors/schedule/run/run.ts";
-import {
-  countsFailures,
-  type JobTemplate,
-  type ScheduleRule,
-  type ScheduleSpec,
-} from "../../actors/schedule/spec.ts";
+import { countsFailures, type ScheduleRule, type ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
 import { termsView } from "../jobs/job_view.ts";

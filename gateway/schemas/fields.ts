@@ -6,8 +6,8 @@
  * @module
  */
 import type { Expiry } from "../../actors/job/spec.ts";
-import { JOB_STATES } from "../../actors/job/messages.ts";
 import { isDate } from "../../actors/calendar/state.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import { z } from "../../deps.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import { ID_CHARS_MAX, isActorId } from "../../runtime/ids.ts";

@@ -3,39 +3,23 @@
  * only when a test or a command says so.
  * @module
  */
+import { covers } from "../../actors/queue/namespaces.ts";
 import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
-import type { HandlerInfo } from "../../actors/executor/port.ts";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { contextOf } from "../../actors/job/testing/samples.ts";
 import { update } from "../../actors/job/commands/update.ts";
+import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { BulkResult } from "../../services/jobs/bulk.ts";
 import type { PurgeOutcome } from "../../services/jobs/purge.ts";
+import type { BulkRequest, CommandOutcome, JobFilter, JobListQuery, JobRecord, RetryOptions } from "../../services/jobs/requests.ts";
 import { TAKEN_BY_OTHERS } from "../../services/jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../../services/jobs/submit/fingerprint.ts";
 import { answerWith } from "../../services/jobs/submit/lists.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
-import type {
-  BulkRequest,
-  CommandOutcome,
-  JobFilter,
-  JobListQuery,
-  JobNaming,
-  JobPage,
-  JobRecord,
-  JobService,
-  JobStep,
-  QueueSettings,
-  QueueUse,
-  RetryOptions,
-  Submission,
-  SubmitAnswer,
-  SubmitOutcome,
-} from "../../services/jobs/service.ts";
+import type { JobNaming, JobPage, JobService, JobStep, QueueSettings, QueueUse, Submission, SubmitAnswer, SubmitOutcome } from "../../services/jobs/service.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { type FailureQuery, Failures } from "../../services/jobs/find/failures.ts";
 import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.ts";

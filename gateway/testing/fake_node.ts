@@ -2,7 +2,7 @@
  * FakeNode: the node behind a gateway under test.
  * @module
  */
-import type { HandlersStatus } from "../../actors/executor/port.ts";
+import type { HandlersStatus } from "../../dispatch/executor.ts";
 import type { ShardId } from "../../runtime/ids.ts";
 import type { Readiness, ShardView } from "../../runtime/system/actor_system.ts";
 import type { NodeService, NodeView } from "../../services/jobs/service.ts";

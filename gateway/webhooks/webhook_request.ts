@@ -2,7 +2,7 @@
  * WebhookRequest: what users send about webhooks.
  * @module
  */
-import { JOB_STATES } from "../../actors/job/messages.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import type { WebhookTerms } from "../../actors/webhook/messages.ts";
 import { z } from "../../deps.ts";
 import { instant, jobStateName, userDefinedName, whole } from "../schemas/fields.ts";

@@ -3,7 +3,7 @@
  * that `POST /work` doesn't carry in a string.
  * @module
  */
-import type { WorkerHandler } from "../../actors/worker/protocol.ts";
+import type { WorkerHandler } from "../../actors/declaration/worker_handler.ts";
 import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
 
 interface Schedule {

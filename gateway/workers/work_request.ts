@@ -4,40 +4,24 @@
  * Each report is checked by itself, so that a wrong one spoils no other. Not here: what they do (services/workers/).
  * @module
  */
-import { postponedReport } from "../../actors/continuation/postponement.ts";
+import type { WorkerHandler } from "../../actors/declaration/worker_handler.ts";
+import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
   type JobRequestCall,
   SUBMIT_REQUEST_CHARS_MAX,
-} from "../../actors/continuation/submit_call.ts";
+} from "../../actors/job/submitting/submit_call.ts";
 import {
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
   LOG_LINE_CHARS_MAX,
   RESULT_CHARS_MAX,
-} from "../../actors/executor/port.ts";
-import { BATCH_NAME } from "../../actors/continuation/child_ids.ts";
-import {
-  FAN_OUT_CONCURRENCY,
-  FAN_OUT_ITEMS_MAX,
-  FAN_OUT_PAGES_MAX,
-  ITEMS_PER_PAGE_MAX,
-  NEW_WAITS_MAX,
-  REPORTED_NAME_CHARS_MAX,
-  REVISION,
-  SIGNAL_NAME,
-  SIGNAL_NAME_RULE,
-  suspension,
-  WAIT_NAME_CHARS_MAX,
-  WAIT_PAYLOAD_CHARS_MAX,
-} from "../../actors/continuation/waits.ts";
+} from "../../actors/job/attempt/attempt.ts";
+import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
+import { FAN_OUT_CONCURRENCY, FAN_OUT_ITEMS_MAX, FAN_OUT_PAGES_MAX, ITEMS_PER_PAGE_MAX, NEW_WAITS_MAX, REPORTED_NAME_CHARS_MAX, REVISION, SIGNAL_NAME, SIGNAL_NAME_RULE, WAIT_NAME_CHARS_MAX, WAIT_PAYLOAD_CHARS_MAX } from "../../actors/job/attempt/waits.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../actors/worker/limits.ts";
-import {
-  type Report,
-  scheduleQueueOf,
-  type WorkerHandler,
-  type WorkerInfo,
-} from "../../actors/worker/protocol.ts";
+import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../dispatch/workers/limits.ts";
+import { type Report, scheduleQueueOf, type WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import { z } from "../../deps.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";

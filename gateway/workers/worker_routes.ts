@@ -2,8 +2,8 @@
  * WorkerRoutes: `POST /work`, which is all that remote workers need, and `GET /workers`.
  * @module
  */
-import { heartbeatMsOf } from "../../actors/worker/limits.ts";
-import type { Report, Verdict } from "../../actors/worker/protocol.ts";
+import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
+import type { Report, Verdict } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { OpenPoll, WorkerService } from "../../services/workers/worker_service.ts";
 import { LateAnswer } from "../http/late_answer.ts";

@@ -2,8 +2,8 @@
  * WorkerViews: the answers of `POST /work` and `GET /workers`.
  * @module
  */
-import type { KeptStep } from "../../actors/executor/port.ts";
-import { JOB_STATES } from "../../actors/job/messages.ts";
+import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import { z } from "../../deps.ts";
 import { errorReport } from "../jobs/job_view.ts";
 import type { WorkAnswer, WorkerList } from "../../services/workers/worker_service.ts";

@@ -2,9 +2,8 @@
  * NodeBrokers: the connections and sources of a node. A node without connections does not load this module.
  * @module
  */
-import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
-import type { JobTemplate } from "../../actors/schedule/spec.ts";
+import type { JobTemplate, RetryPolicy } from "../../actors/job/spec.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import { consumerGroupOf } from "../../config/brokers.ts";
 import { hasRole } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";

@@ -11,16 +11,15 @@
  * @module
  */
 import { journalsOf } from "../../actors/stored_journals.ts";
-import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { instanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_WRITES_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { Inbox } from "../../runtime/store/inbox.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { firstDifference } from "./comparison.ts";
 import { copyJournal, type JournalOf } from "./journals.ts";
+import type { CopyOptions, Progress } from "./options.ts";
 import { countsOf, inBatches, mergedRecords, type Reader } from "./records.ts";
 import { CopyRefused } from "./refusal.ts";
 import { carryWaitingRows } from "./waiting_rows.ts";
@@ -31,23 +30,6 @@ const COPIER = "orrery copy-store" as NodeName;
 const SESSION_MS = 30_000;
 const RENEW_EVERY_MS = 2_000;
 const JOURNALS_AT_ONCE = 32;
-
-/** How far a step is, in records. */
-export interface Progress {
-  readonly step: "checking the target" | "copying" | "comparing";
-  readonly done: number;
-  readonly total: number;
-}
-
-/** Both stores are open, and have `shards` shards. */
-export interface CopyOptions {
-  readonly source: Reader & { readonly inbox?: Pick<Inbox, "read"> | undefined }; // (copy.CP1)
-  readonly target: Store;
-  readonly shards: number;
-  readonly clock: Pick<Clock, "wallMs" | "after">;
-  /** Called for every record or batch. */
-  readonly progress?: (progress: Progress) => void;
-}
 
 /** What the target holds now. */
 export interface CopyReport {

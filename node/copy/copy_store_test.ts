@@ -11,7 +11,8 @@ import { append, ME, own, SHARDS } from "../../runtime/store/testing/fixtures.ts
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { CARRIERS, rowsIn } from "../sql_jobs/carrier.ts";
-import { type CopyOptions, copyStore } from "./copy_store.ts";
+import { copyStore } from "./copy_store.ts";
+import type { CopyOptions } from "./options.ts";
 
 const JOBS = 600;
 const LOG = { id: actorId("job-7"), stream: "log", after: 0, limit: 1_000 };

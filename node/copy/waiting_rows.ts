@@ -8,7 +8,7 @@
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import { shardOf } from "../../runtime/ids.ts";
 import { carrierDraft, CARRIERS, rowsIn } from "../sql_jobs/carrier.ts";
-import type { CopyOptions } from "./copy_store.ts";
+import type { CopyOptions } from "./options.ts";
 
 /** Returns how many rows wait in the source. */
 export async function carryWaitingRows(

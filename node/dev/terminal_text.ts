@@ -2,12 +2,12 @@
  * TerminalText: the output of `orrery dev`: lines of the node's log, and the progress of jobs.
  * @module
  */
-import { CONTINUED_NAME } from "../../actors/continuation/postponement.ts";
-import { WAITING } from "../../actors/continuation/waits.ts";
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
+import { CONTINUED_NAME } from "../../actors/job/attempt/postponement.ts";
+import { WAITING } from "../../actors/job/attempt/suspension.ts";
 import { waitingFor } from "../../services/jobs/timeline.ts";
-import { decodedUrl } from "../../executor/attempt/stack_url.ts";
+import { decodedUrl } from "../../executor/stack_url.ts";
 import { styleText } from "node:util";
-import type { ErrorReport } from "../../actors/executor/port.ts";
 import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
 
 /** Colours a text, or returns it unchanged. */

@@ -2,7 +2,7 @@
  * Credentials: checks API keys, certificates and secrets. No finding holds any of a secret.
  * @module
  */
-import type { SecretSource } from "../../actors/secret/source.ts";
+import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { ConfigSources } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
 import {

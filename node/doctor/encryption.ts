@@ -3,8 +3,8 @@
  * @module
  */
 import { decodeSettings, SETTINGS_ID } from "../../actors/alert/settings/behaviour.ts";
-import { Keyring } from "../../actors/secret/keyring_driver.ts";
-import { keyIdOf, keyIdsOfWebhook, openChannel, openWebhook } from "../../actors/secret/sealed.ts";
+import { Keyring } from "../../runtime/secrets/keyring_driver.ts";
+import { keyIdOf, keyIdsOfWebhook, openChannel, openWebhook } from "../../actors/sealed_secrets.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { ConfigSources } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";

@@ -2,7 +2,7 @@
  * Records: finds the stored records and journal lines that can't be read.
  * @module
  */
-import { decodeLine, stepStream } from "../../actors/dispatch/step_journal.ts";
+import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { decodeEntry, LEDGER_STREAM } from "../../actors/schedule/ledger.ts";

@@ -2,10 +2,10 @@
  * Handlers of a node: the consequences for jobs when handlers were loaded again.
  * @module
  */
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { HandlerInfo } from "../../actors/executor/port.ts";
+import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
+import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { NodeDeclarations } from "../declarations.ts";
 
 /** Gives new jobs the retry rules and queues of `handlers`, and lets the jobs run that waited for one of them. */

@@ -2,12 +2,13 @@
  * NodeExecutor: the executor of a node, connected with the receivers of its reports.
  * @module
  */
-import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
+import type { Attempts } from "../../dispatch/attempts_driver.ts";
+import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
+import type { Executor } from "../../dispatch/executor.ts";
 import { createExecutor } from "../../executor/executor.ts";
-import type { InlineRun } from "../../executor/inline.ts";
+import type { InlineRun } from "../../handler/inline.ts";
 import type { ExecutorOptions } from "../../executor/options.ts";
-import type { AttemptOrder, Executor } from "../../actors/executor/port.ts";
+import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";

@@ -2,7 +2,7 @@
  * Secrets of a node's jobs: checks that they exist where the configuration says.
  * @module
  */
-import { SECRET_STORE, SecretMissingError, Secrets } from "../../actors/secret/secrets_driver.ts";
+import { SECRET_STORE, SecretMissingError, Secrets } from "../../runtime/secrets/secrets_driver.ts";
 import { hasRole } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";

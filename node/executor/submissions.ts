@@ -3,18 +3,18 @@
  * other shards.
  * @module
  */
-import type { AttemptOrder } from "../../actors/executor/port.ts";
-import type { InlineRun } from "../../executor/inline.ts";
+import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
+import type { InlineRun } from "../../handler/inline.ts";
 import { laneOf } from "../../actors/job/codec.ts";
-import type { Quotas } from "../../actors/quota/quotas_driver.ts";
+import type { Quotas } from "../../actors/job/quota/quotas_driver.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { type ReadSubmission, SubmissionRefused } from "../../actors/continuation/submit_call.ts";
-import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/continuation/relay.ts";
-import { FEATURES } from "../../actors/versions/features.ts";
-import { OPEN_GATE, type VersionGate } from "../../actors/versions/version_gate.ts";
+import { type ReadSubmission, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
+import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
+import { FEATURES } from "../../services/versions/features.ts";
+import { OPEN_GATE, type VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, QueueOf } from "../../gateway/jobs/job_request.ts";
-import { readSubmission } from "../../gateway/jobs/submit/handler_submission.ts";
+import { readSubmission } from "./handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 
 /** Relays that run at once on a node, besides its slots. */

@@ -5,9 +5,10 @@
  * most handlers have workers already.
  * @module
  */
-import type { Executor, SandboxWorkers, WorkerNeed } from "../../actors/executor/port.ts";
+import type { WorkerNeed } from "../../actors/job/attempt/attempt.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import type { Executor, SandboxWorkers } from "../../dispatch/executor.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { type DueEntry, kindOfLane, type Snapshot } from "../../runtime/snapshot.ts";

@@ -6,13 +6,13 @@
  * @module
  */
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
-import { isPostponed } from "../../actors/continuation/postponement.ts";
+import { isPostponed } from "../../actors/job/attempt/postponement.ts";
 import type {
   AttemptKey,
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
-} from "../../actors/executor/port.ts";
+} from "../../actors/job/attempt/attempt.ts";
 import { withEnds } from "../../executor/reports.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
 import type { Clock } from "../../runtime/clock.ts";

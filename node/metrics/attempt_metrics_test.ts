@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { orderOf } from "../../executor/testing/orders.ts";
-import type { AttemptReports } from "../../actors/executor/port.ts";
+import type { AttemptReports } from "../../actors/job/attempt/attempt.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import { Exposition } from "../../runtime/telemetry/exposition.ts";
 import { readExposition, valueOf } from "../../runtime/telemetry/testing/exposition_reader.ts";

@@ -6,10 +6,9 @@
  * rates, exact numbers are in the store.
  * @module
  */
-import { wasPostponed } from "../../actors/continuation/postponement.ts";
+import { wasPostponed } from "../../actors/job/attempt/postponement.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
-import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import { JOB_STATES, type JobState, type JobStateName } from "../../actors/job/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { SubmitOutcome } from "../../services/jobs/service.ts";
 import type { Clock } from "../../runtime/clock.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { draftOfJob } from "../../actors/job/codec.ts";
 import { ended } from "../../actors/job/ending.ts";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { checkpoint } from "../../actors/job/reports.ts";
 import { start } from "../../actors/job/start.ts";
 import type { JobStep } from "../../actors/job/step.ts";

@@ -9,9 +9,8 @@
  * node.JS2. A name with series of its own keeps them.
  * @module
  */
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
-import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
-import type { ServiceLevel } from "../../actors/job/state.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { JOB_STATES, type JobStateName, type ServiceLevel } from "../../actors/job/state.ts";
 import type { Histogram } from "../../runtime/telemetry/meters.ts";
 import { OTHER, PAIRS_SHOWN_MAX, QUEUES_SHOWN_MAX } from "./limits.ts";
 

@@ -5,7 +5,7 @@
  * is at most the limit.
  * @module
  */
-import type { Slots } from "../../actors/dispatch/slots.ts";
+import type { Slots } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";

@@ -2,8 +2,8 @@
  * Metrics: all metrics of a node, and their export: pulled by Prometheus, or pushed through OpenTelemetry.
  * @module
  */
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
-import type { Slots } from "../../actors/dispatch/slots.ts";
+import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
+import type { Slots } from "../../dispatch/slots.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { Config } from "../../config/schema.ts";
 import type { ConnectionStatus } from "../../services/brokers/status.ts";
@@ -16,7 +16,7 @@ import { type ExposedMetrics, Exposition } from "../../runtime/telemetry/exposit
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import type { Metric } from "../../runtime/telemetry/meters.ts";
 import { exportToOtel } from "../../runtime/telemetry/otel_metrics.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { AttemptMetrics } from "./attempt_metrics.ts";
 import { brokerMetrics } from "./broker_metrics.ts";
 import { JobMetrics } from "./job_metrics.ts";

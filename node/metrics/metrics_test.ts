@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Slots } from "../../actors/dispatch/slots.ts";
-import type { AttemptOrder } from "../../actors/executor/port.ts";
+import { Slots } from "../../dispatch/slots.ts";
+import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import { start } from "../../actors/job/start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import { ALERT_KINDS } from "../../actors/alert/event.ts";
-import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
-import type { Slots } from "../../actors/dispatch/slots.ts";
+import type { Attempts } from "../../dispatch/attempts_driver.ts";
+import type { Slots } from "../../dispatch/slots.ts";
 import type { Cluster } from "../../runtime/cluster/cluster_driver.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Slots } from "../../actors/dispatch/slots.ts";
+import { Slots } from "../../dispatch/slots.ts";
 import { type InstanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
 import { DeadLetters } from "../../runtime/supervision/dead_letters.ts";

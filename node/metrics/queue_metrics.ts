@@ -10,7 +10,7 @@
  */
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
 import { FRONT_MAX } from "../../actors/job/oldest_due_driver.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import { jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { actorId, type ShardId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";

@@ -2,14 +2,14 @@
  * What the API tells about the node's process, and does to it: readiness, load, metrics, handlers and drains.
  * @module
  */
-import type { Slots } from "../../actors/dispatch/slots.ts";
-import type { Executor } from "../../actors/executor/port.ts";
-import type { NodeOptions } from "../../node.ts";
+import type { Executor } from "../../dispatch/executor.ts";
+import type { Slots } from "../../dispatch/slots.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { NodeService, NodeView } from "../../services/jobs/service.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import type { NodeCluster } from "../cluster.ts";
 import type { Metrics } from "../metrics/metrics.ts";
+import type { NodeOptions } from "../options.ts";
 import { forSharedPort } from "./shared_port.ts";
 
 /** The service of the node that listens at `url`. */

@@ -9,19 +9,19 @@
  * not, is created outside the namespaces of the row's role.
  * @module
  */
-import { RELAYED_KEPT_MIN_MS, relayJob } from "../../actors/continuation/relay.ts";
+import { RELAYED_KEPT_MIN_MS, relayJob } from "../../actors/job/submitting/relay.ts";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
 import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { unchanged } from "../../actors/job/step.ts";
-import { ownJob } from "../../actors/ownership/ownership.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
 import {
   readSqlRow,
   refusalIdsOf,
   type SqlSubmission,
-} from "../../gateway/jobs/submit/sql_submission.ts";
+} from "./sql_submission.ts";
 import { submissionProblem } from "../../gateway/jobs/submit/submission_parser.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";

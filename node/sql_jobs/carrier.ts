@@ -4,7 +4,7 @@
  * The first node on the new store admits the rows in it, once the carrier before it has ended.
  * @module
  */
-import { RELAY_QUEUE } from "../../actors/continuation/relay.ts";
+import { RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import { decodeJob, draftOfJob, isOver, JOB_KIND, label } from "../../actors/job/codec.ts";
 import { RETENTION_DEFAULT, RETRY_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { delay } from "../../runtime/async.ts";

@@ -1,6 +1,6 @@
 /** The queue, schema and schedule that a handler declares, on the test node. */
 import assert from "node:assert/strict";
-import type { StandardSchema } from "../../actors/executor/standard_schema.ts";
+import type { StandardSchema } from "../../handler/standard_schema.ts";
 import { z } from "../../deps.ts";
 import { defineJob } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";

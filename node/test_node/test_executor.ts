@@ -4,27 +4,20 @@
  * What a job sees is the same as on a node; permissions are not enforced.
  * @module
  */
-import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
-import { scheduleAsJson } from "../../executor/attempt/json.ts";
-import { MiddlewareChain } from "../../executor/attempt/middleware_chain.ts";
-import { checkedRun } from "../../executor/attempt/payload_schema.ts";
+import type { Executor, HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
+import { Submissions } from "../../executor/submissions/submissions.ts";
+import { scheduleAsJson } from "../../handler/attempt/json.ts";
+import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
+import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
-import { describe, type Description } from "../../executor/catalog/description.ts";
-import type { HandlerRetry, JobDefinition } from "../../actors/executor/define.ts";
-import type { Middleware } from "../../actors/executor/middleware.ts";
-import { stoppedBefore } from "../../executor/host/attempt_outcomes.ts";
-import { type InlineRun, InlineRunner } from "../../executor/inline.ts";
-import type {
-  AttemptKey,
-  AttemptOrder,
-  AttemptOutcome,
-  AttemptReports,
-  Executor,
-  HandlerInfo,
-  HandlersStatus,
-} from "../../actors/executor/port.ts";
+import { describe, type Description } from "../../handler/description.ts";
+import type { HandlerRetry, JobDefinition } from "../../handler/define.ts";
+import type { Middleware } from "../../handler/middleware.ts";
+import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
+import { type InlineRun, InlineRunner, type ReportsWithSubmit } from "../../handler/inline.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
 import { withEnds } from "../../executor/reports.ts";
-import type { ReadSubmission } from "../../actors/continuation/submit_call.ts";
+import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 

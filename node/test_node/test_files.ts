@@ -5,7 +5,7 @@
  * test's call, because a test has no log to look at.
  * @module
  */
-import type { JobDefinition } from "../../actors/executor/define.ts";
+import type { JobDefinition } from "../../handler/define.ts";
 import { type FileExports, fileExports } from "../../executor/catalog/file_exports.ts";
 import { FileHooks, realTimers } from "../../executor/file_hooks.ts";
 

@@ -6,9 +6,9 @@
  * on until its time-out.
  * @module
  */
-import type { Slots } from "../../actors/dispatch/slots.ts";
-import type { JobDefinition } from "../../actors/executor/define.ts";
-import type { Middleware } from "../../actors/executor/middleware.ts";
+import type { Slots } from "../../dispatch/slots.ts";
+import type { JobDefinition } from "../../handler/define.ts";
+import type { Middleware } from "../../handler/middleware.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
@@ -23,7 +23,7 @@ import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { hostActors } from "../actors.ts";
 import { NodeDeclarations } from "../declarations.ts";
 import { useHandlers } from "../executor/handlers.ts";

@@ -2,29 +2,25 @@
  * AttemptTraces: a span for each attempt that a node's executor runs, ended with its outcome.
  *
  * Intuition: an executor's only input are orders, its only output are reports. The process that runs the handler gets
- * the span's context, and makes it active for the handler (executor/worker/spans.ts).
+ * the span's context, and makes it active for the handler (handler/attempt/otel_spans.ts).
  *
  * Invariants: node.TR1. Every attempt of a traced job that is passed to the executor has one span, ended with its
  * outcome (executor.E1). node.TR2. Attempts of jobs that are not traced have none.
  * @module
  */
-import { isPostponed } from "../../actors/continuation/postponement.ts";
-import type {
-  AttemptOrder,
-  AttemptOutcome,
-  AttemptReports,
-  Executor,
-} from "../../actors/executor/port.ts";
+import { isPostponed } from "../../actors/job/attempt/postponement.ts";
+import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type { Executor } from "../../dispatch/executor.ts";
 import { withEnds } from "../../executor/reports.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { Attributes, Span, SpanError } from "../../runtime/telemetry/tracer.ts";
-import type { NodeTraces } from "./node_traces.ts";
+import type { SpanMaker } from "./span_maker.ts";
 
 /** `reports` wraps the receiver of reports, `executor` the executor. */
 export class AttemptTraces {
   readonly #spans = new ChurnMap<string, Span>();
 
-  constructor(private readonly traces: NodeTraces) {}
+  constructor(private readonly traces: SpanMaker) {}
 
   /** Wraps `reports`: an attempt's span ends before its end is passed on. */
   reports(reports: AttemptReports): AttemptReports {

@@ -14,16 +14,12 @@
  * Names and attributes are those of OpenTelemetry's conventions for messaging: the queue is the destination.
  * @module
  */
-import type { CodeSpans } from "../../executor/attempt/spans.ts";
-import type {
-  AttemptOrder,
-  AttemptReports,
-  AttemptTrace,
-  Executor,
-} from "../../actors/executor/port.ts";
-import { codeSpans } from "../../executor/worker/spans.ts";
+import type { Executor } from "../../dispatch/executor.ts";
+import type { CodeSpans } from "../../handler/attempt/spans.ts";
+import type { AttemptOrder, AttemptReports, AttemptTrace } from "../../actors/job/attempt/attempt.ts";
+import { codeSpans } from "../../handler/attempt/otel_spans.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
-import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/trace/job_trace.ts";
+import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/job/job_trace.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -37,23 +33,13 @@ import {
   type Tracer,
 } from "../../runtime/telemetry/tracer.ts";
 import { attemptAttributes, AttemptTraces } from "./attempt_traces.ts";
+import type { SpanFacts, SpanMaker } from "./span_maker.ts";
 import { type Traceable, tracedServices, traceOf } from "./traced_services.ts";
 
 /** Creates an executor that reports to `reports`; `spans`: spans of the running code. */
 export type MakeExecutor = (reports: AttemptReports, spans?: CodeSpans) => Executor;
 
-/** Attributes of most spans. */
-export interface SpanFacts {
-  /** By the conventions: `send`, `process`, `settle`. */
-  readonly type: "send" | "process" | "settle";
-  /** This program's name for it; with the destination it is the span's name. */
-  readonly operation: string;
-  /** The queue; null: several. */
-  readonly queue: string | null;
-  readonly more: Attributes;
-}
-
-export class NodeTraces {
+export class NodeTraces implements SpanMaker {
   readonly tracer: Tracer;
   readonly tracing: Tracing;
   readonly clock: Pick<Clock, "wallMs">;
@@ -74,7 +60,6 @@ export class NodeTraces {
     this.#node = node;
   }
 
-  /** Name and attributes of a span. */
   named({ type, operation, queue, more }: SpanFacts): {
     readonly name: string;
     readonly attributes: Attributes;

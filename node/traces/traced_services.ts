@@ -5,14 +5,14 @@
  * the span's context, unless it is not sampled (trace.JT1).
  * @module
  */
-import type { JobTrace } from "../../actors/trace/job_trace.ts";
+import type { JobTrace } from "../../actors/job/job_trace.ts";
 import { errorOf } from "../../runtime/fault.ts";
 import { decorate } from "../../services/decorate.ts";
 import type { FlowService } from "../../services/flows/service.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
 import type { JobService, Submission } from "../../services/jobs/service.ts";
 import type { Span } from "../../runtime/telemetry/tracer.ts";
-import type { NodeTraces, SpanFacts } from "./node_traces.ts";
+import type { SpanFacts, SpanMaker } from "./span_maker.ts";
 
 /** The services that create jobs. */
 export interface Traceable {
@@ -23,7 +23,7 @@ export interface Traceable {
 
 /** Wraps `services`, so that `traces` records what they create. */
 export function tracedServices<Services extends Traceable>(
-  traces: NodeTraces,
+  traces: SpanMaker,
   services: Services,
 ): Services {
   return {
@@ -34,7 +34,7 @@ export function tracedServices<Services extends Traceable>(
   };
 }
 
-function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
+function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
   return decorate(jobs, {
     submitAll: (submissions, answer) => {
       const spans = submissions.map((submission) => spanOfSubmission(traces, submission));
@@ -52,7 +52,7 @@ function tracedJobs(traces: NodeTraces, jobs: JobService): JobService {
   });
 }
 
-function spanOfSubmission(traces: NodeTraces, { spec, traceparent }: Submission): Span | undefined {
+function spanOfSubmission(traces: SpanMaker, { spec, traceparent }: Submission): Span | undefined {
   // In a bulk request, the request's own span is that of all its submissions.
   if (spec.parentSpanId !== undefined) return undefined;
   const more = { "orrery.job.name": spec.name };
@@ -62,7 +62,7 @@ function spanOfSubmission(traces: NodeTraces, { spec, traceparent }: Submission)
 }
 
 /** Every job of a flow is part of the trace of its submission. */
-function tracedFlows(traces: NodeTraces, flows: FlowService): FlowService {
+function tracedFlows(traces: SpanMaker, flows: FlowService): FlowService {
   return decorate(flows, {
     create: (plan, naming) =>
       inSpan(
@@ -79,7 +79,7 @@ function tracedFlows(traces: NodeTraces, flows: FlowService): FlowService {
 }
 
 /** Every fire of a schedule is a trace of its own, linked to the request that created or changed the schedule. */
-function linkedSchedules({ tracer }: NodeTraces, schedules: ScheduleService): ScheduleService {
+function linkedSchedules({ tracer }: SpanMaker, schedules: ScheduleService): ScheduleService {
   const linked: <Spec extends object>(spec: Spec) => Spec = (spec) => {
     const active = tracer.active();
     return active?.sampled ? { ...spec, madeBy: active.traceparent } : spec;
@@ -92,7 +92,7 @@ function linkedSchedules({ tracer }: NodeTraces, schedules: ScheduleService): Sc
 
 /** Calls `make` in a span of its own, with the trace context for the jobs that it creates. */
 async function inSpan<Result extends Made>(
-  traces: NodeTraces,
+  traces: SpanMaker,
   facts: SpanFacts,
   make: (trace: JobTrace | undefined) => Promise<Result>,
 ): Promise<Result> {
@@ -108,7 +108,7 @@ async function inSpan<Result extends Made>(
 }
 
 /** Under an unsampled span no further one is begun. */
-function beginSpan(traces: NodeTraces, facts: SpanFacts): Span | undefined {
+function beginSpan(traces: SpanMaker, facts: SpanFacts): Span | undefined {
   if (traces.tracer.active()?.sampled === false) return undefined;
   const { name, attributes } = traces.named(facts);
   return traces.tracer.begin(name, { kind: "producer", attributes });

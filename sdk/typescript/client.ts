@@ -80,7 +80,8 @@ export type {
   MatchingJobs,
 } from "./client/inbox.ts";
 export { JobHandle } from "./client/job_handle.ts";
-export type { CallOptions, Deduplicated } from "./client/job_handle.ts";
+export type { Deduplicated } from "./client/batcher.ts";
+export type { CallOptions } from "./client/job_handle.ts";
 export type {
   FlowRequest,
   JobFilter,

@@ -5,7 +5,7 @@
  *     await worker.start();
  *     process.once("SIGTERM", () => worker.stop());
  *
- * Handlers and their `ctx` are those of the handlers folder: both use the code in executor/attempt/.
+ * Handlers and their `ctx` are those of the handlers folder: both use the code in handler/attempt/.
  * @module
  */
 import { Events } from "./worker/events.ts";
@@ -14,7 +14,7 @@ import { Session } from "./worker/session.ts";
 import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
 
 export * from "../../mod.ts";
-export type { Middleware } from "../../actors/executor/middleware.ts";
+export type { Middleware } from "../../handler/middleware.ts";
 export type {
   StopOptions,
   Worker,

@@ -13,7 +13,7 @@
  * namespaces' names.
  * @module
  */
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import type { RequestRate } from "../rates/token_bucket.ts";
 import { Refused } from "../refused.ts";
 

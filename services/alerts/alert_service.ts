@@ -17,10 +17,9 @@ import {
 import type { IncidentMessage, IncidentReply } from "../../actors/alert/incident/messages.ts";
 import type { IncidentState } from "../../actors/alert/incident/state.ts";
 import type { AlertNotification } from "../../actors/alert/notification.ts";
-import type { ErrorReport } from "../../actors/executor/port.ts";
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";

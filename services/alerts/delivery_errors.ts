@@ -7,7 +7,7 @@
  */
 import { channelTag, DELIVERY_QUEUE } from "../../actors/alert/delivery/job.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
-import { ownJob } from "../../actors/ownership/ownership.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";

@@ -24,8 +24,8 @@ import {
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
 import { delay } from "../../runtime/async.ts";
-import { openChannel, sealChannel } from "../../actors/secret/sealed.ts";
-import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
+import { openChannel, sealChannel } from "../../actors/sealed_secrets.ts";
+import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import { isNewer, type Snapshot } from "../../runtime/snapshot.ts";

@@ -2,7 +2,7 @@
  * Broker: loads a connection's client, reads its secrets, and keeps them out of error messages.
  * @module
  */
-import { SECRET_STORE, Secrets } from "../../actors/secret/secrets_driver.ts";
+import { SECRET_STORE, Secrets } from "../../runtime/secrets/secrets_driver.ts";
 import { withCertificateAdvice } from "../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../runtime/server_check_driver.ts";
 import type {

@@ -9,7 +9,7 @@
  * broker.B9. One call of `publish` stores a message with `isAtMostOnce` no more than once, also if an answer is lost.
  * @module
  */
-import type { SecretSource } from "../../actors/secret/source.ts";
+import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { ServerCheck } from "../../runtime/server_check_driver.ts";
 
 export type BrokerType = "kafka" | "amqp" | "sqs";

@@ -8,8 +8,7 @@
  * and again would use up its deliveries, and then RabbitMQ drops it.
  * @module
  */
-import type { JobSpec } from "../../actors/job/spec.ts";
-import type { JobTemplate } from "../../actors/schedule/spec.ts";
+import type { JobSpec, JobTemplate } from "../../actors/job/spec.ts";
 import { deadline, delay, retry } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";

@@ -4,8 +4,8 @@
  * Invariant: broker.B4. Only jobs in a connection's namespaces publish through it.
  * @module
  */
-import type { HandlerContext, HandlerRetry } from "../../actors/executor/define.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { HandlerContext, HandlerRetry } from "../../handler/define.ts";
 import type { Connection } from "./connection.ts";
 import { BrokerError, type BrokerType, type Receipt } from "./port.ts";
 import { readTargetPayload } from "./target_payload.ts";

@@ -25,7 +25,7 @@ import {
   type Sighting,
 } from "../../actors/declaration/declaration.ts";
 import type { LiveDeclaration, LiveVersion } from "../../actors/declaration/live.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeSchedule, draftOfSchedule } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";

@@ -28,8 +28,8 @@ import {
   type LiveDeclaration,
   liveDeclarations,
 } from "../../actors/declaration/live.ts";
-import type { HandlerRetry } from "../../actors/executor/define.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";

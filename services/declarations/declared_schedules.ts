@@ -5,7 +5,7 @@
  * Once nobody declares it, it is like any other, and replacing it makes it the API's.
  * @module
  */
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import { decorate } from "../decorate.ts";
 import type { ScheduleOutcome, ScheduleRecord, ScheduleService } from "../schedules/service.ts";
 import type { Declarations } from "./declarations.ts";

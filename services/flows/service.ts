@@ -6,8 +6,8 @@
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import type { FlowState, FlowStateName } from "../../actors/flow/state.ts";
-import type { Within } from "../jobs/search.ts";
-import type { Naming, RequestedBy } from "../jobs/service.ts";
+import type { RequestedBy, Within } from "../jobs/requests.ts";
+import type { Naming } from "../jobs/service.ts";
 import type { Unanswered } from "../refused.ts";
 
 /** A flow, as committed. */

@@ -6,7 +6,7 @@ import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../actors/order/behaviour
 import { keyIdOf } from "../../actors/order/turns.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import type { JobRecord } from "./service.ts";
+import type { JobRecord } from "./requests.ts";
 
 /** `records`, at most a page of them, with the job that has the turn of each held one's key. One read, if any is held. */
 export async function withBlockingJobs(

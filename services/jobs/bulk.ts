@@ -5,14 +5,14 @@
  * store's commits), `BULK_PAGES_MAX` pages of search; the cursor goes on from there.
  * @module
  */
-import { ownJob } from "../../actors/ownership/ownership.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { AUDIT_IDS_MAX } from "../limits.ts";
 import { readEach } from "./read_each.ts";
-import type { BulkRequest, JobListQuery } from "./service.ts";
 import { findJobs, isOfFilter } from "./find/find_jobs.ts";
+import type { BulkRequest, JobListQuery } from "./requests.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
 /** Commands of one bulk request that wait for their commit. */

@@ -8,14 +8,13 @@
  * Not here: HTTP and validation (gateway/jobs).
  * @module
  */
-import { isUndoId } from "../../actors/continuation/child_ids.ts";
-import { decodeLine, stepStream } from "../../actors/dispatch/step_journal.ts";
-import type { HandlerInfo } from "../../actors/executor/port.ts";
+import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
+import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import type { JobMessage, JobReply, JobStateName } from "../../actors/job/messages.ts";
+import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import type { JobChanges } from "../../actors/job/spec.ts";
-import { LOG_STREAM } from "../../actors/job/state.ts";
-import { ownJob } from "../../actors/ownership/ownership.ts";
+import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
   type QueueMessage,
@@ -23,12 +22,14 @@ import {
   type QueueUpdate,
   updatedQueue,
 } from "../../actors/queue/state.ts";
+import type { HandlerInfo } from "../../dispatch/executor.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
+import type { BulkRequest, CommandOutcome, JobListQuery, JobRecord, RequestedBy, RetryOptions } from "./requests.ts";
 import { sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { unanswered } from "../refused.ts";
@@ -43,25 +44,7 @@ import { type FailureGroups, type FailureQuery, Failures } from "./find/failures
 import { findJobs } from "./find/find_jobs.ts";
 import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
 import { type OrderedSubmissionDeps, OrderedSubmissions } from "./submit/ordered_submissions.ts";
-import type {
-  BulkRequest,
-  CommandOutcome,
-  JobListQuery,
-  JobPage,
-  JobRecord,
-  JobService,
-  JobStep,
-  QueueSettings,
-  QueueUse,
-  RequestedBy,
-  RetryOptions,
-  SignalOutcome,
-  SignalRequest,
-  StepRange,
-  Submission,
-  SubmitAnswer,
-  SubmitOutcome,
-} from "./service.ts";
+import type { JobPage, JobService, JobStep, QueueSettings, QueueUse, SignalOutcome, SignalRequest, StepRange, Submission, SubmitAnswer, SubmitOutcome } from "./service.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 
 /** What the service needs of the node. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { draftOfJob, draftOfState } from "../../actors/job/codec.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import { jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { draftOfQueue, queueBehaviour, queueId } from "../../actors/queue/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";

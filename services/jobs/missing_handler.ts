@@ -7,7 +7,7 @@
  * What is said is of one node: others may have other files.
  * @module
  */
-import type { HandlersStatus } from "../../actors/executor/port.ts";
+import type { HandlersStatus } from "../../dispatch/executor.ts";
 
 /** Of a longer name, so many characters may be wrong in one that is meant: one in three. */
 const RIGHT_PER_WRONG = 3;

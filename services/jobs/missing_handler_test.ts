@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { HandlerInfo, HandlersStatus } from "../../actors/executor/port.ts";
+import type { HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
 import { missingHandlerExplainer, nearestName } from "./missing_handler.ts";
 
 const handler = (name: string): HandlerInfo => ({

@@ -12,16 +12,16 @@ import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { flowActorId, flowAsMaker, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import { isOver, JOB_KIND, label, PURGED_EXPIRE_AT_MS } from "../../actors/job/codec.ts";
-import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
-import { type OnBehalfOf, ownJob } from "../../actors/ownership/ownership.ts";
+import type { JobMessage, JobReply, OnBehalfOf } from "../../actors/job/messages.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { unanswered } from "../refused.ts";
-import type { CommandOutcome } from "./service.ts";
 import { mapConcurrently } from "./bulk.ts";
 import { readEach } from "./read_each.ts";
+import type { CommandOutcome } from "./requests.ts";
 
 /** What became of the purge of one job. */
 export type PurgeOutcome =

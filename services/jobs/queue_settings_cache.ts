@@ -16,9 +16,9 @@ import {
   QUEUE_KIND,
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";

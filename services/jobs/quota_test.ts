@@ -3,7 +3,7 @@ import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
-import { Quotas } from "../../actors/quota/quotas_driver.ts";
+import { Quotas } from "../../actors/job/quota/quotas_driver.ts";
 import { uniqueKeyBehaviour } from "../../actors/unique/behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { IdMaker } from "../../runtime/ids.ts";

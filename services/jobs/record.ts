@@ -2,15 +2,15 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
-import type { WorkerNeed } from "../../actors/executor/port.ts";
+import type { WorkerNeed } from "../../actors/job/attempt/attempt.ts";
 import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { limitsOfKey, ownLimits, type Refusal } from "../../actors/limiter/limits.ts";
 import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { JobRecord, JobWaitReason } from "./service.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
+import type { JobRecord, JobWaitReason } from "./requests.ts";
 
 /** A due job that has waited this long for a slot says so, ms: shorter waits are nobody's worry. */
 const SLOT_WAIT_SHOWN_MS = 1_000;

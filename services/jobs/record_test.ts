@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { draftOfJob } from "../../actors/job/codec.ts";
-import { JOB_STATES } from "../../actors/job/messages.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { draftOfQueue } from "../../actors/queue/behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";

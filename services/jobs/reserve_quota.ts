@@ -8,7 +8,7 @@ import type {
   QuotaExceeded,
   RequestedJob,
   SizedJob,
-} from "../../actors/quota/quota_counter.ts";
+} from "../../actors/job/quota/quota_counter.ts";
 import { Refused } from "../refused.ts";
 
 /** What is told to whoever finds a quota full: with when it may be worth to try again, s. */

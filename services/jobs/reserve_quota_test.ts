@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { QuotaExceeded } from "../../actors/quota/quota_counter.ts";
+import type { QuotaExceeded } from "../../actors/job/quota/quota_counter.ts";
 import { specOf } from "../../actors/job/testing/samples.ts";
 import { Refused } from "../refused.ts";
 import { reserveQuota } from "./reserve_quota.ts";

@@ -3,11 +3,11 @@
  * @module
  */
 import { label, queueOfTally } from "../../actors/job/codec.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import { FIND_ANY_MAX } from "../../runtime/limits.ts";
 import type { FindQuery } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { JobFilter } from "./service.ts";
+import type { JobFilter, Within } from "./requests.ts";
 
 /** The labels and the span of time that `filter` asks for, except for `waitingFor` (find/waiting_for.ts). */
 export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs" | "toMs"> {
@@ -24,15 +24,6 @@ export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs"
     ...(filter.fromMs === undefined ? {} : { fromMs: filter.fromMs }),
     ...(filter.toMs === undefined ? {} : { toMs: filter.toMs }),
   };
-}
-
-/** Whose things a list is to have. */
-export interface Within {
-  /**
-   * Only what belongs to queues of these namespaces is wanted. What does not is left out where the store can tell, so
-   * that a page costs what it holds; whoever may not see others' things has to look all the same.
-   */
-  readonly within?: readonly string[];
 }
 
 /**

@@ -4,46 +4,21 @@
  * Not here: HTTP and validation (gateway/jobs), how it is done over the actor system (job_service.ts).
  * @module
  */
+import type { DedupRule } from "../../actors/unique/spec.ts";
+import type { HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
 import type { Store } from "../../runtime/store/port.ts";
-import type { HandlerInfo, HandlersStatus } from "../../actors/executor/port.ts";
-import type { JobStateName, SignalRefusal } from "../../actors/job/messages.ts";
-import type { OnBehalfOf } from "../../actors/ownership/ownership.ts";
+import type { SignalRefusal } from "../../actors/job/messages.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import type { JobStateName } from "../../actors/job/state.ts";
 import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import type { Unanswered } from "../refused.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
 import type { MatchCounts, MatchQuery } from "./find/matches.ts";
 import type { BulkResult } from "./bulk.ts";
 import type { PurgeOutcome } from "./purge.ts";
+import type { BulkRequest, CommandOutcome, JobListQuery, JobRecord, RequestedBy, RetryOptions } from "./requests.ts";
 import type { Timeline } from "./timeline.ts";
-import type { Within } from "./search.ts";
 import type { Readiness, ShardView } from "../../runtime/system/actor_system.ts";
-
-/** A job and where it lives. */
-export interface JobRecord {
-  readonly id: string;
-  readonly version: number;
-  readonly job: JobState;
-  readonly shard: number;
-  /** Why a due job does not run yet, for people; null when nothing is missing. */
-  readonly waiting: JobWaitReason | null;
-}
-
-/** Why a due job does not run yet. */
-export interface JobWaitReason {
-  readonly reason:
-    | "handler-unknown"
-    | "queue-paused"
-    | "concurrency-limit"
-    | "rate-limit"
-    | "no-free-slot"
-    | "key-order";
-  readonly detail: string;
-  /** With `key-order`: the job that has the key's turn, if it is known. */
-  readonly blockedBy?: string;
-}
 
 /** How a submission names its job or flow. */
 export type Naming =
@@ -108,13 +83,6 @@ export type SubmitOutcome =
   /** Another job has the key. */
   | { readonly kind: "key-held"; readonly id: string; readonly why: string };
 
-/** What became of a command on one job. */
-export type CommandOutcome =
-  | { readonly kind: "done"; readonly record: JobRecord }
-  | { readonly kind: "stopping"; readonly record: JobRecord }
-  | { readonly kind: "refused"; readonly state: JobStateName; readonly why: string }
-  | Unanswered;
-
 /** A signal for a job. */
 export interface SignalRequest extends Pick<RequestedBy, "onBehalfOf"> {
   readonly name: string;
@@ -135,64 +103,6 @@ export type SignalOutcome =
     readonly reason?: SignalRefusal;
   }
   | Unanswered;
-
-/** Who asks for a change. */
-export interface RequestedBy {
-  /** The caller's name; absent: nobody who is known. */
-  readonly by?: string;
-  /** For whom: jobs of others are `missing`; absent: there are no others. */
-  readonly onBehalfOf?: OnBehalfOf;
-}
-
-/** What a retry may say. */
-export interface RetryOptions extends RequestedBy {
-  /** JSON text, from now on. */
-  readonly payload?: string;
-  /** Keep no step and no checkpoint; completed jobs too. */
-  readonly fromStart?: boolean;
-}
-
-/** A command on all jobs of a filter. */
-export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"> {
-  readonly filter: JobFilter;
-  /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
-  readonly ids?: readonly string[];
-  readonly command: "cancel" | "retry" | "purge" | "dismiss" | "restore";
-  readonly limit: number;
-  readonly cursor?: string;
-}
-
-/** Which jobs a list or a bulk action means: all given conditions hold. */
-export interface JobFilter {
-  readonly state?: JobStateName;
-  readonly name?: string;
-  readonly queue?: string;
-  readonly tag?: string;
-  readonly scheduleId?: string;
-  readonly flowId?: string;
-  readonly concurrencyKey?: string;
-  /** The id of a failure group. */
-  readonly failure?: string;
-  /** A term such as `signal:approval` (actors/job/stored/wait_labels.ts), or `nothing`. */
-  readonly waitingFor?: string;
-  /** A part of its payload, error, name or tags, in any case. */
-  readonly search?: string;
-  /** Created at or after, ms. */
-  readonly fromMs?: number;
-  /** Created before, ms. */
-  readonly toMs?: number;
-}
-
-/** Which page of a list. */
-export interface JobListQuery extends Within {
-  readonly filter: JobFilter;
-  readonly order: "newest" | "oldest";
-  readonly limit: number;
-  /** From a page of a list with the same filter and order. */
-  readonly cursor?: string;
-  /** The page that ends at the cursor, not the one that begins there. Needs a cursor. */
-  readonly backwards?: boolean;
-}
 
 /** A page of a list, in the list's order. */
 export interface JobPage {

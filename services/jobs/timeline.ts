@@ -2,15 +2,15 @@
  * Timeline: what a job's handler has done and waited for, in order, and what it waits for now.
  * @module
  */
-import type { FanOutResult, WaitKind } from "../../actors/continuation/waits.ts";
-import { inOrder } from "../../actors/dispatch/history.ts";
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
+import type { FanOutResult, WaitKind } from "../../actors/job/attempt/waits.ts";
+import { inOrder } from "../../dispatch/history.ts";
 import {
   decodeLine,
   type HistoryLine,
   stepStream,
   withoutValues,
-} from "../../actors/dispatch/step_journal.ts";
-import type { ErrorReport } from "../../actors/executor/port.ts";
+} from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import {

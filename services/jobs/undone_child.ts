@@ -2,12 +2,12 @@
  * UndoneChild: a child is not retried by itself once its parent has undone the steps that it may be built on.
  * @module
  */
-import { isChildId, isUndoId } from "../../actors/continuation/child_ids.ts";
+import { isChildId, isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { hasUndoneChild } from "../../actors/job/waits/undo.ts";
-import { ownJob } from "../../actors/ownership/ownership.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { CommandOutcome, RequestedBy } from "./service.ts";
+import type { CommandOutcome, RequestedBy } from "./requests.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
 /** Undefined: the job is no such child. */

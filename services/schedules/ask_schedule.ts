@@ -2,7 +2,7 @@
  * AskSchedule: a command to a schedule, which may first have to know which of its jobs are over.
  * @module
  */
-import { isOverFor } from "../../actors/ownership/ownership.ts";
+import { isOverFor } from "../../actors/job/ownership.ts";
 import { SCHEDULE_KIND, scheduleAsMaker } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import type { ScheduleCommand, ScheduleReply } from "../../actors/schedule/messages.ts";

@@ -7,7 +7,7 @@
 import { flowStateLabel } from "../../actors/flow/codec.ts";
 import { FLOW_STATES, type FlowStateName } from "../../actors/flow/state.ts";
 import { label } from "../../actors/job/codec.ts";
-import { JOB_STATES, type JobStateName } from "../../actors/job/messages.ts";
+import { JOB_STATES, type JobStateName } from "../../actors/job/state.ts";
 import { isFlowRun } from "../../actors/schedule/run/run.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import { actorId } from "../../runtime/ids.ts";

@@ -6,8 +6,8 @@
  * @module
  */
 import type { AlertRule } from "../../actors/alert/rule.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
-import type { QuotaCheck } from "../../actors/quota/quota_counter.ts";
+import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
 import {
   decodeSchedule,
   draftOfSchedule,

@@ -5,10 +5,11 @@
  */
 import { type AlertRule, concerns } from "../../actors/alert/rule.ts";
 import { scheduleSubject } from "../../actors/alert/schedule_alert_events.ts";
+import type { JobTemplate } from "../../actors/job/spec.ts";
 import { isWeekend } from "../../actors/schedule/recurrence/moved_to_workdays.ts";
 import type { Occurrence, Recurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { timeZone } from "../../actors/schedule/recurrence/zone.ts";
-import type { JobTemplate, ScheduleSpec } from "../../actors/schedule/spec.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 
 /** Coming times that are looked at: enough for a monthly rule to meet a weekend. */
 const TIMES_CHECKED = 30;

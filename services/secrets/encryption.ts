@@ -16,7 +16,7 @@ import {
   SETTINGS_KIND,
   type SettingsMessage,
 } from "../../actors/alert/settings/behaviour.ts";
-import type { Keyring } from "../../actors/secret/keyring_driver.ts";
+import type { Keyring } from "../../runtime/secrets/keyring_driver.ts";
 import {
   type Convert,
   keyIdOf,
@@ -25,9 +25,9 @@ import {
   openWebhook,
   sealChannel,
   sealWebhook,
-} from "../../actors/secret/sealed.ts";
-import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
-import type { VersionGate } from "../../actors/versions/version_gate.ts";
+} from "../../actors/sealed_secrets.ts";
+import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
 import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { WebhookMessage } from "../../actors/webhook/messages.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";

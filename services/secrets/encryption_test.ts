@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Keyring } from "../../actors/secret/keyring_driver.ts";
-import { type NodeVersion, VersionGate } from "../../actors/versions/version_gate.ts";
+import { Keyring } from "../../runtime/secrets/keyring_driver.ts";
+import { type NodeVersion, VersionGate } from "../versions/version_gate.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { Encryption } from "./encryption.ts";

@@ -8,8 +8,8 @@ import {
   FEATURES,
   flowUses,
   scheduleUses,
-} from "../../actors/versions/features.ts";
-import type { VersionGate } from "../../actors/versions/version_gate.ts";
+} from "./features.ts";
+import type { VersionGate } from "./version_gate.ts";
 import { updatedQueue } from "../../actors/queue/state.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { delay } from "../../runtime/async.ts";

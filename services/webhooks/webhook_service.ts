@@ -13,8 +13,8 @@ import {
 import type { WebhookMessage, WebhookReply, WebhookTerms } from "../../actors/webhook/messages.ts";
 import { BACKLOG_MAX, type WebhookSpec, type WebhookState } from "../../actors/webhook/state.ts";
 import { keptEventId, webhookActorId } from "../../actors/webhook/ids.ts";
-import { keyIdOf, openWebhook, sealWebhook } from "../../actors/secret/sealed.ts";
-import { SecretMissingError } from "../../actors/secret/secrets_driver.ts";
+import { keyIdOf, openWebhook, sealWebhook } from "../../actors/sealed_secrets.ts";
+import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { WEBHOOKS_MAX } from "../limits.ts";

@@ -7,15 +7,15 @@
  * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
  */
-import { decodeLines, type History, readHistory } from "../../actors/dispatch/history.ts";
-import { stepStream } from "../../actors/dispatch/step_journal.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
+import { stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
-import { covers } from "../../actors/ownership/ownership.ts";
-import type { VersionGate } from "../../actors/versions/version_gate.ts";
-import type { LocalVerdict } from "../../actors/worker/lease_driver.ts";
-import type { LeasedJob, Sender } from "../../actors/worker/leases_driver.ts";
-import { PEER_WAIT } from "../../actors/worker/limits.ts";
-import type { OpenPoll } from "../../actors/worker/polls_driver.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
+import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
+import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
+import { PEER_WAIT } from "../../dispatch/workers/limits.ts";
+import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
   type HandedAttempt,
   type Heartbeat,
@@ -25,9 +25,9 @@ import {
   type Verdict,
   wasStartedOn,
   type WorkerInfo,
-} from "../../actors/worker/protocol.ts";
-import type { ConnectedWorker } from "../../actors/worker/registry_driver.ts";
-import { JOBS_LISTED_MAX, type RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
+} from "../../dispatch/workers/protocol.ts";
+import type { ConnectedWorker } from "../../dispatch/workers/registry_driver.ts";
+import { JOBS_LISTED_MAX, type RemoteWorkers } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { VersionGate } from "../../actors/versions/version_gate.ts";
+import { VersionGate } from "../versions/version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { WorkerService, type WorkerServiceDeps, type WorkRequest } from "./worker_service.ts";
 

@@ -5,10 +5,9 @@
  * have ended, the states that may follow and the counters that grow.
  * @module
  */
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
-import { type JobState, LOST_ATTEMPTS_MAX, type RunningAttempt } from "../../actors/job/state.ts";
+import { type JobState, type JobStateName, LOST_ATTEMPTS_MAX, type RunningAttempt } from "../../actors/job/state.ts";
 import type { SimEvent } from "../record/events.ts";
 import type { AttemptHistory } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { CheckerFixture, JOB, runningOf } from "../testing/checker_fixture.ts";

@@ -5,7 +5,7 @@
  * Intuition: ids of jobs with the same key are equal up to their `@`; the answers tell which key that is.
  * @module
  */
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
 import type { Commit } from "../record/events.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";

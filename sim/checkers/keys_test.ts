@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { CheckerFixture } from "../testing/checker_fixture.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";

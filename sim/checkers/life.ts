@@ -3,9 +3,8 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { isChildId } from "../../actors/continuation/child_ids.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import { isChildId } from "../../actors/job/submitting/child_ids.ts";
+import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { isRerun } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 

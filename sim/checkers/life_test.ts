@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { CheckerFixture, JOB, runningOf } from "../testing/checker_fixture.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
 import { completion, transitions } from "./life.ts";

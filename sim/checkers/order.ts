@@ -6,8 +6,7 @@ import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { flowActorId, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowState, NodeStatus } from "../../actors/flow/state.ts";
 import { actorId } from "../../runtime/ids.ts";
-import type { JobStateName } from "../../actors/job/messages.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";
 

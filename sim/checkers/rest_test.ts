@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Slots } from "../../actors/dispatch/slots.ts";
+import { Slots } from "../../dispatch/slots.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { SimProcess } from "../node/process.ts";

@@ -2,7 +2,7 @@
  * Room: slots, queue limits, pauses and priorities, with counts of the checkers' own.
  * @module
  */
-import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
+import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import { newcomerLoadedAtMs } from "../plan.ts";

@@ -2,8 +2,8 @@
  * Submissions: exactly the jobs that handlers of completed jobs have submitted exist.
  * @module
  */
-import { isChildId } from "../../actors/continuation/child_ids.ts";
-import type { Submission } from "../../actors/continuation/submission.ts";
+import { isChildId } from "../../actors/job/submitting/child_ids.ts";
+import type { Submission } from "../../actors/job/submitting/submission.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";
 

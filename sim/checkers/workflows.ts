@@ -2,7 +2,7 @@
  * Workflows: jobs that wait end as they would without faults.
  * @module
  */
-import { WAITING } from "../../actors/continuation/waits.ts";
+import { WAITING } from "../../actors/job/attempt/suspension.ts";
 import { LOG_STREAM } from "../../actors/job/state.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";

@@ -2,7 +2,7 @@
  * Mutations of the job, of its effects and of its messages.
  * @module
  */
-import { draftsOfSubmissions } from "../../actors/continuation/submission_drafts.ts";
+import { draftsOfSubmissions } from "../../actors/job/submitting/submission_drafts.ts";
 import type { JobEffect, JobMessage } from "../../actors/job/messages.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";

@@ -5,8 +5,8 @@
  */
 import type { deadlineBehaviour } from "../../actors/deadline/behaviour.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
-import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
-import type { Executor } from "../../actors/executor/port.ts";
+import type { Executor } from "../../dispatch/executor.ts";
+import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import type { limiterBehaviour } from "../../actors/limiter/behaviour.ts";

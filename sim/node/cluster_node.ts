@@ -5,8 +5,8 @@
  * It corresponds to node/cluster.ts; only the network and the clock differ.
  * @module
  */
-import { linkOf, type PeerLink } from "../../actors/dispatch/peer_handlers_driver.ts";
-import type { Slots } from "../../actors/dispatch/slots.ts";
+import { linkOf, type PeerLink } from "../../dispatch/peer_handlers_driver.ts";
+import type { Slots } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { ClaimCall } from "../../node/cluster.ts";

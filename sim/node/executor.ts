@@ -5,16 +5,12 @@
  * correct (executor.E1, executor.E2) and report everything to the observers first, even if its node never learns of it.
  * @module
  */
-import type {
-  AttemptKey,
-  AttemptOrder,
-  AttemptOutcome,
-  AttemptReports,
-  Executor,
-} from "../../actors/executor/port.ts";
-import { type ReportsWithSubmit, Submissions } from "../../executor/continuation/submissions.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type { Executor } from "../../dispatch/executor.ts";
+import { Submissions } from "../../executor/submissions/submissions.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
-import { readSubmission } from "../../gateway/jobs/submit/handler_submission.ts";
+import type { ReportsWithSubmit } from "../../handler/inline.ts";
+import { readSubmission } from "../../node/executor/handler_submission.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { WORKFLOW_HANDLER } from "../plans/workflows.ts";

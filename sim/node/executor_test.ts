@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { orderOf } from "../../executor/testing/orders.ts";
-import type { AttemptOrder, AttemptReports } from "../../actors/executor/port.ts";
+import type { AttemptOrder, AttemptReports } from "../../actors/job/attempt/attempt.ts";
 import type { SimEvent } from "../record/events.ts";
 import { Random } from "../world/random.ts";
 import { VirtualTime } from "../world/virtual_time.ts";

@@ -8,7 +8,7 @@
  * @module
  */
 import { actorId, type InstanceId, type NodeName } from "../../runtime/ids.ts";
-import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
+import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import { faultyStore } from "../../runtime/store/faulty_store.ts";
 import type { Observe, SimEvent } from "../record/events.ts";

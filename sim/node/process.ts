@@ -7,18 +7,18 @@
  * Invariant: checkers observe events outside of the parts that a mutation may replace.
  * @module
  */
-import type { AttemptKey, AttemptOutcome, AttemptReports } from "../../actors/executor/port.ts";
+import type { AttemptKey, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
 import { deadlineBehaviour, DEADLINES } from "../../actors/deadline/behaviour.ts";
 import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { JobEvents } from "../../actors/job/events.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
-import type { Attempts } from "../../actors/dispatch/attempts_driver.ts";
-import type { Dispatcher } from "../../actors/dispatch/dispatcher_driver.ts";
+import type { Attempts } from "../../dispatch/attempts_driver.ts";
+import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
-import { type QueueSlotLimits, Slots } from "../../actors/dispatch/slots.ts";
+import { type QueueSlotLimits, Slots } from "../../dispatch/slots.ts";
 import { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
-import type { RemoteWorkers } from "../../actors/worker/remote_workers_driver.ts";
+import type { RemoteWorkers } from "../../dispatch/workers/remote_workers_driver.ts";
 import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import {
@@ -38,7 +38,7 @@ import { turnEndsOn } from "../../actors/order/order_driver.ts";
 import { withTurns } from "../../actors/order/turns.ts";
 import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
 import { uniqueKeyBehaviour } from "../../actors/unique/behaviour.ts";
-import { RELAY_HANDLER } from "../../actors/continuation/relay.ts";
+import { RELAY_HANDLER } from "../../actors/job/submitting/relay.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";

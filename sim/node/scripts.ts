@@ -5,8 +5,8 @@
  * attempt always runs alike.
  * @module
  */
-import type { AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
-import { POSTPONED_NAME } from "../../actors/continuation/postponement.ts";
+import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import type { Random } from "../world/random.ts";
 
 /** The course of an attempt. */

@@ -2,10 +2,10 @@
  * One attempt of a workflow, with the real `ctx` on virtual time: replays and suspensions are part of what is simulated.
  * @module
  */
-import type { AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
-import { courseOf, createContext } from "../../executor/attempt/context.ts";
-import { failureOf } from "../../executor/attempt/failure.ts";
-import type { ReportsWithSubmit } from "../../executor/continuation/submissions.ts";
+import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { courseOf, createContext } from "../../handler/attempt/context.ts";
+import { failureOf } from "../../handler/attempt/failure.ts";
+import type { ReportsWithSubmit } from "../../handler/inline.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Observe } from "../record/events.ts";

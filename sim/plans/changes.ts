@@ -3,28 +3,8 @@
  * @module
  */
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import type { PlannedJob } from "../plan.ts";
-import type { Command } from "../record/events.ts";
 import type { Random } from "../world/random.ts";
-
-/** The fields of an update. */
-export interface PlannedUpdate {
-  /** Measured from the update on. */
-  readonly delayMs?: number;
-  readonly queue?: string;
-  readonly priority?: number;
-  readonly attempts?: number;
-}
-
-/** A user's command to a job. */
-export interface PlannedChange {
-  readonly kind: "command";
-  readonly atMs: number;
-  readonly id: string;
-  readonly command: Command;
-  /** Only for an update. */
-  readonly changes?: PlannedUpdate;
-}
+import type { PlannedChange, PlannedJob } from "./planned_job.ts";
 
 /** The changes of one run. */
 export interface ChangePlan {

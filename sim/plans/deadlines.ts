@@ -3,8 +3,8 @@
  * @module
  */
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import type { PlannedJob } from "../plan.ts";
 import type { Random } from "../world/random.ts";
+import type { PlannedJob } from "./planned_job.ts";
 
 /** Handlers that are in time, and others. */
 const NAMES = ["quick", "work", "flaky", "slow", "newcomer"] as const;

@@ -2,7 +2,7 @@
  * Key plan: submissions of a run with shared keys: unique, debounced and throttled jobs.
  * @module
  */
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
 import type { Random } from "../world/random.ts";
 
 /** A submission with a key; times are virtual, ms. */

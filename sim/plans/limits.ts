@@ -5,8 +5,8 @@
 import type { QueueLimits } from "../../actors/limiter/limits.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import type { PlannedJob } from "../plan.ts";
 import type { Random } from "../world/random.ts";
+import type { PlannedJob } from "./planned_job.ts";
 
 /** A queue's limits, for the whole run. */
 export interface PlannedLimits extends QueueLimits {

@@ -3,8 +3,8 @@
  * @module
  */
 import { type JobSpec, RETRY_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
-import type { PlannedChange } from "./changes.ts";
 import type { Random } from "../world/random.ts";
+import type { PlannedChange } from "./planned_job.ts";
 
 /** The queue with `perKey.ordered`. */
 export const ORDERED_QUEUE = "ordered";

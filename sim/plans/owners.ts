@@ -4,9 +4,9 @@
  * @module
  */
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import type { PlannedJob } from "../plan.ts";
 import type { Random } from "../world/random.ts";
 import type { PlannedFlow } from "./flows.ts";
+import type { PlannedJob } from "./planned_job.ts";
 
 /** A team's command to the job with this id, whoever owns it. */
 export interface PlannedTeamCommand {

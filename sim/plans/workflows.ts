@@ -3,11 +3,11 @@
  * @module
  */
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
-import type { PlannedAction, PlannedJob } from "../plan.ts";
 import { drawWorkflow } from "../workflows/draw.ts";
 import { expectedOf, type PlannedSignal } from "../workflows/expected.ts";
 import { WORKFLOW_ATTEMPTS, type WorkflowPayload } from "../workflows/interpreter.ts";
 import type { Random } from "../world/random.ts";
+import type { PlannedChange, PlannedJob } from "./planned_job.ts";
 
 export const WORKFLOW_HANDLER = "workflow";
 
@@ -20,15 +20,17 @@ export interface PlannedSignals {
   readonly pauseMs: number;
 }
 
+type WorkflowAction = PlannedSignals | PlannedChange;
+
 const CHOICES = { handlers: [WORKFLOW_HANDLER], queues: ["default", "mail"], msMax: 600 };
 
 /** None in two runs of three. */
 export function workflowPlanOf(
   random: Random,
   { healAtMs }: { readonly healAtMs: number },
-): { readonly jobs: readonly PlannedJob[]; readonly actions: readonly PlannedAction[] } {
+): { readonly jobs: readonly PlannedJob[]; readonly actions: readonly WorkflowAction[] } {
   const jobs: PlannedJob[] = [];
-  const actions: PlannedAction[] = [];
+  const actions: WorkflowAction[] = [];
   for (let left = random.chance(2 / 3) ? 0 : random.int(3, 8); left > 0; left--) {
     const id = `w${jobs.length}`;
     const atMs = random.int(0, healAtMs * 0.7);

@@ -5,11 +5,11 @@
  * the code under test, which therefore cannot hide them.
  * @module
  */
-import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
-import type { QueueSlotLimits } from "../../actors/dispatch/slots.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
+import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import type { DedupRule } from "../../actors/unique/dedup_rule.ts";
 import type { ActorId, ShardId } from "../../runtime/ids.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Append, Transition } from "../../runtime/store/port.ts";

@@ -5,7 +5,7 @@
  * Invariant: a job's `commits` are its applied versions since its latest insert, oldest first.
  * @module
  */
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import type { ActorCommit, Commit, SimEvent } from "./events.ts";
 
 /** One attempt, by its token. */

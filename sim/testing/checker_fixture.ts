@@ -4,7 +4,7 @@
  * @module
  */
 import { orderOf } from "../../executor/testing/orders.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptKey, AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { draftOfJob, encodeJob, newJob } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState, RunningAttempt } from "../../actors/job/state.ts";

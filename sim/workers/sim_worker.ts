@@ -2,8 +2,8 @@
  * SimWorker: a remote worker that follows docs/worker-protocol.md.
  * @module
  */
-import { heartbeatMsOf } from "../../actors/worker/limits.ts";
-import type { HandedAttempt, Report, WorkerInfo } from "../../actors/worker/protocol.ts";
+import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
+import type { HandedAttempt, Report, WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import type { WorkAnswer, WorkRequest } from "../../services/workers/worker_service.ts";
 import { HANDLER, type WorkerCluster } from "./worker_cluster.ts";
 

@@ -5,7 +5,7 @@
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { OPEN_GATE } from "../../actors/versions/version_gate.ts";
+import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";

@@ -5,7 +5,7 @@
  * test copies this file into handlers folders, so it imports only types.
  * @module
  */
-import type { HandlerContext } from "../../actors/executor/define.ts";
+import type { HandlerContext } from "../../handler/define.ts";
 
 /** A job that a workflow creates. */
 export interface Child {

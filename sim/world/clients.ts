@@ -12,12 +12,11 @@ import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
+import type { PlannedChange, PlannedJob } from "../plans/planned_job.ts";
 import type { Commanded, Observe, Submitted } from "../record/events.ts";
 import type { Mutation } from "../mutations/mutation.ts";
 import type { Machine } from "../node/machine.ts";
 import type { SimProcess } from "../node/process.ts";
-import type { PlannedJob } from "../plan.ts";
-import type { PlannedChange } from "../plans/changes.ts";
 import type { PlannedTeamCommand } from "../plans/owners.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { FaultPlan } from "../../runtime/store/faulty_store.ts";
 import type { StoreOp } from "../../runtime/store/wrapped_driver.ts";
-import type { FaultProfile } from "../plan.ts";
+import type { FaultProfile } from "../plans/planned_action.ts";
 import type { Random } from "./random.ts";
 
 /** How long a caller waits for a missing answer, ms. */

@@ -25,7 +25,7 @@ import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application, PAYLOAD_HANDLER } from "./application.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../copy_store.ts", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("../../node/copy/main.ts", import.meta.url));
 const AS_IN_THE_TASK = manifest.tasks["copy-store"].split(" ").slice(1, -1);
 const JOBS = Number(Deno.env.get("ORRERY_TESTS_JOBS") ?? (LONG ? 1_000_000 : 2_000));
 const MEMORY_MIB_MAX = 300;

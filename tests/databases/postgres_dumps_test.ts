@@ -19,7 +19,7 @@ import { openPostgres } from "./postgres_store.ts";
 
 const PREPARE = [
   ...manifest.tasks["prepare-store"].split(" ").slice(1, -1),
-  fileURLToPath(new URL("../../prepare_store.ts", import.meta.url)),
+  fileURLToPath(new URL("../../node/prepare_store.ts", import.meta.url)),
 ];
 const SHARDS = 8;
 const HANDLER = `export default {

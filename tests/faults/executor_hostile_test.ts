@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { type Harness, hostPids, withExecutor } from "../support/executor_harness.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 

@@ -11,7 +11,7 @@ import { RoutingKeys } from "../../actors/alert/delivery/routing_keys.ts";
 import type { AlertNotification } from "../../actors/alert/notification.ts";
 import { ANSWERS, MAIL_ANSWERS, type Meaning } from "../../actors/alert/testing/answers.ts";
 import { notificationOf } from "../../actors/alert/testing/samples.ts";
-import { failureOf } from "../../executor/attempt/failure.ts";
+import { failureOf } from "../../handler/attempt/failure.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { newCertificate } from "../support/certificate.ts";

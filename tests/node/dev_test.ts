@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { eventually } from "../support/eventually.ts";
 
-const DEV = fileURLToPath(new URL("../../dev.ts", import.meta.url));
+const DEV = fileURLToPath(new URL("../../node/dev/main.ts", import.meta.url));
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 const handler = (text: string) =>
   `import { word } from "../lib/word.ts";

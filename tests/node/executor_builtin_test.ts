@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { writtenNumber } from "../../runtime/json/numbers.ts";
 import { type Harness, withExecutor } from "../support/executor_harness.ts";
 import type { Clock } from "../../runtime/clock.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AttemptOutcome } from "../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { type Harness, withExecutor } from "../support/executor_harness.ts";
 import { LONG } from "../support/test_length.ts";
 import { eventually } from "../support/eventually.ts";

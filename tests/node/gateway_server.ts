@@ -3,12 +3,13 @@
  * @module
  */
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
+import type { GatewayOptions } from "../../gateway/options.ts";
 import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { Alerts } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { IdMaker } from "../../runtime/ids.ts";
-import { createGateway, type GatewayOptions } from "../../gateway/gateway.ts";
+import { createGateway } from "../../gateway/gateway.ts";
 import { type ServedGateway, servedHosts, serveGateway } from "../../gateway/serve.ts";
 import { FakeCalendarService } from "../../gateway/testing/fake_calendars.ts";
 import { FakeNode } from "../../gateway/testing/fake_node.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LOG_LINES_MAX } from "../../executor/attempt/log.ts";
+import { LOG_LINES_MAX } from "../../handler/attempt/log.ts";
 import { withExecutor } from "../support/executor_harness.ts";
 import { eventually } from "../support/eventually.ts";
 

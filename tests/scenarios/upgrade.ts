@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from "node:util";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import type { NodeView } from "../../services/jobs/service.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { Client } from "../support/client.ts";
 import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../bench/harness/redis.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { checkBundles, checkModuleKinds } from "../support/installed_library.ts";
 import { OtlpCollector } from "../support/otlp_collector.ts";
 import { brokenLinks, readPages } from "../../tools/manual_links.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { defineJob } from "../../actors/executor/define.ts";
-import type { ErrorReport } from "../../actors/executor/port.ts";
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
+import { defineJob } from "../../handler/define.ts";
 import type { z } from "../../deps.ts";
 import type { workAnswerSchema, workerListSchema } from "../../gateway/workers/worker_views.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";

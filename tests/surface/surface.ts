@@ -4,7 +4,7 @@
  * `deno run -A tests/surface/surface.ts` writes it to `kept/VERSION/`: later trees must still have it.
  * @module
  */
-import { VERSION } from "../../version.ts";
+import { VERSION } from "../../runtime/version.ts";
 import { readImports, readNames, readPackages } from "./code.ts";
 import { keep } from "./kept.ts";
 import { readGo, readPython, readSql } from "./languages.ts";

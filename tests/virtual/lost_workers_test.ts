@@ -1,7 +1,7 @@
 /** Workers that have gone or die, and jobs that could harm their neighbours, against one node on a virtual clock. */
 import assert from "node:assert/strict";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
-import { PATIENCE_MS } from "../../actors/worker/reservations_driver.ts";
+import { PATIENCE_MS } from "../../dispatch/workers/reservations_driver.ts";
 import { type Held, type Job, type Json, only, protocolNode } from "../support/protocol_node.ts";
 
 const ONCE = { delivery: "at-most-once" };

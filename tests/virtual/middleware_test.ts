@@ -1,6 +1,6 @@
 /** What middleware sees of each way in which an attempt ends, and what it can change. */
 import assert from "node:assert/strict";
-import type { Middleware } from "../../actors/executor/middleware.ts";
+import type { Middleware } from "../../handler/middleware.ts";
 import type { HandlerContext } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
 

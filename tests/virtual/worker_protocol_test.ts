@@ -1,6 +1,6 @@
 /** The worker protocol, as docs/worker-protocol.md describes it, against one node on a virtual clock. */
 import assert from "node:assert/strict";
-import type { ErrorReport } from "../../actors/executor/port.ts";
+import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import {
   type Answer,
   type Job,

@@ -31,7 +31,7 @@ Deno.test("checkImports() lets imports point one way only", () => {
     ["gateway/app.ts", "../cli/execute.ts", true],
     ["services/import/table.ts", "../../cli/world.ts", true],
     ["sdk/typescript/client.ts", "../../runtime/ids.ts", true],
-    ["gateway/app.ts", "../actors/executor/port.ts", false],
+    ["gateway/app.ts", "../actors/job/attempt/attempt.ts", false],
     ["main.ts", "./runtime/system/node_system.ts", false],
     ["main.ts", "./gateway/app.ts", false],
     ["gateway/app_test.ts", "../runtime/system/node_system.ts", false],
@@ -53,7 +53,7 @@ Deno.test("checkImports() lets third parties in through deps.ts alone", () => {
     ["runtime/ids_test.ts", "hono", true],
     ["tests/handlers/executor/good.ts", "orrery", false],
     ["gateway/app.ts", "orrery", false],
-    ["executor/worker/spans.ts", "@opentelemetry/api", false],
+    ["handler/attempt/otel_spans.ts", "@opentelemetry/api", false],
   ];
   for (const [path, specifier, forbidden] of cases) {
     assert.equal(forbids(path, specifier), forbidden, `${path} → ${specifier}`);
@@ -80,7 +80,7 @@ Deno.test("isCore() tells cores from drivers and tests", () => {
   assert.equal(isCore("runtime/ids.ts"), true);
   assert.equal(isCore("runtime/system/actor_system.ts"), true);
   assert.equal(isCore("runtime/system/system_clock.ts"), false);
-  assert.equal(isCore("actors/executor/port.ts"), true);
+  assert.equal(isCore("actors/job/attempt/attempt.ts"), true);
   assert.equal(isCore("executor/pool.ts"), false);
   assert.equal(isCore("runtime/ids_test.ts"), false);
   assert.equal(isCore("runtime/store/testing/write_contract.ts"), false);

@@ -19,9 +19,11 @@ const SURFACE: readonly string[] = [
   "runtime/*.ts",
   "runtime/memory/**",
   "runtime/actor/*.ts",
+  "runtime/cluster/nodes_driver.ts",
   "runtime/files/*.ts",
   "runtime/http/*.ts",
   "runtime/json/*.ts",
+  "runtime/secrets/*.ts",
   "runtime/store/port.ts",
   "runtime/store/cursor.ts",
   "runtime/store/inbox.ts",
@@ -34,13 +36,15 @@ const LOG = "runtime/telemetry/log.ts";
 /** What keeps secrets from whatever leaves the program. */
 const REDACT = "runtime/telemetry/redact.ts";
 const DEPS = "deps.ts";
+/** The types of a handler, which depend on nothing else here. */
+const DEFINITIONS = "handler/define.ts";
 
 /** The table. */
 export const LAYERS: readonly Layer[] = [
   { name: "tests", files: ["**/*_test.ts", "tests/**"], mayImport: ["**"] },
   { name: "test support", files: ["**/testing/**"], mayImport: ["**"] },
   { name: "third-party imports", files: ["**/deps.ts"], mayImport: [] },
-  { name: "runtime", files: ["runtime/**"], mayImport: ["runtime/**", DEPS] },
+  { name: "runtime", files: ["runtime/**"], mayImport: ["runtime/**", DEPS, "deno.json"] },
   {
     name: "executor",
     files: ["executor/**"],
@@ -50,6 +54,8 @@ export const LAYERS: readonly Layer[] = [
       REDACT,
       "runtime/telemetry/traces/host_variables.ts",
       "executor/**",
+      "handler/**",
+      "dispatch/executor.ts",
       "actors/**",
       DEPS,
     ],
@@ -61,32 +67,43 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: "definitions of handlers",
-    files: ["actors/executor/define.ts"],
-    mayImport: ["actors/executor/*.ts", "sdk/typescript/client/handler_types.ts"],
+    files: [DEFINITIONS],
+    mayImport: ["handler/standard_schema.ts", "sdk/typescript/client/handler_types.ts"],
   },
-  { name: "actors", files: ["actors/**"], mayImport: [...SURFACE, "actors/**"] },
+  {
+    name: "handlers' context",
+    files: ["handler/**"],
+    mayImport: [...SURFACE, "handler/**", "actors/job/**"],
+  },
+  {
+    name: "host of actors",
+    files: ["actors/host_driver.ts"],
+    mayImport: ["runtime/**", "actors/**"],
+  },
+  { name: "actors", files: ["actors/**"], mayImport: [...SURFACE, DEFINITIONS, "actors/**"] },
+  {
+    name: "dispatch",
+    files: ["dispatch/**"],
+    mayImport: [...SURFACE, DEFINITIONS, "actors/**", "dispatch/**"],
+  },
   {
     name: "worker library",
     files: ["sdk/typescript/worker.ts", "sdk/typescript/worker/**"],
-    // What runs a handler is shared with the handlers folder. The packages get it as a bundle, without the server.
+    // The packages get what it shares with the server as a bundle.
     mayImport: [
       "sdk/**",
-      "executor/attempt/**",
-      "executor/inline.ts",
-      "executor/catalog/description.ts",
-      "executor/worker/spans.ts",
-      "actors/continuation/*.ts",
-      "actors/executor/*.ts",
+      "handler/**",
+      "actors/job/attempt/*.ts",
+      "actors/job/submitting/submit_call.ts",
       "runtime/*.ts",
       "runtime/memory/**",
       "mod.ts",
-      "version.ts",
     ],
   },
   {
     name: "client",
     files: ["sdk/**"],
-    mayImport: ["sdk/**", "executor/attempt/json_writer.ts", "executor/attempt/plain_value.ts"],
+    mayImport: ["sdk/**", "handler/attempt/json_writer.ts", "handler/attempt/plain_value.ts"],
   },
   {
     name: "imported files",
@@ -96,12 +113,12 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "brokers",
     files: ["services/brokers/**"],
-    mayImport: [...SURFACE, LOG, "actors/**", "services/**", DEPS],
+    mayImport: [...SURFACE, LOG, DEFINITIONS, "actors/**", "services/**", DEPS],
   },
   {
     name: "services",
     files: ["services/**"],
-    mayImport: [...SURFACE, LOG, "actors/**", "services/**"],
+    mayImport: [...SURFACE, LOG, DEFINITIONS, "actors/**", "dispatch/**", "services/**"],
   },
   {
     name: "dashboard",
@@ -130,39 +147,13 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       ...SURFACE,
       LOG,
-      "actors/job/*.ts",
-      "actors/ownership/*.ts",
-      "actors/job/deadlines/*.ts",
-      "actors/job/failure/group.ts",
-      "actors/alert/settings/*.ts",
-      "actors/secret/sealed.ts",
+      REDACT,
+      "actors/**",
       "config/alerts/*.ts",
       "config/event_filter.ts",
-      "actors/limiter/*.ts",
-      "actors/queue/*.ts",
-      "actors/quota/quota_counter.ts",
-      "actors/alert/*.ts",
-      "actors/alert/incident/*.ts",
-      "actors/alert/delivery/job.ts",
-      "actors/deadline/behaviour.ts",
-      "actors/calendar/*.ts",
-      "actors/api_key/*.ts",
-      "actors/session/*.ts",
-      "actors/continuation/*.ts",
-      "actors/unique/*.ts",
-      "actors/declaration/live.ts",
-      "actors/schedule/*.ts",
-      "actors/trace/*.ts",
-      "actors/schedule/recurrence/*.ts",
-      "actors/schedule/run/*.ts",
-      "actors/flow/*.ts",
-      "actors/history/*.ts",
-      "actors/webhook/*.ts",
-      "actors/worker/limits.ts",
-      "actors/worker/protocol.ts",
-      REDACT,
-      "actors/executor/port.ts",
-      "actors/dispatch/step_journal.ts",
+      "dispatch/executor.ts",
+      "dispatch/workers/limits.ts",
+      "dispatch/workers/protocol.ts",
       "runtime/ring/hash.ts",
       "dashboard/assets.ts",
       "sdk/**",
@@ -179,7 +170,7 @@ export const LAYERS: readonly Layer[] = [
       ...SURFACE,
       "config/**",
       "actors/alert/event.ts",
-      "actors/ownership/ownership.ts",
+      "actors/queue/namespaces.ts",
       "actors/calendar/*.ts",
       "actors/schedule/recurrence/zone.ts",
       DEPS,
@@ -206,7 +197,7 @@ export const LAYERS: readonly Layer[] = [
  * package's files. Other code of hosts and workers runs among the packages of handlers, and imports none. */
 export const THIRD_PARTY_IMPORTERS: readonly string[] = [
   "**/deps.ts",
-  "executor/worker/spans.ts",
+  "handler/attempt/otel_spans.ts",
   "runtime/transport/zmq/library.ts",
 ];
 /** What tests may import by name: third parties of their own, and what handlers of users import: Orrery, spans. */
@@ -223,6 +214,9 @@ export const OWN_NAME = "orrery";
 export const CORES: readonly string[] = [
   "runtime/**",
   "actors/**",
+  "dispatch/**",
+  DEFINITIONS,
+  "handler/standard_schema.ts",
   "config/**",
   "sdk/typescript/client/handler_types.ts",
 ];
@@ -230,6 +224,11 @@ export const CORES: readonly string[] = [
 export const DRIVERS: readonly string[] = [
   "**/*_driver.ts",
   "**/testing/**",
+  "actors/features.ts",
+  "actors/*/feature.ts",
+  "actors/*/cache.ts",
+  "actors/*/service.ts",
+  "runtime/version.ts",
   "runtime/async.ts",
   "runtime/store/memory*.ts",
   "runtime/store/faulty*.ts",

@@ -14,8 +14,8 @@ import { matchesAny, PATTERNS } from "./layers.ts";
 const RUN_BY_OTHERS: readonly string[] = [
   ...["mod.ts", "node.ts", "testing.ts", "gateway/client.ts"],
   "executor/host/main.ts",
-  "executor/worker/boot.ts",
-  "executor/worker/describe.ts",
+  "executor/sandbox/boot.ts",
+  "executor/sandbox/describe.ts",
   "examples/**",
   "bench/packages/handlers/**",
 ];

@@ -12,7 +12,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { isPublicAddress } from "../../../runtime/http/addresses.ts";
 import { AddressRefusedError } from "../../../runtime/http/connection.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
-import type { HandlerContext } from "../../executor/define.ts";
+import type { HandlerContext } from "../../../handler/define.ts";
 import type {
   AlertChannel,
   EmailChannel,
@@ -32,7 +32,7 @@ import { post } from "./http_driver.ts";
 import type { Delivery } from "./job.ts";
 import { markOf } from "./key_mark_driver.ts";
 import type { RoutingKeys } from "./routing_keys.ts";
-import { Secrets, type SecretStore } from "../../secret/secrets_driver.ts";
+import { Secrets, type SecretStore } from "../../../runtime/secrets/secrets_driver.ts";
 import { standardHeaders } from "./signature_driver.ts";
 import { sendMail } from "./smtp_driver.ts";
 

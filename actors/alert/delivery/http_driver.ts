@@ -10,7 +10,7 @@ import { retryAfterMs } from "../../job/retry_after.ts";
 import { isPublicAddress } from "../../../runtime/http/addresses.ts";
 import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
-import type { Secrets } from "../../secret/secrets_driver.ts";
+import type { Secrets } from "../../../runtime/secrets/secrets_driver.ts";
 import type { AlertChannel } from "../channel.ts";
 import type { HttpMessage } from "../channels/http_message.ts";
 import { CA_SETTING, DeliveryError } from "./delivery_error.ts";

@@ -14,7 +14,7 @@ import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { Secrets, type SecretStore } from "../../secret/secrets_driver.ts";
+import { Secrets, type SecretStore } from "../../../runtime/secrets/secrets_driver.ts";
 import type { AlertChannel, AlertmanagerChannel } from "../channel.ts";
 import { RESEND_EVERY_MS } from "../channels/alertmanager.ts";
 import { decodeIncident, INCIDENT_KIND, statusLabel } from "../incident/codec.ts";

@@ -9,7 +9,7 @@
  */
 import type { Behaviour } from "../../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../../runtime/fault.ts";
-import type { BeginTrace } from "../../trace/job_trace.ts";
+import type { BeginTrace } from "../../job/job_trace.ts";
 import { type AlertRule, coversIncident } from "../rule.ts";
 import { decodeIncident, encodeIncident, INCIDENT_KIND } from "./codec.ts";
 import type { IncidentEffect, IncidentMessage, IncidentReply } from "./messages.ts";

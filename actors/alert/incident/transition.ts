@@ -23,7 +23,7 @@ import type { ReducerContext, Step } from "../../../runtime/actor/behaviour.ts";
 import { ARM_AHEAD_MS } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import { draftOfJob } from "../../job/codec.ts";
-import type { BeginTrace } from "../../trace/job_trace.ts";
+import type { BeginTrace } from "../../job/job_trace.ts";
 import { deliveryJob } from "../delivery/job.ts";
 import type { AlertEvent, AlertStatus } from "../event.ts";
 import { fingerprint, notificationId } from "../ids.ts";

@@ -14,7 +14,7 @@ import type { ActorId, ShardId } from "../../../runtime/ids.ts";
 import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
-import type { AttemptOutcome } from "../../executor/port.ts";
+import type { AttemptOutcome } from "../../job/attempt/attempt.ts";
 import { jobBehaviour } from "../../job/behaviour.ts";
 import { decodeJob } from "../../job/codec.ts";
 import { JobEvents, observersBy } from "../../job/events.ts";

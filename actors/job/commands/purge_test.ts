@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { parentsText } from "../../flow/parents.ts";
 import { jobBehaviour } from "../behaviour.ts";
 import { decodeJob } from "../codec.ts";
-import { JOB_STATES } from "../messages.ts";
 import { forgetParent, purge } from "./purge.ts";
-import type { AttemptRecord } from "../state.ts";
+import { type AttemptRecord, JOB_STATES } from "../state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
 
 const SECRET = "max.example";

@@ -5,7 +5,7 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
-import { LOG_LINE_CHARS_MAX } from "../../executor/port.ts";
+import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import { encodeSpec } from "../codec.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobStep, withInserts } from "../step.ts";

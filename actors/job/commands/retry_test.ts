@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LOG_LINE_CHARS_MAX } from "../../executor/port.ts";
+import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import { encodeSpec } from "../codec.ts";
 import { retry } from "./retry.ts";
 import { start } from "../start.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
-import { NO_WORKER } from "../../../executor/host/attempt_outcomes.ts";
+import { NO_WORKER } from "../../../handler/attempt/outcomes.ts";
 import { jobBehaviour } from "../behaviour.ts";
 import { EXPIRED_ERROR_NAME } from "./expiry.ts";
 import type { JobMessage } from "../messages.ts";

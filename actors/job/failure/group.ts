@@ -7,7 +7,7 @@
  * @module
  */
 import { fingerprint } from "../../alert/ids.ts";
-import type { ErrorReport } from "../../executor/port.ts";
+import type { ErrorReport } from "../attempt/error.ts";
 import type { JobState } from "../state.ts";
 
 /** The form of a group's id: `QUEUE~HASH`, or `QUEUE~HASH~dismissed`. */

@@ -3,7 +3,7 @@
  * The details of the outermost one are stored apart, as an annotation.
  * @module
  */
-import type { ErrorReport } from "../../executor/port.ts";
+import type { ErrorReport } from "../attempt/error.ts";
 import { corrupt, Fields } from "./fields.ts";
 
 const WHAT = "an error";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { jobIn, NOW_MS, runningOf, specOf } from "../testing/samples.ts";
-import { JOB_STATES } from "../messages.ts";
-import type { AttemptEnd } from "../state.ts";
+import { type AttemptEnd, JOB_STATES } from "../state.ts";
 import { decodeHead, encodeHead } from "./head.ts";
 
 /** These texts are in existing stores: changing one of them changes the stored format, and old jobs must still be read. */

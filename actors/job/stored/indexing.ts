@@ -11,8 +11,7 @@ import {
   subLaneName,
 } from "../../../runtime/snapshot.ts";
 import { failureOf } from "../failure/group.ts";
-import { JOB_STATES, type JobStateName } from "../messages.ts";
-import type { JobState } from "../state.ts";
+import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 

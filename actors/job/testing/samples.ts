@@ -6,9 +6,8 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { actorId, type InstanceId, type NodeName } from "../../../runtime/ids.ts";
 import { newJob } from "../codec.ts";
 import type { JobEvent } from "../events.ts";
-import type { JobStateName } from "../messages.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../spec.ts";
-import type { JobState, RunningAttempt } from "../state.ts";
+import type { JobState, JobStateName, RunningAttempt } from "../state.ts";
 
 /** The time around which the samples are built (ms). */
 export const NOW_MS = 1_800_000_000_000;

@@ -9,7 +9,7 @@
 import type { AtomicWrites } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
-import { encodeEndedWait, stepStream } from "../../dispatch/step_journal.ts";
+import { encodeEndedWait, stepStream } from "../attempt/step_journal.ts";
 import type { JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobStep, transitionTo, unchanged } from "../step.ts";

@@ -13,38 +13,27 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { batchOf, itemId, itemIndexOf, outcomesStream } from "../../continuation/child_ids.ts";
-import { specOfSubmission } from "../../continuation/submission_drafts.ts";
+import { batchOf, itemId, itemIndexOf, outcomesStream } from "../submitting/child_ids.ts";
+import { specOfSubmission } from "../submitting/submission_drafts.ts";
 import {
   type FanOutResult,
   type ItemOutcome,
   NEW_WAITS_MAX,
   type NewWait,
   OUTCOMES_PER_PAGE,
-} from "../../continuation/waits.ts";
+} from "../attempt/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import type { JobMessage } from "../messages.ts";
-import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, unchanged } from "../step.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
 import { WaitsChange } from "./change.ts";
-import { attachedChildrenOf, type ChildEnd, draftOfChildNews } from "./outbox.ts";
-import type { FanOut, OpenWait } from "./state.ts";
+import { attachedChildrenOf, draftOfChildNews } from "./outbox.ts";
+import type { ChildEnd, FanOut, OpenWait, Vacancy } from "./state.ts";
 import { nextUndoOf, takeUndoEnd } from "./undo.ts";
 
 /** Characters of outcomes after which a commit takes no further one. */
 const OUTCOME_CHARS_MAX = 512 * 1024;
-
-/** A fan-out that has room for more children. */
-export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart"> {
-  readonly base: ActorId;
-  readonly room: number;
-  /** It has no unfinished child. */
-  readonly isIdle: boolean;
-  /** For the quotas. */
-  readonly job: Pick<JobSpec, "queue" | "namespaces" | "limits">;
-}
 
 type Moment = Pick<ReducerContext, "nowMs">;
 

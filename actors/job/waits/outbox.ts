@@ -12,19 +12,13 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
-import { isChildId, itemId } from "../../continuation/child_ids.ts";
-import type { ItemOutcome } from "../../continuation/waits.ts";
-import type { ErrorReport } from "../../executor/port.ts";
+import type { ErrorReport } from "../attempt/error.ts";
+import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox, outboxBehaviour } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
-import { isUndoing, type JobWaits } from "./state.ts";
-
-export interface ChildEnd extends Omit<ItemOutcome, "index"> {
-  /** It was cancelled because its parent had ended. */
-  readonly byParent?: true;
-}
+import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
 
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";

@@ -12,30 +12,19 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
-import { batchOf, itemsStream } from "../../continuation/child_ids.ts";
+import { batchOf, itemsStream } from "../submitting/child_ids.ts";
 import type { OutboxEffect, OutboxItem } from "../../outbox/outbox.ts";
 import {
   OutboxDriver,
   type OutboxDriverOptions,
   type OutboxSystem,
 } from "../../outbox/outbox_driver.ts";
-import type { FanOutQuotas } from "../../quota/quota_counter.ts";
+import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { decodeJob, JOB_KIND } from "../codec.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import type { Vacancy } from "./children.ts";
-import {
-  attachedChildrenOf,
-  BY_PARENT,
-  cancelledError,
-  CHILD_OUTBOX,
-  type ChildEnd,
-  type ChildNews,
-  childrenOf,
-  endOf,
-  expiryOf,
-} from "./outbox.ts";
-import { fanOutJournalsOf, isUndoing } from "./state.ts";
+import { attachedChildrenOf, BY_PARENT, cancelledError, CHILD_OUTBOX, type ChildNews, childrenOf, endOf, expiryOf } from "./outbox.ts";
+import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
 import { nextUndoOf } from "./undo.ts";
 import { readUndo } from "./undo_driver.ts";
 

@@ -7,7 +7,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import type { TakenSignal } from "../../executor/port.ts";
+import type { TakenSignal } from "../attempt/attempt.ts";
 import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";

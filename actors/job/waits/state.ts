@@ -7,15 +7,10 @@
 import type { ActorId } from "../../../runtime/ids.ts";
 import { INSTANT_MS_END } from "../../../runtime/instant.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
-import { itemsStream, outcomesStream } from "../../continuation/child_ids.ts";
-import {
-  ITEMS_PER_PAGE_MAX,
-  OUTCOMES_PER_PAGE,
-  waitId,
-  type WaitKey,
-  type WaitSummary,
-} from "../../continuation/waits.ts";
-import type { ErrorReport, StepTry } from "../../executor/port.ts";
+import type { ErrorReport } from "../attempt/error.ts";
+import type { JobSpec } from "../spec.ts";
+import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
+import { type ItemOutcome, ITEMS_PER_PAGE_MAX, OUTCOMES_PER_PAGE, type StepTry, waitId, type WaitKey, type WaitSummary } from "../attempt/waits.ts";
 
 /** The due time of a job that waits without a time limit. It has no wake-up. */
 export const NEVER_MS = INSTANT_MS_END * 2;
@@ -209,4 +204,19 @@ export function awaitedOf({ open }: JobWaits): readonly OpenWait[] {
 /** When the first awaited wait ends by itself. */
 export function nextTimeMs(waits: JobWaits): number {
   return Math.min(NEVER_MS, ...awaitedOf(waits).map(({ untilMs = NEVER_MS }) => untilMs));
+}
+
+/** A fan-out that has room for more children. */
+export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart"> {
+  readonly base: ActorId;
+  readonly room: number;
+  /** It has no unfinished child. */
+  readonly isIdle: boolean;
+  /** For the quotas. */
+  readonly job: Pick<JobSpec, "queue" | "namespaces" | "limits">;
+}
+
+export interface ChildEnd extends Omit<ItemOutcome, "index"> {
+  /** It was cancelled because its parent had ended. */
+  readonly byParent?: true;
 }

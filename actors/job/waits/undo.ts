@@ -15,17 +15,15 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
-import { undoId } from "../../continuation/child_ids.ts";
-import { specOfSubmission } from "../../continuation/submission_drafts.ts";
-import { waitId } from "../../continuation/waits.ts";
+import { undoId } from "../submitting/child_ids.ts";
+import { specOfSubmission } from "../submitting/submission_drafts.ts";
+import { type StepTry, waitId } from "../attempt/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
-import type { StepTry } from "../../executor/port.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import type { ChildEnd } from "./outbox.ts";
-import { isUndoing, type JobWaits, type OpenWait, type StepUndo, undoStream } from "./state.ts";
+import { type ChildEnd, isUndoing, type JobWaits, type OpenWait, type StepUndo, undoStream } from "./state.ts";
 
 /** `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same job. */
 export function storeUndo(

@@ -6,15 +6,15 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
-import { itemId } from "../../continuation/child_ids.ts";
-import { waitId } from "../../continuation/waits.ts";
+import { itemId } from "../submitting/child_ids.ts";
+import { type StepTry, waitId } from "../attempt/waits.ts";
 import {
   decodeLine,
   type HistoryLine,
   stepStream,
   withoutValues,
-} from "../../dispatch/step_journal.ts";
-import type { KeptStep, StepTry } from "../../executor/port.ts";
+} from "../attempt/step_journal.ts";
+import type { KeptStep } from "../attempt/attempt.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobWaits, type StepUndo, type UndoneHistory, undoStream } from "./state.ts";

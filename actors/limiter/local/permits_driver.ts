@@ -12,10 +12,10 @@ import type { InstanceId } from "../../../runtime/ids.ts";
 import { CLAIM_DEADLINE_MS, PERMIT_REVIEW_MS } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { AdmissionResult } from "../../../runtime/wakeups/wake_admission.ts";
-import type { Admission } from "../../dispatch/slots.ts";
 import { draftOfLimiter, LIMITER_KIND } from "../codec.ts";
 import type { Refusal } from "../limits.ts";
 import type { LimiterMessage, LimiterReply } from "../messages.ts";
+import type { Admission } from "./admission.ts";
 import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts";
 
 export interface PermitsOptions {

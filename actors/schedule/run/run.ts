@@ -12,12 +12,12 @@ import { draftCountOf, draftsOfJob } from "../../deadline/job_drafts.ts";
 import { draftOfFlow } from "../../flow/codec.ts";
 import { FLOW_ID_SUFFIX, flowActorId, flowIdOf } from "../../flow/ids.ts";
 import { jobsOfPlan, withJobs } from "../../flow/spec.ts";
-import type { SlaSpec } from "../../job/spec.ts";
-import type { BeginTrace } from "../../trace/job_trace.ts";
+import type { JobTemplate, SlaSpec } from "../../job/spec.ts";
+import type { BeginTrace } from "../../job/job_trace.ts";
 import { fireId } from "../ids.ts";
 import { modulo } from "../recurrence/rrule/calendar.ts";
 import { DAY_MS, firstInstantOf, timeZone } from "../recurrence/zone.ts";
-import type { JobTemplate, ScheduleSpec } from "../spec.ts";
+import type { ScheduleSpec } from "../spec.ts";
 import type { WaitingFire } from "../state.ts";
 
 /** Characters of the id of a schedule that creates flows: the remaining part of a flow's id. */

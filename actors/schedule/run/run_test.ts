@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { decodeFlow, draftOfFlow, encodeFlow } from "../../flow/codec.ts";
 import type { FlowPlan } from "../../flow/spec.ts";
-import { isOverFor } from "../../ownership/ownership.ts";
+import { isOverFor } from "../../job/ownership.ts";
 import { decodeJob } from "../../job/codec.ts";
 import { contextOf, NOW_MS } from "../../job/testing/samples.ts";
 import type { ShardId } from "../../../runtime/ids.ts";

@@ -5,7 +5,7 @@
 import type { Step } from "../../../runtime/actor/behaviour.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { actorId, type ShardId } from "../../../runtime/ids.ts";
-import type { QuotaCheck } from "../../quota/quota_counter.ts";
+import type { QuotaCheck } from "../../job/quota/quota_counter.ts";
 import { contextOf, NOW_MS, specOf as jobSpecOf } from "../../job/testing/samples.ts";
 import { scheduleBehaviour } from "../behaviour.ts";
 import { draftOfSchedule } from "../codec.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { NO_CODE } from "../../catalog/handler_code.ts";
 import { NO_PERMISSIONS } from "../../catalog/permissions.ts";
 import type { AttemptReport, Profile, WireOrder } from "../../pool/protocol.ts";
-import type { AttemptOutcome } from "../../../actors/executor/port.ts";
+import type { AttemptOutcome } from "../../../actors/job/attempt/attempt.ts";
 import { checkInterval } from "../watchdog.ts";
 import type { SchedulerEffect, SchedulerEvent } from "../events.ts";
 import { HostScheduler } from "../scheduler.ts";

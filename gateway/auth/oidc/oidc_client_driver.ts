@@ -15,6 +15,7 @@ import type { openid } from "./deps.ts";
 import { CALLBACK_PATH } from "./paths.ts";
 import { claimAt, type Claims } from "./person.ts";
 import { ProviderError, providerErrorOf, refusalError } from "./provider_error.ts";
+import type { Tokens } from "./tokens.ts";
 
 /** What the provider is, and what this program is to it. */
 export interface OidcClientOptions {
@@ -34,15 +35,6 @@ export interface LoginState {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
-}
-
-/** What the provider is asked with later. */
-export interface Tokens {
-  readonly access: string;
-  readonly accessUntilMs: number;
-  readonly refresh: string | null;
-  /** Tells it at a sign-out who leaves. */
-  readonly id: string | null;
 }
 
 /** What it said of somebody. */

@@ -9,7 +9,7 @@
  */
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import type { openid } from "./deps.ts";
-import type { Tokens } from "./oidc_client_driver.ts";
+import type { Tokens } from "./tokens.ts";
 
 type Library = typeof openid;
 

@@ -26,7 +26,6 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { Peers } from "../../../services/events/peers.ts";
-import type { GatewayLog } from "../../gateway.ts";
 import { Problem } from "../../http/problem.ts";
 import {
   SESSION_POLL_MS,
@@ -36,15 +35,17 @@ import {
 } from "../../limits.ts";
 import type { RequestRate } from "../../../services/rates/token_bucket.ts";
 import type { Principal } from "../../../services/access/permissions.ts";
+import type { GatewayLog } from "../../log.ts";
 import type { AccessRequirement } from "../access_requirements.ts";
 import { Refused } from "../../../services/refused.ts";
 import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { type Cookies, newSessionToken, sealingKey } from "./cookies.ts";
 import { signInFirst } from "./paths.ts";
 import { claimAt, type Person, personOf } from "./person.ts";
-import type { OidcClient, Tokens, VerifiedIdentity } from "./oidc_client_driver.ts";
+import type { OidcClient, VerifiedIdentity } from "./oidc_client_driver.ts";
 import { ProviderError } from "./provider_error.ts";
 import { grantFor, type GroupRights, knownGroups } from "./rights.ts";
+import type { Tokens } from "./tokens.ts";
 
 /** What sessions are about. */
 export interface SessionOptions {

@@ -10,9 +10,10 @@ import type { AccessRequirement } from "../access_requirements.ts";
 import { Refused } from "../../../services/refused.ts";
 import { Cookies } from "./cookies.ts";
 import { personOf } from "./person.ts";
-import type { Tokens, VerifiedIdentity } from "./oidc_client_driver.ts";
+import type { VerifiedIdentity } from "./oidc_client_driver.ts";
 import { ProviderError } from "./provider_error.ts";
 import { Sessions } from "./sessions_driver.ts";
+import type { Tokens } from "./tokens.ts";
 
 const READ: AccessRequirement = { scope: "read", over: "queues" };
 const MINUTE_MS = 60_000;

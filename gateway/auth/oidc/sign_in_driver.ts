@@ -6,7 +6,7 @@
  * another, or gave before, lets nobody in. auth.I2. Whoever is turned away is told why, and what to do.
  * @module
  */
-import type { GatewayLog } from "../../gateway.ts";
+import type { GatewayLog } from "../../log.ts";
 import type { Cookies, PendingSignIn } from "./cookies.ts";
 import { type Person, personOf } from "./person.ts";
 import type { OidcClient } from "./oidc_client_driver.ts";

@@ -4,7 +4,7 @@
  * Invariant: submit.BS1. Lists are submitted in the order of the calls, also when the rate limit is slow to answer.
  * @module
  */
-import type { JobTrace } from "../../../actors/trace/job_trace.ts";
+import type { JobTrace } from "../../../actors/job/job_trace.ts";
 import type { Submission } from "../../../services/jobs/service.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import type { Problem } from "../../http/problem.ts";

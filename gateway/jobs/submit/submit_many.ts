@@ -15,7 +15,7 @@ import { BulkSubmitter } from "./bulk_submitter.ts";
 import { arrayItems } from "./json_array.ts";
 import { readLines } from "./line_reader.ts";
 import { z } from "../../../deps.ts";
-import type { JobTrace } from "../../../actors/trace/job_trace.ts";
+import type { JobTrace } from "../../../actors/job/job_trace.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Claim } from "../../../runtime/memory/budget.ts";
 import type { Submission } from "../../../services/jobs/service.ts";

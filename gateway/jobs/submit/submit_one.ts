@@ -6,6 +6,7 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import type { JobRecord } from "../../../services/jobs/requests.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
@@ -19,7 +20,7 @@ import { submitResponseSchema } from "../job_responses.ts";
 import { checkJobRequest, type JobRequest, jobRequestSchema } from "../job_request.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
-import type { JobRecord, SubmitOutcome } from "../../../services/jobs/service.ts";
+import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";

@@ -18,7 +18,6 @@ import { BATCH_CALLS_MAX, CallQueue, type QueuedCall } from "./call_queue.ts";
 import type { Doubt } from "./doubt.ts";
 import type { ProblemDocument } from "./failures.ts";
 import type { ApiAnswer, Attempt, Requester, WrittenRequest } from "./requester.ts";
-import type { Deduplicated } from "./job_handle.ts";
 import { newKey } from "./random_key.ts";
 import { outsideTraces, type TraceContext } from "./trace_context.ts";
 
@@ -277,3 +276,6 @@ function attemptOf(outcome: BatchOutcome, jitter: () => number): Attempt<Accepte
 function isAboutEveryCall(status: number): boolean {
   return status === 401 || status === 429 || (status >= 500 && status !== 501);
 }
+
+/** How the submission that gave a handle met an earlier job of its shared key. */
+export type Deduplicated = "kept" | "replaced" | "debounced" | "throttled";

@@ -6,6 +6,7 @@
  * @module
  */
 import { segment, withQuery } from "./address.ts";
+import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
@@ -28,9 +29,6 @@ const POLL_MS = 1_000;
 export interface CallOptions {
   readonly signal?: AbortSignal;
 }
-
-/** How the submission that gave a handle met an earlier job of its shared key. */
-export type Deduplicated = "kept" | "replaced" | "debounced" | "throttled";
 
 /** What a submission knows of its job. */
 export interface Submission {

@@ -7,8 +7,8 @@
  * Invariant: client.J1. What cannot be sent throws an {@link UnsendableError} that names its place.
  * @module
  */
-import { CIRCULAR, pathOf, whyUnfit, writeValue } from "../../../executor/attempt/json_writer.ts";
-import { isError, publicFieldsOf, symbolKeyOf } from "../../../executor/attempt/plain_value.ts";
+import { CIRCULAR, pathOf, whyUnfit, writeValue } from "../../../handler/attempt/json_writer.ts";
+import { isError, publicFieldsOf, symbolKeyOf } from "../../../handler/attempt/plain_value.ts";
 import { UnsendableError } from "./failures.ts";
 import { newKey } from "./random_key.ts";
 

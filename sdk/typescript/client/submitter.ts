@@ -8,10 +8,10 @@
  * @module
  */
 import { segment } from "./address.ts";
-import { Batcher, type SubmitRequest } from "./batcher.ts";
+import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
 import { Doubt } from "./doubt.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
-import type { Deduplicated, Submission } from "./job_handle.ts";
+import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
 import { checkHeaders, type Requester } from "./requester.ts";

@@ -7,20 +7,16 @@
  * Invariant: worker.A1. An attempt with a refused submission does not complete.
  * @module
  */
+import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import {
   type JobRequestCall,
   SubmissionRefused,
   type SubmitCall,
-} from "../../../actors/continuation/submit_call.ts";
-import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/continuation/waits.ts";
-import type {
-  AttemptOrder,
-  AttemptOutcome,
-  ErrorReport,
-  KeptStep,
-} from "../../../actors/executor/port.ts";
-import { failureOf } from "../../../executor/attempt/failure.ts";
-import { InlineRunner } from "../../../executor/inline.ts";
+} from "../../../actors/job/submitting/submit_call.ts";
+import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/job/attempt/waits.ts";
+import type { AttemptOrder, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
+import { failureOf } from "../../../handler/attempt/failure.ts";
+import { InlineRunner } from "../../../handler/inline.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";

@@ -7,8 +7,8 @@
  * that are known to be stored. No listener's error reaches the worker.
  * @module
  */
-import type { ErrorReport } from "../../../actors/executor/port.ts";
-import { errorOf, read, reportOf, stackText } from "../../../executor/attempt/error_report.ts";
+import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
+import { errorOf, read, reportOf, stackText } from "../../../handler/attempt/error_report.ts";
 import { CLOCK } from "./clock.ts";
 import type { HandlerCall } from "./handler_call.ts";
 import type { WorkerEvents } from "./options.ts";

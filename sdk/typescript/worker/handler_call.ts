@@ -3,10 +3,10 @@
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
-import type { HandlerContext } from "../../../actors/executor/define.ts";
-import type { AttemptOutcome } from "../../../actors/executor/port.ts";
-import { MiddlewareChain } from "../../../executor/attempt/middleware_chain.ts";
-import type { Ending } from "../../../executor/inline.ts";
+import type { HandlerContext } from "../../../handler/define.ts";
+import type { AttemptOutcome } from "../../../actors/job/attempt/attempt.ts";
+import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
+import type { Ending } from "../../../handler/inline.ts";
 import type { Attempt } from "./protocol.ts";
 import type { Settings } from "./settings.ts";
 import { inJobSpan } from "./spans.ts";

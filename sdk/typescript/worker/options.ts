@@ -6,8 +6,8 @@ import type {
   DurationLike,
   HandlerContext,
   JobDefinition,
-} from "../../../actors/executor/define.ts";
-import type { Middleware } from "../../../actors/executor/middleware.ts";
+} from "../../../handler/define.ts";
+import type { Middleware } from "../../../handler/middleware.ts";
 
 export interface WorkerOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, the next is used when one fails. */

@@ -2,19 +2,15 @@
  * The messages of `POST /work`, as docs/worker-protocol.md describes them.
  * @module
  */
+import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import type {
   StoredWaits,
   WaitAnswer,
   WaitReport,
   WaitRequest,
-} from "../../../actors/continuation/waits.ts";
-import type { HandlerRetry } from "../../../actors/executor/define.ts";
-import type {
-  ErrorReport,
-  Rerun,
-  StepEffects,
-  TakenSignal,
-} from "../../../actors/executor/port.ts";
+} from "../../../actors/job/attempt/waits.ts";
+import type { HandlerRetry } from "../../../handler/define.ts";
+import type { Rerun, StepEffects, TakenSignal } from "../../../actors/job/attempt/attempt.ts";
 
 /** Tokens in one heartbeat. */
 export const HELD_MAX = 10_000;

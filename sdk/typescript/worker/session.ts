@@ -15,7 +15,7 @@ import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
 import type { Timer } from "../../../runtime/clock.ts";
-import { VERSION } from "../../../version.ts";
+import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { CLOCK } from "./clock.ts";

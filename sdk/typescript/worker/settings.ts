@@ -2,12 +2,12 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
-import type { HandlerContext, JobDefinition } from "../../../actors/executor/define.ts";
-import type { Middleware } from "../../../actors/executor/middleware.ts";
-import { scheduleAsJson } from "../../../executor/attempt/json.ts";
-import { checkedMiddleware } from "../../../executor/attempt/middleware_chain.ts";
-import { checkedRun } from "../../../executor/attempt/payload_schema.ts";
-import { describe, type Description } from "../../../executor/catalog/description.ts";
+import type { HandlerContext, JobDefinition } from "../../../handler/define.ts";
+import type { Middleware } from "../../../handler/middleware.ts";
+import { scheduleAsJson } from "../../../handler/attempt/json.ts";
+import { checkedMiddleware } from "../../../handler/attempt/middleware_chain.ts";
+import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
+import { describe, type Description } from "../../../handler/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
 import type { WorkerOptions } from "./options.ts";
 import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";

@@ -2,16 +2,16 @@
  * Spans of jobs in the application's own OpenTelemetry, if it has registered one. No package is imported for this.
  * @module
  */
-import { POSTPONED_NAME } from "../../../actors/continuation/postponement.ts";
-import { read } from "../../../executor/attempt/error_report.ts";
-import type { CodeSpans } from "../../../executor/attempt/spans.ts";
+import { POSTPONED_NAME } from "../../../actors/job/attempt/postponement.ts";
+import { read } from "../../../handler/attempt/error_report.ts";
+import type { CodeSpans } from "../../../handler/attempt/spans.ts";
 import {
   ACTIVE_SPAN,
   markFailed,
   registry,
   remoteSpan,
   stepSpan,
-} from "../../../executor/worker/spans.ts";
+} from "../../../handler/attempt/otel_spans.ts";
 import type { Attempt } from "./protocol.ts";
 
 const SUPPRESS_TRACING = Symbol.for("OpenTelemetry SDK Context Key SUPPRESS_TRACING");

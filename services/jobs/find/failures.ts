@@ -11,12 +11,11 @@ import { decodeJob, failureIn, JOB_KIND, label, parseTally } from "../../../acto
 import { failureOf, isDismissed, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { covers } from "../../../actors/ownership/ownership.ts";
+import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { FoundPage } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { Within } from "../search.ts";
-import type { JobListQuery } from "../service.ts";
+import type { JobListQuery, Within } from "../requests.ts";
 import { findJobs } from "./find_jobs.ts";
 
 /** Groups of one queue that are counted. */

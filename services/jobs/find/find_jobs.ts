@@ -11,8 +11,8 @@ import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
 import { type Indexing, laneWithoutKey, type Snapshot } from "../../../runtime/snapshot.ts";
 import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import type { JobFilter, JobListQuery } from "../requests.ts";
 import { queuesWithin, searchOf } from "../search.ts";
-import type { JobFilter, JobListQuery } from "../service.ts";
 import { hasText, storedPartOf } from "./text.ts";
 import { labelsFor, NOTHING, waitsFor } from "./waiting_for.ts";
 

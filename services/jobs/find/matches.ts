@@ -7,12 +7,12 @@
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
-import type { JobStateName } from "../../../actors/job/messages.ts";
-import { covers } from "../../../actors/ownership/ownership.ts";
+import type { JobStateName } from "../../../actors/job/state.ts";
 import type { JobTally } from "../../../actors/job/stored/indexing.ts";
+import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { JobListQuery } from "../service.ts";
+import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import { concurrencyKeyOf, findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";

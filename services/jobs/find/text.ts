@@ -5,7 +5,7 @@
  * that never is, and what it returns is compared exactly here.
  * @module
  */
-import type { ErrorReport } from "../../../actors/executor/port.ts";
+import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 
 /** `FindQuery.text` for a search: its longest part that is stored as it reads; undefined: there is none. */

@@ -11,7 +11,7 @@
  */
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../../actors/flow/codec.ts";
 import { callbackId, flowActorId, isFlowId } from "../../../actors/flow/ids.ts";
-import { covers } from "../../../actors/ownership/ownership.ts";
+import { covers } from "../../../actors/queue/namespaces.ts";
 import { isScheduleId, scheduleActorId } from "../../../actors/schedule/ids.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
@@ -22,7 +22,7 @@ export const TAKEN_BY_OTHERS = "is already in use by another caller";
 
 /** Ids that are made of keys: of idempotent jobs and flows, and of jobs that share a key. */
 const OF_KEYS = /^(?:k[\w-]{43}(?:$|\/)|[udt][\w-]{43}@)/;
-/** Ids of jobs that others submit (actors/continuation/ids.ts). */
+/** Ids of jobs that others submit (actors/job/submitting/ids.ts). */
 const SUBMITTED = /^~[0-9a-f]{20}$/;
 
 /**

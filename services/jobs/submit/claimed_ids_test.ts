@@ -11,7 +11,8 @@ import { firstTakenId, TAKEN_BY_OTHERS, whyClaimed } from "./claimed_ids.ts";
 import { sharedKeyHash } from "./deduplicated_submission.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { submitOne } from "./lists.ts";
-import { idempotentJobId, type SubmissionDeps, UnorderedSubmissions } from "./submission.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
 
 function setup() {
   const system = new FakeSystem(NOW_MS);

@@ -11,18 +11,14 @@
  * (ownership.J20).
  * @module
  */
+import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { delay } from "../../../runtime/async.ts";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { decodeJob, isOver, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
-import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
-import { isOwn, type OnBehalfOf } from "../../../actors/ownership/ownership.ts";
+import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
+import { isOwn } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import {
-  decide,
-  type DedupDecision,
-  type DedupRule,
-  type KeyHolder,
-} from "../../../actors/unique/dedup_rule.ts";
+import { decide, type DedupDecision, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import {
   decodeUniqueKey,
   draftOfUniqueKey,
@@ -36,10 +32,11 @@ import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
-import type { JobRecord, SubmitOutcome } from "../service.ts";
+import type { JobRecord } from "../requests.ts";
+import type { SubmitOutcome } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
-import type { SubmissionDeps } from "./submission.ts";
+import type { SubmissionDeps } from "./needs.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
 const TRIES_MAX = 50;

@@ -3,13 +3,13 @@
  * clocks that go on, gatekeepers that are swept, over the real reducers.
  */
 import assert from "node:assert/strict";
+import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { fc } from "../../../runtime/testing/fast_check.ts";
 import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
-import type { DedupRule } from "../../../actors/unique/dedup_rule.ts";
 import {
   HOLDER_CHECK_EVERY_MS,
   uniqueKeyBehaviour,

@@ -3,12 +3,12 @@ import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
-import type { DedupRule } from "../../../actors/unique/dedup_rule.ts";
 import {
   HOLDER_CHECK_EVERY_MS,
   uniqueKeyBehaviour,
   uniqueKeyId,
 } from "../../../actors/unique/behaviour.ts";
+import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { actorId, IdMaker } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
@@ -16,7 +16,7 @@ import type { SubmitOutcome } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
-import type { SubmissionDeps } from "./submission.ts";
+import type { SubmissionDeps } from "./needs.ts";
 
 const UNIQUE: DedupRule = {
   mode: "unique",

@@ -22,7 +22,7 @@ import { draftOfNews, ORDER_OUTBOX } from "../../../actors/order/outbox.ts";
 import type { Place } from "../../../actors/order/page.ts";
 import { heldDraft, keyIdOf } from "../../../actors/order/turns.ts";
 import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
-import { OPEN_GATE, type VersionGate } from "../../../actors/versions/version_gate.ts";
+import { OPEN_GATE, type VersionGate } from "../../versions/version_gate.ts";
 import { delay } from "../../../runtime/async.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
@@ -33,7 +33,8 @@ import { Refused } from "../../refused.ts";
 import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { layer, submitOne } from "./lists.ts";
-import { namedId, type SubmissionDeps, UnorderedSubmissions, withJobDrafts } from "./submission.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { namedId, UnorderedSubmissions, withJobDrafts } from "./submission.ts";
 
 /** The jobs of one round: as many as one commit of an actor can have join. */
 const ROUND_JOBS_MAX = ATOMIC_INSERTS_MAX;

@@ -1,12 +1,12 @@
 /**
- * RelayHandler: makes the job that a relay was sent for: the handler `orrery.submit` (actors/continuation/relay.ts).
+ * RelayHandler: makes the job that a relay was sent for: the handler `orrery.submit` (actors/job/submitting/relay.ts).
  *
  * Invariant: submit.RH1. A relay may be repeated at any point: what it has made already it knows by its id.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
-import { readRelayTask, type RelayTask } from "../../../actors/continuation/relay.ts";
+import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";

@@ -12,41 +12,26 @@
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { draftOfDeadline } from "../../../actors/deadline/behaviour.ts";
 import { draftOfState, newJob } from "../../../actors/job/codec.ts";
-import { isOwn, ownJob } from "../../../actors/ownership/ownership.ts";
+import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import type { QuotaAccount } from "../../../actors/quota/quota_counter.ts";
-import type { Clock } from "../../../runtime/clock.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import type { ActorSystem, NewActor } from "../../../runtime/system/actor_system.ts";
-import { jobChangeOf, type WritableJobFeed } from "../../events/buffered_feed.ts";
+import type { NewActor } from "../../../runtime/system/actor_system.ts";
+import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { whyReserved } from "./job_ids.ts";
 import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
-import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota } from "../reserve_quota.ts";
+import type { SubmissionDeps } from "./needs.ts";
 
 /** Tries to find a free generated id, or to catch a job that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
-
-/** What submissions need of the node. */
-export interface SubmissionDeps {
-  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf">;
-  readonly clock: Pick<Clock, "wallMs" | "after">;
-  readonly ids: { next(nowMs: number): ActorId };
-  readonly feed: WritableJobFeed;
-  readonly queues: QueueSettingsCache;
-  /** Absent: there is room for whatever comes. */
-  readonly quotas?: QuotaAccount | undefined;
-  /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */
-  readonly isForWorkers?: (spec: JobSpec) => boolean;
-}
 
 /** A submission without a shared key. */
 interface Named extends Submission {

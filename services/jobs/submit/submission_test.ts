@@ -9,7 +9,8 @@ import { flushPromises } from "../../../gateway/testing/setup.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { JobNaming } from "../service.ts";
 import { submitOne } from "./lists.ts";
-import { idempotentJobId, type SubmissionDeps, UnorderedSubmissions } from "./submission.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
 
 const idempotent = { kind: "idempotent", key: "order-7" } as const;
 const generated = { kind: "generated" } as const;

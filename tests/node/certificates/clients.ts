@@ -5,7 +5,7 @@
  */
 import { post } from "../../../actors/alert/delivery/http_driver.ts";
 import { sendMail } from "../../../actors/alert/delivery/smtp_driver.ts";
-import { SECRET_STORE, Secrets } from "../../../actors/secret/secrets_driver.ts";
+import { SECRET_STORE, Secrets } from "../../../runtime/secrets/secrets_driver.ts";
 import { execute } from "../../../cli/execute.ts";
 import { bullMqEntries } from "../../../cli/migrate/sources/bullmq.ts";
 import { pgBossEntries } from "../../../cli/migrate/sources/pg_boss.ts";

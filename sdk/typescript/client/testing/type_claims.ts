@@ -2,7 +2,7 @@
  * Claims about the client's types. There is nothing to run: the type check of `deno task ok` fails if one is false.
  * @module
  */
-import type { StepResult } from "../../../../actors/executor/define.ts";
+import type { StepResult } from "../../../../handler/define.ts";
 import type { BulkJob, Client } from "../../client.ts";
 import type { AsJson, PayloadOf, ResultOf, Sendable } from "../handler_types.ts";
 import type { JobHandle } from "../job_handle.ts";

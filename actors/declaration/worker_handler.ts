@@ -1,0 +1,31 @@
+/**
+ * What a worker declares, and the key that bounds it.
+ * @module
+ */
+import type { HandlerRetry } from "../../handler/define.ts";
+
+/** A handler as its worker announces it. */
+export interface WorkerHandler {
+  readonly name: string;
+  /** The queue that it declares for its jobs. */
+  readonly queue?: string;
+  readonly retry?: HandlerRetry;
+  readonly timeoutMs?: number;
+  readonly graceMs?: number;
+  /** The schedule that it declares, as it was sent. */
+  readonly schedule?: unknown;
+  /** That schedule's payload as JSON text; absent: parsing it has changed nothing. */
+  readonly schedulePayload?: string;
+}
+
+/** The key that a worker uses. */
+export interface WorkerKey {
+  readonly name: string;
+  /** Null: all queues. */
+  readonly namespaces: readonly string[] | null;
+  /** Null: jobs of any name. */
+  readonly handlers: readonly string[] | null;
+  /** Its default queue and its quota, for the jobs of declared schedules. */
+  readonly queue?: string;
+  readonly waitingMax?: number;
+}

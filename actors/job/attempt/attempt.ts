@@ -1,0 +1,219 @@
+/**
+ * Attempt: the order with which a handler is called, what it may report, and how it ends. The job, the dispatcher and
+ * the code around handlers share these types.
+ * @module
+ */
+import type { Submission, SubmissionScope } from "../submitting/submission.ts";
+import type { JobRequestCall } from "../submitting/submit_call.ts";
+import type { ErrorReport } from "./error.ts";
+import type { REVISION, StepTry, StoredWaits, WaitAnswer, WaitReport, WaitRequest, WaitSummary } from "./waits.ts";
+import type { HandlerRetry } from "../../../handler/define.ts";
+
+/** An attempt of a job: the job refuses reports with a stale `token`. */
+export interface AttemptKey {
+  readonly jobId: string;
+  /** 1 for the first; a lost or interrupted attempt is repeated under the same number. */
+  readonly attempt: number;
+  readonly token: string;
+}
+
+/**
+ * A completed step: its name, its result as JSON text, and the number of the name's use within its attempt; absent: the
+ * first. `effects`: absent if it had none.
+ */
+export type KeptStep = readonly [
+  name: string,
+  result: string,
+  turn?: number | undefined,
+  effects?: StepEffects | undefined,
+];
+
+/** What a step did through `ctx`: later attempts skip its code, and must still account for this. */
+export interface StepEffects {
+  /** Its calls of `ctx.submit`, except those that its completed inner steps have stored. */
+  readonly submitted: readonly JobRequestCall[];
+  /** The steps that were used inside it, at any depth. */
+  readonly inner: readonly (readonly [name: string, turn: number])[];
+  /** Its place among the job's steps and outcomes of waits, from 0; absent: the next one. */
+  readonly position?: number;
+  /** 2 for its second try, and so on; only the last one counts. Absent: the first. */
+  readonly try?: number;
+  /** It threw this, and its handler went on: a replay throws it again. */
+  readonly error?: ErrorReport;
+  /** That error allows a retry. */
+  readonly retryable?: true;
+  /** Its next try follows after this delay, ms. */
+  readonly backoffMs?: number;
+  /** From the node: it has to run again, because its error failed an attempt, or it was undone. */
+  readonly again?: true;
+}
+
+/** What the next attempt does again: stored steps, and the sleeps with these ids. */
+export type Rerun = readonly (StepTry | string)[];
+
+/** A signal that a wait has taken from the mailbox; `body` is JSON text. */
+export interface TakenSignal {
+  readonly name: string;
+  readonly body: string;
+}
+
+/** Everything that an attempt needs to run. */
+export interface AttemptOrder {
+  readonly key: AttemptKey;
+  /** The handler's name. */
+  readonly name: string;
+  /** JSON text; absent payloads are `null`. */
+  readonly payload: string;
+  /** The job's own time-out, ms; null: the handler's, if it has one. */
+  readonly timeoutMs: number | null;
+  /** The handler must not be called before this time (ms, wall clock). */
+  readonly notBeforeMs: number;
+  /** The requested due time, without a schedule's jitter (ms, wall clock): `ctx.scheduledFor`. */
+  readonly scheduledForMs: number;
+  /** The number of the job's last attempt under its present rules; absent: its owner is of version 0.3.0. */
+  readonly maxAttempts?: number | undefined;
+  /** The attempts before its last manual retry. Absent: its handler's rules won't replace the present ones. */
+  readonly spentBefore?: number | undefined;
+  /** Grows with every attempt of the job: for targets that refuse late writers. */
+  readonly fence: number;
+  /** The value of the last checkpoint, JSON text. */
+  readonly checkpoint: string;
+  /** The job keeps that checkpoint for good: its attempts replay the later ones. */
+  readonly checkpointFinal?: true | undefined;
+  /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
+  readonly revision?: typeof REVISION | undefined;
+  /** The steps that earlier attempts completed; of two for the same use the later one counts. */
+  readonly steps: Iterable<KeptStep>;
+  /** From the job; absent: it has had no waits and no signals. */
+  readonly waitSummary?: WaitSummary;
+  /** What the dispatcher makes of that and of the job's journal. */
+  readonly waits?: StoredWaits | undefined;
+  /** From the dispatcher: the size of that journal, characters; absent: it was not read. */
+  readonly historyChars?: number;
+  /** True: an at-most-once attempt shares its worker with no other, and its process with no other kind of attempt. */
+  readonly exclusive: boolean;
+  /** If no worker has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */
+  readonly beginByMs?: number;
+  /** The results of the job's parents: JSON text `{[key]: {state, result?, error?}}`; absent: it has none. */
+  readonly parents?: string;
+  /** The number of the job's run from scratch: each run has its own steps; absent: the first. */
+  readonly run?: number;
+  /** Absent: it follows from the job's id and `run`. */
+  readonly idempotencyKey?: string;
+  /** Absent: it is not traced. */
+  readonly trace?: AttemptTrace;
+  /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
+  readonly submitter?: SubmissionScope;
+}
+
+/** No job's id contains a `#`, so the key of another run differs from that of the first, and from all other jobs' keys. */
+export function idempotencyKeyOf(
+  { key, run, idempotencyKey }: Pick<AttemptOrder, "key" | "run" | "idempotencyKey">,
+): string {
+  return idempotencyKey ?? (run === undefined ? key.jobId : `${key.jobId}#${run}`);
+}
+
+/** The trace context of an attempt. */
+export interface AttemptTrace {
+  /** W3C traceparent of its parent span. */
+  readonly parent: string;
+  /** The job's queue, which is part of spans' names. */
+  readonly queue: string;
+}
+
+/** How an attempt ended. */
+export type AttemptOutcome =
+  /**
+   * The handler returned; `result` is JSON text (`null` when it returned nothing). `submissions`: jobs to create with
+   * it. `continues`: the job goes on with a fresh history, and `result` is its new payload.
+   */
+  | {
+    readonly kind: "ok";
+    readonly result: string;
+    readonly continues?: { readonly unread: readonly TakenSignal[] };
+    readonly submissions?: readonly Submission[];
+  }
+  /**
+   * The handler threw, or broke a rule of its sandbox. `retryAfterMs` replaces the backoff; with `retryNoSooner` it is
+   * only a minimum, requested by a receiver; `retry` are the handler's rules, for a job without its own.
+   */
+  | {
+    readonly kind: "error";
+    readonly error: ErrorReport;
+    readonly retryable: boolean;
+    readonly retryAfterMs?: number;
+    readonly retryNoSooner?: true;
+    readonly rerun?: Rerun;
+    readonly retry?: HandlerRetry;
+  }
+  /** It exceeded its time-out; `retry` as above. */
+  | { readonly kind: "timeout"; readonly error: ErrorReport; readonly retry?: HandlerRetry }
+  /** It was cancelled on request. */
+  | { readonly kind: "cancelled" }
+  /**
+   * Its worker or host died, for reasons that are not known to be its own. `shared`: other attempts in it may be the
+   * cause, so the loss does not count against its job.
+   */
+  | {
+    readonly kind: "lost";
+    readonly error: ErrorReport;
+    readonly shared?: true;
+    /** Present: a remote worker has fallen silent, which makes the job a suspect (actors/job/suspicion.ts). */
+    readonly ran?: RunTime;
+  }
+  /**
+   * It was stopped by a drain, or ended with a worker that a neighbour blocked. `begun: false` when its handler was
+   * certainly never called: only then may an at-most-once job run again. `postponedToMs`: it ended by itself, and its
+   * job should run again at that time (ms, wall clock). `noWorker`: its job should wait until there is a worker for it.
+   * `waits`: it ended by itself, because its handler can only wait.
+   */
+  | {
+    readonly kind: "interrupted";
+    readonly error: ErrorReport;
+    readonly begun?: false;
+    readonly noWorker?: true;
+    readonly postponedToMs?: number;
+    /** With `postponedToMs`: as for an error. */
+    readonly rerun?: Rerun;
+    readonly waits?: WaitReport;
+    /** With `waits`, from the dispatcher: how many steps the job has stored. */
+    readonly storedSteps?: number;
+  }
+  /** No handler of that name is loaded: it never ran. */
+  | { readonly kind: "unknown-handler" };
+
+/** The reports of a running attempt. Durable ones resolve when they are committed, and reject when they can't be. */
+export interface AttemptReports {
+  /** Percent, 0 to 100. Only the latest counts; it may be dropped under load. */
+  progress(key: AttemptKey, percent: number): void;
+  /** Lines for the job's log, at most `LOG_LINE_CHARS_MAX` each. */
+  log(key: AttemptKey, lines: readonly string[]): void;
+  /** A step was completed. */
+  step(key: AttemptKey, ...step: KeptStep): Promise<void>;
+  /** Stores `value` (JSON text) for later attempts; `final`: and no other one after it. */
+  checkpoint(key: AttemptKey, value: string, final?: true): Promise<void>;
+  /** Answers a request about the attempt's waits; rejects when the attempt is over. */
+  wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer>;
+  /** The attempt ended (executor.E1). */
+  ended(key: AttemptKey, outcome: AttemptOutcome): void;
+}
+
+/** What decides which workers a job can use. Jobs with the same need wait together. */
+export type WorkerNeed = Pick<AttemptOrder, "name" | "exclusive">;
+
+/** A due job whose start is about to be stored. */
+export interface StartingJob extends WorkerNeed {
+  readonly jobId: string;
+}
+
+/** Longest result or step result, characters of JSON text. */
+export const RESULT_CHARS_MAX = 256 * 1024;
+/** Longest checkpoint, characters of JSON text. */
+export const CHECKPOINT_CHARS_MAX = 64 * 1024;
+/** Longest log line; the rest is cut. */
+export const LOG_LINE_CHARS_MAX = 4_096;
+/** How long a lost attempt has run: until its worker's last heartbeat, or until the next was due. */
+export interface RunTime {
+  readonly leastMs: number;
+  readonly mostMs: number;
+}

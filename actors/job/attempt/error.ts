@@ -1,0 +1,26 @@
+/**
+ * The error of an attempt or a step, as it is reported and stored.
+ * @module
+ */
+
+/** An error for users: bounded, without secrets of the node. */
+export interface ErrorReport {
+  readonly name: string;
+  readonly message: string;
+  readonly stack?: string;
+  /** The codes of systems and libraries: `ECONNREFUSED`, `23505`, 1062. */
+  readonly code?: string | number;
+  /** Further fields of the error: `status`, `errno`, `constraint`, `stderr`. */
+  readonly details?: Readonly<Record<string, string | number | boolean>>;
+  /** What led to it. */
+  readonly cause?: ErrorReport;
+  /** The gathered errors of an `AggregateError`. */
+  readonly errors?: readonly ErrorReport[];
+  /** Further names that retry rules match: its base classes. A step's error keeps them, a job's doesn't. */
+  readonly bases?: readonly string[];
+}
+
+/** Longest error message or stack; the rest is cut. */
+export const ERROR_CHARS_MAX = 8_192;
+/** Names of base classes in one error; the rest is dropped. */
+export const ERROR_BASES_MAX = 32;

@@ -1,0 +1,62 @@
+/**
+ * Postponement: a handler has put its job off (`ctx.postpone`): it is scheduled again, and no attempt is spent.
+ *
+ * In the history the attempt is an interrupted one, by its handler's own wish, as its error says: whoever reads
+ * histories knows that such an attempt is repeated under its number.
+ * @module
+ */
+import type { AttemptOutcome } from "./attempt.ts";
+import type { JobState } from "../state.ts";
+import type { ErrorReport } from "./error.ts";
+import { WAITING } from "./suspension.ts";
+
+/** The error by which an interrupted attempt is known as a postponed one. */
+export const POSTPONED_NAME = "Postponed";
+/** The shortest postponement, ms: one of no length would be a loop that only commits. */
+export const POSTPONED_MS_MIN = 1_000;
+
+/** When a job that was put off to `askedMs` at `nowMs` runs again. */
+export function resumesAtMs(askedMs: number, nowMs: number): number {
+  return Math.max(askedMs, nowMs + POSTPONED_MS_MIN);
+}
+
+/** The error of an attempt that put its job off to `atMs`. */
+export function postponedReport(atMs: number): ErrorReport {
+  const message = `the handler postponed the job to ${new Date(atMs).toISOString()}`;
+  return { name: POSTPONED_NAME, message };
+}
+
+/** The error by which an interrupted attempt is known as one that has continued its job as new. */
+export const CONTINUED_NAME = "Continued";
+
+/** The error of an attempt after which its job goes on as `run`. */
+export function continuedReport(run: number): ErrorReport {
+  return { name: CONTINUED_NAME, message: `the handler continued the job as new, with run ${run}` };
+}
+
+/** How long a job is put off when it needs something that a node of its cluster is too old for, ms. */
+const UPGRADE_POSTPONED_MS = 10_000;
+/** The `code` of its error. */
+export const AWAITS_UPGRADE = "AWAITS_UPGRADE";
+
+/** The end of such a job's attempt at `nowMs`. */
+export function untilUpgrade(
+  why: string,
+  nowMs: number,
+): AttemptOutcome & { readonly kind: "interrupted" } {
+  const message = `the job is postponed until the upgrade is over: ${why}`;
+  const error = { name: POSTPONED_NAME, message, code: AWAITS_UPGRADE };
+  return { kind: "interrupted", error, postponedToMs: nowMs + UPGRADE_POSTPONED_MS };
+}
+
+/** Tells whether the job's latest attempt put it off, was suspended, or continued it as new. */
+export function wasPostponed({ attempts }: Pick<JobState, "attempts">): boolean {
+  const last = attempts.at(-1);
+  return last?.outcome === "interrupted" &&
+    [POSTPONED_NAME, WAITING.name, CONTINUED_NAME].includes(last.error?.name ?? "");
+}
+
+/** Tells whether `outcome` is that of an attempt that postponed its job, or suspended it for a wait. */
+export function isPostponed(outcome: AttemptOutcome): boolean {
+  return outcome.kind === "interrupted" && (outcome.postponedToMs ?? outcome.waits) !== undefined;
+}

@@ -1,0 +1,190 @@
+/**
+ * Waits: what an attempt and its node tell each other about `ctx.sleep`, `ctx.waitFor`, `ctx.call` and `ctx.callEach`.
+ *
+ * An attempt reports the waits that it begins and those that it still awaits. Its job decides when each one ends, and
+ * stores the outcome among its steps. A later attempt gets this history, and replays it in the same order. The remote
+ * form of these messages is in docs/worker-protocol.md.
+ * @module
+ */
+import type { Submission } from "../submitting/submission.ts";
+import type { ErrorReport } from "./error.ts";
+
+/** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
+export const REVISION = 2;
+/** New waits in one report: their children, with a deadline each, must fit into one commit. */
+export const NEW_WAITS_MAX = 40;
+/** Characters of payloads after which a report, or a page of items, takes no further one. */
+export const WAIT_PAYLOAD_CHARS_MAX = 256 * 1024;
+/** Items in one page that an attempt sends for a fan-out. */
+export const ITEMS_PER_PAGE_MAX = 256;
+/** Page n of a fan-out's outcomes has those of the items from n times this number on. */
+export const OUTCOMES_PER_PAGE = 250;
+/** Items of one fan-out, and the characters of their payloads together. */
+export const FAN_OUT_ITEMS_MAX = 1_000_000;
+export const FAN_OUT_CHARS_MAX = 256 * 1024 * 1024;
+/** So many pages hold them, whether these are full by their items or by their characters. */
+export const FAN_OUT_PAGES_MAX = Math.ceil(
+  FAN_OUT_ITEMS_MAX / ITEMS_PER_PAGE_MAX + FAN_OUT_CHARS_MAX / WAIT_PAYLOAD_CHARS_MAX,
+);
+/** Children of one fan-out that exist at once: their numbers are in the parent's head. */
+export const FAN_OUT_CONCURRENCY = { standard: 100, max: 1_000 } as const;
+/** Longest name of a wait, and longest `check`. */
+export const WAIT_NAME_CHARS_MAX = 200;
+/** The same in reports: a step's backoff is a sleep that is named after the step. */
+export const REPORTED_NAME_CHARS_MAX = 220;
+/** Names of signals are part of a URL's path. */
+export const SIGNAL_NAME = /^[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}$/;
+export const SIGNAL_NAME_RULE =
+  "must be 1 to 200 characters from A-Z a-z 0-9 . _ : @ ~ + = -, and begin with a letter or digit";
+
+export const WAIT_KINDS = ["sleep", "signal", "call", "each"] as const;
+export type WaitKind = typeof WAIT_KINDS[number];
+
+/** Identifies a wait within its job: `turn` is 1 for the first use of this kind and name, and so on. */
+export interface WaitKey {
+  readonly kind: WaitKind;
+  readonly name: string;
+  readonly turn: number;
+}
+
+export function waitId({ kind, turn, name }: WaitKey): string {
+  return `${kind}:${turn}:${name}`;
+}
+
+/** When a sleep ends or a signal times out: after a delay from its start, or at a time (ms, wall clock). */
+export interface WaitTime {
+  readonly delayMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+/** The job to create, as in a call of `ctx.submit`. */
+interface ChildCall {
+  readonly request: string;
+  readonly payload: string;
+  /** What the node has made of the two. */
+  readonly child?: Submission;
+}
+
+/** What a new wait waits for. The `payload` of a fan-out is that of its first item, if it has one. */
+export type WaitTerms =
+  | { readonly kind: "sleep" } & WaitTime
+  | { readonly kind: "signal"; readonly signal: string } & WaitTime
+  | { readonly kind: "call"; readonly detached?: boolean | undefined } & ChildCall
+  | { readonly kind: "each"; readonly total: number; readonly concurrency: number } & ChildCall;
+
+/** `check` is stored for later attempts, which compare it to find out whether this is the same wait. */
+export type NewWait = WaitKey & WaitTerms & { readonly check?: string | undefined };
+
+/** The waits of an attempt. A report with an outdated `known` changes nothing, so it is safe to repeat. */
+export interface WaitReport {
+  /** How many outcomes of waits the attempt has received. */
+  readonly known: number;
+  readonly begin: readonly NewWait[];
+  /** Ids of the open waits that the handler may still await, new ones included. Only these take signals or wake the job. */
+  readonly awaited: readonly string[];
+  /** Absent: its library doesn't report empty fan-outs. */
+  readonly revision?: typeof REVISION | undefined;
+}
+
+/** What a running attempt asks its node. */
+export type WaitRequest =
+  | { readonly kind: "wait" } & WaitReport
+  /** Stores a page of a fan-out's items, from 0 on, before the fan-out begins. */
+  | {
+    readonly kind: "items";
+    readonly name: string;
+    readonly turn: number;
+    readonly request: string;
+    readonly page: number;
+    readonly payloads: readonly string[];
+    /** The node's name for the fan-out. */
+    readonly batch?: string;
+  }
+  /** Reads a page of a finished fan-out's outcomes, without the first `after` ones. */
+  | {
+    readonly kind: "outcomes";
+    readonly batch: string;
+    readonly page: number;
+    readonly after: number;
+  }
+  /** Stores the job that undoes a step, before that step's result. */
+  | {
+    readonly kind: "undo";
+    readonly name: string;
+    readonly turn: number;
+    readonly try?: number | undefined;
+  } & ChildCall;
+
+/** How a wait ended: with a result (JSON text), with an error, or with neither, when its time came. */
+export interface WaitOutcome {
+  readonly id: string;
+  readonly check?: string | undefined;
+  readonly result?: string | undefined;
+  readonly error?: ErrorReport | undefined;
+}
+
+/** The result of a fan-out. */
+export interface FanOutResult {
+  readonly batch: string;
+  readonly total: number;
+  /** Children that failed or were cancelled. */
+  readonly failed: number;
+}
+
+export const NO_ITEMS: FanOutResult = { batch: "", total: 0, failed: 0 };
+
+/** How the child for one item ended. */
+export interface ItemOutcome {
+  readonly index: number;
+  readonly jobId: string;
+  readonly state: "completed" | "failed" | "cancelled";
+  readonly result?: string | undefined;
+  readonly error?: ErrorReport | undefined;
+}
+
+/** The answer to a {@link WaitRequest}; which fields it has depends on the request. */
+export interface WaitAnswer {
+  /** The request was refused, and the attempt must fail. */
+  readonly refusal?: { readonly message: string; readonly retryable: boolean };
+  /** The report was up to date, so its new waits have begun. */
+  readonly begun?: boolean;
+  /** The next outcomes after the `known` ones. */
+  readonly ended?: readonly WaitOutcome[];
+  /** Signals in the job's mailbox. */
+  readonly signals?: number;
+  /** When an attempt that goes on running should report again, ms. */
+  readonly askInMs?: number;
+  readonly outcomes?: readonly ItemOutcome[];
+}
+
+/** A wait that has begun and not ended. */
+export type OpenWaitRef = Pick<WaitOutcome, "id" | "check">;
+
+/** A job's waits at the start of an attempt. The outcomes are in its journal. */
+export interface WaitSummary {
+  readonly open: readonly OpenWaitRef[];
+  readonly begun: number;
+  readonly ended: number;
+  /** The outcomes that its handler had received when it was last suspended; absent: it never was. */
+  readonly seen?: number | undefined;
+  /** Likewise, when it was last suspended by a library that doesn't report empty fan-outs. */
+  readonly seenWithoutEmpty?: number | undefined;
+  readonly signals: number;
+  readonly rerun?: readonly StepTry[] | undefined;
+  /** The ids of waits that have to begin again. */
+  readonly dropped?: readonly string[] | undefined;
+}
+
+/** The waits of earlier attempts. Positions count steps and outcomes together, from 0, in the order of their delivery. */
+export interface StoredWaits {
+  readonly ended: readonly (WaitOutcome & { readonly position: number })[];
+  readonly open: readonly OpenWaitRef[];
+  /** The code before the delivery of this position has run before; absent: the job was never suspended. */
+  readonly resumeAt?: number | undefined;
+  /** A fan-out before the delivery of this position that is not stored had no items. */
+  readonly emptyBelow?: number | undefined;
+  readonly signals: number;
+}
+
+/** One try of one use of a step. */
+export type StepTry = readonly [name: string, turn: number, tries: number];

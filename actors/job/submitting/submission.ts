@@ -1,0 +1,55 @@
+/**
+ * Submission: a job that an attempt submits, to come to be with its successful end.
+ *
+ * Intuition: it is read and named while the attempt runs, and travels with the attempt's outcome. Its job is made in
+ * the commit that completes the one that submitted it (submission_drafts.ts).
+ * @module
+ */
+import type { ActorId } from "../../../runtime/ids.ts";
+import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
+import type { FlowJobPlan } from "../../flow/spec.ts";
+import type { DedupRule } from "../../unique/spec.ts";
+import type { JobLimits } from "../spec.ts";
+import type { JobTrace } from "../job_trace.ts";
+
+/** A job that is to be made. `delayMs` counts from when the attempt's end is committed. */
+export interface Submission extends FlowJobPlan {
+  readonly id: ActorId;
+  /** Its id lies in another shard: it is made by a relay, a job of our own (relay.ts). Absent: with the end itself. */
+  readonly relay?: Relay;
+  /** The span that it is submitted in; absent: it is that of the submitting job. */
+  readonly trace?: JobTrace;
+}
+
+/** How a job of another shard is made. */
+export interface Relay {
+  /** Of the relay, which lives with the submitting job. */
+  readonly id: ActorId;
+  /** The key that it shares with others; null: it has an id of its own. */
+  readonly gate: DedupRule | null;
+}
+
+/** What an attempt's submissions are made under. */
+export interface SubmissionScope {
+  /** Differs between the jobs that had an id one after another, and between a job's runs: each submits jobs of its own. */
+  readonly series: string;
+  /** The same for its children, which are new after an undo; absent: `series`. */
+  readonly childSeries?: string;
+  readonly queue: string;
+  /** Where its submissions may go; absent: anywhere. */
+  readonly namespaces?: readonly string[];
+  /** What they are held to, as the submitting job; absent: nothing. */
+  readonly limits?: JobLimits;
+}
+
+/** Actors that the submissions of one attempt may come to; beside them a commit has room for reports and news. */
+export const SUBMITTED_ACTORS_MAX = ATOMIC_INSERTS_MAX - 4;
+/** Characters of the submissions of one attempt: a commit shares its batch with others. */
+export const SUBMITTED_CHARS_MAX = 1024 * 1024;
+
+/** Why a submission beyond these bounds is refused. Handlers in every language get this text. */
+export const TOO_MANY_SUBMITTED: string =
+  `an attempt can submit at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or expires counts ` +
+  `twice) and ${SUBMITTED_CHARS_MAX} characters in total. For more, use ctx.callEach, which also ` +
+  "waits for them, or a client's submitMany (in Python call_each and submit_many, in Go CallEach " +
+  "and SubmitMany)";

@@ -1,0 +1,22 @@
+/**
+ * What a submission says about the key that it shares with others. dedup_rule.ts decides by it.
+ * @module
+ */
+
+/** The key that a submission shares, and the rule for it. Keys of different modes are independent. */
+export type DedupRule =
+  | {
+    readonly mode: "unique";
+    readonly key: string;
+    /** From the acceptance of the job that holds the key, ms; null: until that job has ended. */
+    readonly windowMs: number | null;
+    readonly onConflict: "reject" | "keep" | "replace" | "queue-one";
+  }
+  | {
+    readonly mode: "debounce";
+    readonly key: string;
+    readonly waitMs: number;
+    /** From the first submission on, ms; null: no limit. */
+    readonly maxWaitMs: number | null;
+  }
+  | { readonly mode: "throttle"; readonly key: string; readonly everyMs: number };

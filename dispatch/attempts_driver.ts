@@ -1,0 +1,488 @@
+/**
+ * Attempts: the attempts that this node supervises, from their committed start until their jobs have handled their end.
+ *
+ * Intuition: wherever an attempt runs, in a sandbox, inline or at a remote worker, and whichever node owns its job, it
+ * has one entry here. That holds its slot, reads its history, and passes its reports to its job. All decisions about a
+ * job are made by the reducer.
+ *
+ * Invariants: dispatch.Q1–dispatch.Q3 (slots), and
+ *   dispatch.X1. An outcome is sent to its job until the job has handled it: an unreachable store or a full mailbox
+ *     only delays it.
+ *   dispatch.X2. A step or checkpoint resolves when it is durable, never before; after the attempt's end it is refused.
+ *   dispatch.X3. Progress is sent at most once per `PROGRESS_EVERY_MS` and attempt; the latest value wins.
+ *   dispatch.X4. A start whose commit was confirmed only after its actor was dropped is not lost: when a job says that
+ *     an attempt runs here which was never ordered, it gets an end for it, and an order that comes later doesn't run.
+ *     An at-most-once attempt whose end was acknowledged but not kept is reported as lost, not as never begun.
+ *   dispatch.X5. An attempt that is aborted while its steps are being read is never passed to the executor.
+ *   dispatch.X7. An attempt that is no longer its job's current one is aborted. The job's owner says so when it gives
+ *     the attempt up; since that message may be lost, every attempt on a node of a cluster also asks, each
+ *     `CHECK_EVERY_MS`.
+ *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
+ * @module
+ */
+import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
+import type { Clock } from "../runtime/clock.ts";
+import type { ActorId, InstanceId } from "../runtime/ids.ts";
+import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
+import { ChurnMap } from "../runtime/memory/churn_map.ts";
+import type { Mutable } from "../runtime/mutable.ts";
+import type { ActorSystem } from "../runtime/system/actor_system.ts";
+import { isPostponed, untilUpgrade } from "../actors/job/attempt/postponement.ts";
+import { REVISION, type WaitAnswer, type WaitRequest } from "../actors/job/attempt/waits.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+  KeptStep,
+} from "../actors/job/attempt/attempt.ts";
+import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
+import { LOG_STREAM } from "../actors/job/state.ts";
+import {
+  AttemptWriter,
+  type AttemptWriterOptions,
+  type SignalJob,
+} from "./attempt_writer_driver.ts";
+import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
+import type { HistoryGate } from "./history_gate_driver.ts";
+import { HistoryReader } from "./history_reader_driver.ts";
+import type { AttemptDispatch } from "./runner.ts";
+import type { Slots } from "./slots.ts";
+import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
+
+/** How often an attempt's progress is sent to its job, ms. */
+export const PROGRESS_EVERY_MS = 250;
+/** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
+export const CHECK_EVERY_MS = 1_000;
+
+/** How many attempts that are over are remembered, the latest ones. */
+const PAST_MAX = 16_384;
+
+const END_NOT_KEPT: AttemptOutcome = {
+  kind: "lost",
+  error: {
+    name: "AttemptLost",
+    message: "the attempt has ended, but the store did not keep its end",
+  },
+};
+
+const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
+
+const NO_ROOM: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "the node had no memory free for its steps" },
+  begun: false,
+  noWorker: true,
+};
+
+/** What the attempts need of their node. */
+export interface AttemptsOptions {
+  readonly clock: Clock;
+  readonly system: Pick<ActorSystem, "append" | "journal">;
+  readonly signal: SignalJob;
+  /** True: other nodes may give up attempts that run here (dispatch.X7). */
+  readonly isInCluster?: boolean;
+  /** See {@link AttemptWriterOptions}. */
+  readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
+  readonly quotas?: AttemptWriterOptions["quotas"];
+  /** Why jobs can't wait at present: another node is too old. Absent, or null: they can. */
+  readonly whyNoWaits?: (() => string | null) | undefined;
+  /** False while a node doesn't know the worker protocol's present revision; absent: never. */
+  readonly hasRevision?: (() => boolean) | undefined;
+  /** Capacity is free again in this lane. */
+  readonly capacityFreed: (lane: string) => void;
+  readonly log: (
+    level: "warn" | "error",
+    message: string,
+    fields: Readonly<Record<string, unknown>>,
+  ) => void;
+}
+
+/** Where an attempt's handler is called: this node's executor, or a worker's lease. */
+export interface Execution {
+  /** They have a reservation for the attempt. */
+  readonly slots: Slots;
+  /** Bounds the histories in memory; absent: nothing does. */
+  readonly histories?: HistoryGate | undefined;
+  /**
+   * Present: it runs at a remote worker, which gets the results of its steps elsewhere and outlives this node. Its job
+   * takes only messages that are signed with this instance (worker.L1).
+   */
+  readonly supervisor?: InstanceId;
+  run(order: AttemptOrder): void;
+  abort(token: string, reason: "cancelled" | "drain"): void;
+  /** The attempt has ended, perhaps before `run`. */
+  ended?(key: AttemptKey): void;
+  /** Its job has handled its end; no reply: there is no such job. */
+  acknowledged?(reply: JobReply | undefined): void;
+}
+
+interface Attempt {
+  readonly id: ActorId;
+  readonly key: AttemptKey;
+  readonly lane: string;
+  readonly run: number | undefined;
+  readonly queue: string | undefined;
+  readonly execution: Execution;
+  readonly isAtMostOnce: boolean;
+  /** `reading`: its steps, so its execution doesn't have it yet (dispatch.X5). */
+  state: "reading" | "running" | "ended";
+  writer: AttemptWriter | undefined;
+}
+
+/** The addressee of an attempt's messages. */
+type Sender = Pick<Attempt, "id" | "key"> & {
+  readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
+};
+
+/** One per node. */
+export class Attempts implements AttemptReports {
+  readonly #options: AttemptsOptions;
+  /** By token. */
+  readonly #attempts = new ChurnMap<string, Attempt>();
+  /** By token, for dispatch.X4: attempts that `confirm` gave back, and at-most-once ones that have ended. */
+  readonly #past = new Map<string, "given-back" | "ended">();
+  #unacknowledged = 0;
+  readonly #progress = new Map<Attempt, number>();
+  #progressTimed = false;
+  #logTime = { atMs: NaN, text: "" };
+  /** By the supervisor that signs their messages. */
+  readonly #writerOptions = new Map<InstanceId | undefined, AttemptWriterOptions>();
+  readonly #reader: HistoryReader;
+  #checkTimed = false;
+
+  constructor(options: AttemptsOptions) {
+    this.#options = options;
+    this.#reader = new HistoryReader(options.system);
+  }
+
+  /** Ended attempts whose jobs have not handled the end yet: a node that left now would lose them (dispatch.X1). */
+  get unacknowledged(): number {
+    return this.#unacknowledged;
+  }
+
+  /** The lane of the attempt `token`; undefined: it is not supervised here. */
+  laneOf(token: string): string | undefined {
+    return this.#attempts.get(token)?.lane;
+  }
+
+  /** True: an order for the attempt `token` must not run, because it came before or was given back. */
+  knows(token: string): boolean {
+    return this.#attempts.has(token) || this.#past.has(token);
+  }
+
+  /** Runs an attempt whose start is committed, in a slot that is reserved for it. */
+  begin({ order, lane, repeated }: AttemptDispatch, execution: Execution): void {
+    const { key, run } = order;
+    const hasHistory = repeated || order.waitSummary !== undefined;
+    const attempt: Attempt = {
+      id: key.jobId as ActorId,
+      key,
+      lane,
+      run,
+      queue: order.submitter?.queue,
+      execution,
+      isAtMostOnce: order.exclusive,
+      state: hasHistory ? "reading" : "running",
+      writer: undefined,
+    };
+    execution.slots.began();
+    this.#attempts.set(key.token, attempt);
+    if (this.#options.isInCluster && execution.supervisor === undefined) this.#checkLater();
+    if (!hasHistory) return execution.run({ ...order, steps: [], revision: this.#revision() });
+    execution.histories?.began(key.jobId, key.token);
+    void this.#runWithSteps(attempt, order);
+  }
+
+  progress({ token }: AttemptKey, percent: number): void {
+    const attempt = this.#open(token);
+    if (attempt === undefined) return;
+    this.#progress.set(attempt, percent);
+    if (this.#progressTimed) return;
+    this.#progressTimed = true;
+    this.#options.clock.after(PROGRESS_EVERY_MS, () => {
+      this.#progressTimed = false;
+      for (const attempt of [...this.#progress.keys()]) this.#sendProgress(attempt);
+    });
+  }
+
+  log({ token }: AttemptKey, lines: readonly string[]): void {
+    const attempt = this.#open(token);
+    if (attempt === undefined) return;
+    const atMs = this.#options.clock.wallMs();
+    if (atMs !== this.#logTime.atMs) this.#logTime = { atMs, text: new Date(atMs).toISOString() };
+    const at = this.#logTime.text;
+    this.#writerOf(attempt).log(lines.map((line) => `${at} ${line}`));
+  }
+
+  async step(key: AttemptKey, ...[name, result, turn, effects]: KeptStep): Promise<void> {
+    const atMs = this.#options.clock.wallMs();
+    await this.#openWriter(key).step(encodeStep({ name, result, turn, effects, atMs }));
+  }
+
+  async wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer> {
+    const writer = this.#openWriter(key);
+    const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits?.();
+    if (!message) return await writer.wait(request);
+    writer.whyUpgradeFirst = message;
+    return { refusal: { message, retryable: true } };
+  }
+
+  async checkpoint(key: AttemptKey, value: string, final?: true): Promise<void> {
+    await this.#openWriter(key).checkpoint(value, final);
+  }
+
+  ended(key: AttemptKey, reported: AttemptOutcome): void {
+    const attempt = this.#open(key.token);
+    if (attempt === undefined) return;
+    const outcome = this.#checked(reported, attempt);
+    const { execution, lane, writer } = attempt;
+    attempt.state = "ended";
+    if (attempt.isAtMostOnce) this.#remember(key, "ended");
+    this.#unacknowledged++;
+    execution.histories?.ended(key.token);
+    execution.ended?.(key);
+    execution.slots.ended(lane);
+    // The progress of a postponed job still matters.
+    if (isPostponed(outcome)) this.#sendProgress(attempt);
+    else if (this.#progress.size > 0) this.#progress.delete(attempt);
+    if (writer === undefined) this.#sendOutcome(attempt, outcome);
+    else writer.end(outcome, (final, log) => this.#sendOutcome(attempt, final, log));
+    this.#options.capacityFreed(lane);
+  }
+
+  /** Stops an attempt: its job was cancelled, or has given it up as lost. */
+  abort(token: string, reason: AbortReason = "cancelled"): void {
+    const attempt = this.#open(token);
+    // For its handler, a lost attempt is like a drained one: the job goes on elsewhere.
+    if (attempt !== undefined) this.#abort(attempt, reason === "lost" ? "drain" : reason);
+  }
+
+  /** Asks every attempt that runs on this node to stop, so that it can run elsewhere or later. */
+  interrupt(): void {
+    for (const attempt of this.#onThisNode()) this.#abort(attempt, "drain");
+  }
+
+  /**
+   * When a commit is confirmed only after its actor was dropped, its effects are not performed: this makes up for them
+   * (dispatch.X4). `supervisor`: as in {@link Execution}.
+   */
+  confirm(key: AttemptKey, supervisor?: InstanceId): void {
+    if (this.#attempts.has(key.token)) return;
+    if (this.#past.get(key.token) === "ended") {
+      return this.#sendOutcome(strangerOf(key, supervisor), END_NOT_KEPT);
+    }
+    this.#remember(key, "given-back");
+    this.giveBack(key, "its start was lost before it began", supervisor);
+  }
+
+  /** Tells the job of an attempt that is not supervised here that it never began: the job may start again at once. */
+  giveBack(key: AttemptKey, why: string, supervisor?: InstanceId): void {
+    const error = { name: "AttemptInterrupted", message: why };
+    this.#sendOutcome(strangerOf(key, supervisor), { kind: "interrupted", error, begun: false });
+  }
+
+  #remember({ token }: AttemptKey, how: "given-back" | "ended"): void {
+    this.#past.set(token, how);
+    if (this.#past.size > PAST_MAX) this.#past.delete(this.#past.keys().next().value!);
+  }
+
+  #open(token: string): Attempt | undefined {
+    const attempt = this.#attempts.get(token);
+    return attempt?.state === "ended" ? undefined : attempt;
+  }
+
+  #onThisNode(): Attempt[] {
+    return this.#attempts.values()
+      .filter(({ state, execution }) => state !== "ended" && execution.supervisor === undefined);
+  }
+
+  #openWriter({ token }: AttemptKey): AttemptWriter {
+    const attempt = this.#open(token);
+    if (attempt === undefined) throw new Error("the attempt is over"); // (dispatch.X2)
+    return this.#writerOf(attempt);
+  }
+
+  #writerOf(attempt: Attempt): AttemptWriter {
+    return attempt.writer ??= new AttemptWriter(attempt.key, {
+      stepStream: stepStream(attempt.run),
+      queue: attempt.queue,
+      options: this.#writerOptionsOf(attempt.execution.supervisor),
+    });
+  }
+
+  #writerOptionsOf(supervisor: InstanceId | undefined): AttemptWriterOptions {
+    const known = this.#writerOptions.get(supervisor);
+    if (known !== undefined) return known;
+    const { clock, system, signal, mayEndWithLog, quotas } = this.#options;
+    const options: AttemptWriterOptions = {
+      clock,
+      system,
+      signal: (id, message, settle) => signal(id, signed(message, supervisor), settle),
+      mayEndWithLog,
+      quotas,
+      outdated: ({ token }) => this.abort(token, "lost"), // (dispatch.X7)
+      logLost: (key, error) => this.#logLost(key, error),
+    };
+    this.#writerOptions.set(supervisor, options);
+    return options;
+  }
+
+  #logLost({ jobId }: AttemptKey, error: unknown): void {
+    this.#options.log("warn", "job log lines lost", { event: "job.log-lost", job: jobId, error });
+  }
+
+  /** The outcome that the job gets (dispatch.X8). */
+  #checked(outcome: AttemptOutcome, attempt: Attempt): AttemptOutcome {
+    const why = this.#whyUpgradeFirst(outcome, attempt);
+    if (why) {
+      const postponed = untilUpgrade(why, this.#options.clock.wallMs());
+      this.log(attempt.key, [postponed.error.message]);
+      return postponed;
+    }
+    if (outcome.kind !== "interrupted" || outcome.waits === undefined) return outcome;
+    return { ...outcome, storedSteps: attempt.writer?.steps ?? 0 };
+  }
+
+  #whyUpgradeFirst(outcome: AttemptOutcome, { writer }: Attempt): string | null | undefined {
+    const { whyNoWaits, hasRevision } = this.#options;
+    switch (outcome.kind) {
+      case "interrupted":
+        return outcome.waits && whyNoWaits?.();
+      case "error": {
+        // The child of a call may have been refused before its wait came here.
+        const isRefusal = outcome.retryable && outcome.error.name === WAIT_REFUSED;
+        return writer?.whyUpgradeFirst ?? (isRefusal ? whyNoWaits?.() : null);
+      }
+      case "ok":
+        // An older owner would complete the job.
+        return outcome.continues && hasRevision?.() === false ? NO_CONTINUING : null;
+      default:
+        return null;
+    }
+  }
+
+  /** Checks the attempts that run now, if they still do after a while (dispatch.X7). */
+  #checkLater(): void {
+    if (this.#checkTimed) return;
+    const tokens = this.#onThisNode().map(({ key }) => key.token);
+    if (tokens.length === 0) return;
+    this.#checkTimed = true;
+    this.#options.clock.after(CHECK_EVERY_MS, () => {
+      this.#checkTimed = false;
+      for (const token of tokens) {
+        const attempt = this.#open(token);
+        if (attempt !== undefined) void this.#writerOf(attempt).check();
+      }
+      this.#checkLater();
+    });
+  }
+
+  async #runWithSteps(attempt: Attempt, order: AttemptOrder): Promise<void> {
+    const { key, lane, execution: { histories, supervisor } } = attempt;
+    const reading = { token: key.token, name: order.name, lane };
+    const isWanted = () => attempt.state === "reading";
+    const lines: NumberedLine[] = [];
+    let historyChars = 0;
+    try {
+      await this.#reader.read(order, {
+        isWanted,
+        add: (piece, chars) => {
+          if (histories?.grown(reading, chars) === false) return this.ended(key, NO_ROOM);
+          historyChars = chars;
+          try {
+            for (const { n, line } of decodeLines(piece)) {
+              lines.push({ n, line: supervisor === undefined ? line : withoutValues(line) });
+            }
+          } catch (error) {
+            this.#unreadable(key, error);
+          }
+        },
+      });
+    } catch {
+      const again = () => void this.#runWithSteps(attempt, order);
+      if (isWanted()) this.#options.clock.after(STORE_RETRY_MIN_MS, again);
+      return;
+    }
+    if (!isWanted()) return;
+    attempt.state = "running";
+    histories?.loaded(reading, historyChars);
+    this.#resume(attempt, { ...order, historyChars }, lines);
+  }
+
+  #unreadable(key: AttemptKey, error: unknown): void {
+    const report = { name: "StepJournalUnreadable", message: String(error) };
+    this.ended(key, { kind: "error", error: report, retryable: false });
+  }
+
+  /** Runs an attempt whose earlier ones may have stored steps. */
+  #resume(attempt: Attempt, order: AttemptOrder, lines: readonly NumberedLine[]): void {
+    let history: History;
+    try {
+      history = readHistory(lines, order.waitSummary);
+    } catch (error) {
+      return this.#unreadable(order.key, error);
+    }
+    const steps = lines.length - (history.waits?.ended.length ?? 0);
+    this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
+    attempt.execution.run({ ...order, ...history, revision: this.#revision() });
+  }
+
+  #revision(): AttemptOrder["revision"] {
+    return this.#options.hasRevision?.() === false ? undefined : REVISION;
+  }
+
+  #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {
+    if (state === "running") return execution.abort(key.token, reason);
+    if (reason === "cancelled") return this.ended(key, { kind: "cancelled" });
+    const error = { name: "AttemptInterrupted", message: "the node stops; it had not begun" };
+    this.ended(key, { kind: "interrupted", error, begun: false });
+  }
+
+  #sendOutcome(sender: Sender, outcome: AttemptOutcome, log?: readonly string[]): void {
+    const { clock, signal, system } = this.#options;
+    const { id, key, execution } = sender;
+    const submits = outcome.kind === "ok" && outcome.submissions !== undefined;
+    const message: Mutable<Extract<JobMessage, { outcome: AttemptOutcome }>> = {
+      kind: submits ? "ended-submitting" : "ended",
+      token: key.token,
+      outcome,
+    };
+    if (log !== undefined) message.log = log;
+    if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
+    signal(id, message, (settled) => {
+      if (settled.kind !== "handled" && settled.kind !== "missing") {
+        // A job that crashed on the message still has the attempt as running, and can't be activated for a while.
+        const pauseMs = settled.kind === "crashed" ? QUARANTINE_MS : STORE_RETRY_MIN_MS;
+        return void clock.after(pauseMs, () => this.#sendOutcome(sender, outcome, log));
+      }
+      const reply = settled.kind === "handled" ? settled.reply : undefined;
+      // Another node supervises the attempt now, and the worker won't send these lines again (dispatch.AW6).
+      if (log && reply?.kind === "refused") {
+        system.append({ id, stream: LOG_STREAM, lines: log })
+          .catch((error) => this.#logLost(key, error));
+      }
+      if (!("state" in sender)) return;
+      this.#attempts.delete(key.token);
+      this.#unacknowledged--;
+      execution.acknowledged?.(reply);
+    });
+  }
+
+  #sendProgress(attempt: Attempt): void {
+    const percent = this.#progress.get(attempt);
+    if (percent === undefined) return;
+    this.#progress.delete(attempt);
+    const message: JobMessage = { kind: "progress", token: attempt.key.token, percent };
+    this.#options.signal(attempt.id, signed(message, attempt.execution.supervisor), () => {});
+  }
+}
+
+/** The addressee for an attempt that is not supervised here. */
+function strangerOf(key: AttemptKey, supervisor: InstanceId | undefined): Sender {
+  return { id: key.jobId as ActorId, key, execution: supervisor ? { supervisor } : {} };
+}
+
+function signed(message: JobMessage, supervisor: InstanceId | undefined): JobMessage {
+  return supervisor === undefined ? message : { supervisor, ...message };
+}

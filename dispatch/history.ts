@@ -1,0 +1,130 @@
+/**
+ * History: a job's stored steps and the outcomes of its waits, in the order in which its handler received them.
+ *
+ * That is the order of the journal, except for a step that names its position: an outcome may be stored while the step's
+ * result is on its way, and a failed step is stored only when its handler goes on to wait.
+ * @module
+ */
+import { Fault } from "../runtime/fault.ts";
+import { JOURNAL_LINES_MAX } from "../runtime/limits.ts";
+import type { JournalLine } from "../runtime/store/port.ts";
+import { type StepTry, type StoredWaits, waitId, type WaitOutcome, type WaitSummary } from "../actors/job/attempt/waits.ts";
+import type { KeptStep } from "../actors/job/attempt/attempt.ts";
+import type { EndedWait } from "../actors/job/waits/state.ts";
+import { decodeLine, type HistoryLine } from "../actors/job/attempt/step_journal.ts";
+
+export interface History {
+  readonly steps: readonly KeptStep[];
+  /** Absent: the job has had no waits and no signals. */
+  readonly waits?: StoredWaits;
+}
+
+type StepLine = Extract<HistoryLine, { step: KeptStep }>;
+
+/** The lines in the order of their delivery. */
+export function inOrder(lines: readonly HistoryLine[]): readonly HistoryLine[] {
+  const valid = latestSteps(lines);
+  const ordered: HistoryLine[] = [];
+  for (const line of lines) {
+    if (!("step" in line)) ordered.push(line);
+    else if (valid.has(line)) ordered.splice(line.step[3]?.position ?? ordered.length, 0, line);
+  }
+  return ordered;
+}
+
+/**
+ * One line for each try of a step. A lost attempt's line may be stored while the next attempt runs the step again, even
+ * after that one's line. The job has gone on with the result and the position that were reported last.
+ */
+function latestSteps(lines: readonly HistoryLine[]): ReadonlySet<StepLine> {
+  const byUse = new Map<string, StepLine>();
+  for (const line of lines) {
+    if (!("step" in line)) continue;
+    const use = tryKeyOf(line.step);
+    const isLate = (line.atMs ?? Infinity) < (byUse.get(use)?.atMs ?? -Infinity);
+    if (!isLate) byUse.set(use, line);
+  }
+  return new Set(byUse.values());
+}
+
+/** Tells one try of a step from all others of its job's run. */
+export function tryKeyOf([name, , turn = 1, effects]: KeptStep): string {
+  return keyOf([name, turn, effects?.try ?? 1]);
+}
+
+function keyOf([name, turn, tries]: StepTry): string {
+  return `${turn} ${tries} ${name}`;
+}
+
+function withRerun(
+  steps: readonly KeptStep[],
+  rerun: readonly StepTry[] = [],
+): readonly KeptStep[] {
+  if (rerun.length === 0) return steps;
+  const keys = new Set(rerun.map(keyOf));
+  return steps.map((step) => {
+    const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
+    return keys.has(tryKeyOf(step)) ? [name, result, turn, { ...effects, again: true }] : step;
+  });
+}
+
+/** A line of the journal with its number. */
+export interface NumberedLine {
+  readonly n: number;
+  readonly line: HistoryLine;
+}
+
+/** Throws a `corrupt` fault. */
+export function decodeLines(lines: readonly JournalLine[]): NumberedLine[] {
+  return lines.map(({ n, text }) => ({ n, line: decodeLine(text) }));
+}
+
+/** What an attempt gets of the journal `lines`, which was read after `summary`. Throws a `corrupt` fault. */
+export function readHistory(
+  lines: readonly NumberedLine[],
+  summary: WaitSummary | undefined,
+): History {
+  const ordered = inOrder(lines.map(({ line }) => line));
+  const steps = ordered.flatMap((line) => "step" in line ? [line.step] : []);
+  if (summary === undefined) return { steps };
+  if ((lines[0]?.n ?? 1) > 1) {
+    const message =
+      `the job has more than ${JOURNAL_LINES_MAX} steps and waits, so the first ones ` +
+      "are lost: retry it from the start";
+    throw new Fault("step.decode", "corrupt", { message });
+  }
+  const open = new Map(summary.open.map((wait) => [wait.id, wait]));
+  const dropped = new Set(summary.dropped);
+  const ended: StoredWaits["ended"][number][] = [];
+  const positionAfter = (outcomes: number | undefined) => {
+    if (outcomes === undefined) return undefined;
+    const next = ordered.findIndex((line) => "wait" in line && line.wait.number - 1 === outcomes);
+    return next < 0 ? ordered.length : next;
+  };
+  ordered.forEach((line, position) => {
+    if (!("wait" in line)) return;
+    const outcome = outcomeOf(line.wait);
+    const { number } = line.wait;
+    if (number > summary.ended) open.delete(outcome.id);
+    // A retry has opened this wait again, or discarded it: the outcome only keeps its place.
+    ended.push(
+      open.has(outcome.id) || dropped.has(outcome.id)
+        ? { id: "", position }
+        : { ...outcome, position },
+    );
+  });
+  const emptyBelow = positionAfter(summary.seenWithoutEmpty);
+  const waits = {
+    ended,
+    open: [...open.values()],
+    resumeAt: positionAfter(summary.seen),
+    signals: summary.signals,
+    ...(emptyBelow !== undefined && { emptyBelow }),
+  };
+  return { steps: withRerun(steps, summary.rerun), waits };
+}
+
+export function outcomeOf(wait: EndedWait): WaitOutcome {
+  const { check, result, error } = wait;
+  return { id: waitId(wait), check, result, error };
+}

@@ -1,0 +1,285 @@
+/**
+ * PeerRunner: runs this node's jobs on the other nodes, and theirs here. It has all messages between nodes about their
+ * own attempts, which are those of version 0.3.0.
+ *
+ * Intuition: a job that this node can't run now is offered to one that has its handler. That node lets it wait in turn
+ * with its own jobs, and answers when it has reserved a slot and the permits of the queue. Only then is the start
+ * committed. A job in a lane for any handler needs no permits, so it goes without an offer to a node that seems free.
+ *
+ *     owner:  due ──offer──▶ waits for the answer ──reserved──▶ start ──▶ run ──▶ release
+ *     other:        waits for its turn, for `OFFER_WAIT_MS` ──▶ reserved, until the run, the release or `RESERVED_MS`
+ *
+ * Invariants: dispatch.HL1. An attempt counts against slots and limits on the node that runs it, so these hold when its
+ * job's owner dies. dispatch.HL3. A job whose offer fails keeps its place. dispatch.X6. A node without room refuses an
+ * attempt, and its job is due again as before.
+ * @module
+ */
+import { delay } from "../runtime/async.ts";
+import type { Clock, Timer } from "../runtime/clock.ts";
+import { Fault } from "../runtime/fault.ts";
+import type { ActorId } from "../runtime/ids.ts";
+import { PEER_FULL_MS } from "../runtime/limits.ts";
+import { baseLane, type DueEntry, hasKey } from "../runtime/snapshot.ts";
+import type { NoRoom, Run, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import type { AttemptKey, AttemptOrder, AttemptTrace } from "../actors/job/attempt/attempt.ts";
+import { handlerOfLane } from "../actors/job/codec.ts";
+import type { AbortReason, ExecutorPlace } from "../actors/job/messages.ts";
+import type { Attempts } from "./attempts_driver.ts";
+import type { NodeRunner } from "./node_runner_driver.ts";
+import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
+import { PeerSelector } from "./peer_selector.ts";
+import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
+
+const OFFER = "attempt/offer";
+const RELEASE = "attempt/release";
+const RUN = "attempt/run";
+const ABORT = "attempt/abort";
+const CONFIRM = "attempt/confirm";
+
+/** How long an offered job waits for its turn before its owner chooses again, ms: less than an ask's deadline. */
+const OFFER_WAIT_MS = 3_000;
+/** How long a slot stays reserved if its release never comes, ms. */
+const RESERVED_MS = 5_000;
+/** Offers under way: of one lane, of one lane with a key, and in all. */
+const OFFERS_MAX = { lane: 64, key: 4, all: 8_192 } as const;
+
+/** `busy`: the job's turn didn't come in time. `refused`: the node drains, or lacks the handler. */
+type OfferAnswer = "reserved" | "busy" | "refused";
+
+/** An attempt that is to stop. Version 0.2.0 sends no reason, and reads every one as `cancelled`. */
+interface AttemptAbort extends AttemptKey {
+  readonly reason?: AbortReason;
+}
+
+const NO_ROOM = { name: "NoRoom", message: "the node has no room" };
+
+/** Another node's job that was offered to this one. */
+interface Guest {
+  readonly answer: (answer: OfferAnswer) => void;
+  timer: Timer;
+  /** Set while it has a slot, with the function that ends its wake-up. */
+  held?: { readonly room: Reservation; readonly end: () => void };
+}
+
+/** The node's wake-ups, as `NodeSystem` has them. */
+export interface Wakeups {
+  readonly mayWork: boolean;
+  capacityFreed(lane: string): void;
+  rescan(): void;
+  enqueue(entry: DueEntry): void;
+  dequeue(id: ActorId): void;
+}
+
+/** The span of an attempt's way to another node. */
+interface DispatchSpan {
+  readonly traceparent: string;
+  end(error?: { readonly name: string; readonly message: string }): void;
+}
+
+export interface PeerRunnerOptions {
+  readonly clock: Clock;
+  /** Uniform in [0, 1). */
+  readonly chance: () => number;
+  readonly link: PeerLink;
+  readonly here: Pick<NodeRunner, "knows" | "reserve" | "runIfFree">;
+  readonly attempts: Pick<Attempts, "knows" | "abort" | "confirm" | "giveBack">;
+  readonly system: () => Wakeups;
+  /** Begins that span, for the node `to`; absent: tracing is off. */
+  readonly traceDispatch?:
+    | ((order: AttemptOrder, trace: AttemptTrace & { readonly to: string }) => DispatchSpan)
+    | undefined;
+}
+
+/** One per node of a cluster. */
+export class PeerRunner implements Runner {
+  readonly handlers: PeerHandlers;
+  readonly #options: PeerRunnerOptions;
+  readonly #selector: PeerSelector;
+  /** The jobs that are being offered, and their number by lane. */
+  readonly #offers = new Set<ActorId>();
+  readonly #offersIn = new Map<string, number>();
+  readonly #guests = new Map<ActorId, Guest>();
+
+  constructor(options: PeerRunnerOptions) {
+    const { clock, chance, link, attempts } = options;
+    this.#options = options;
+    this.#selector = new PeerSelector(clock, chance);
+    this.handlers = new PeerHandlers(clock, link);
+    link.calls.serve(OFFER, (entry) => this.#receive(entry as DueEntry));
+    link.calls.serve(RELEASE, (id) => this.#dismiss(id as ActorId));
+    link.calls.serve(RUN, (dispatch) => this.#accept(dispatch as AttemptDispatch));
+    link.calls.serve(CONFIRM, (key) => attempts.confirm(key as AttemptKey));
+    link.calls.serve(ABORT, (body) => {
+      const { token, reason } = body as AttemptAbort;
+      attempts.abort(token, reason);
+    });
+  }
+
+  /** For a job that this node has no slot or no handler for. Only in the latter case does it wait at a full node. */
+  reserve([{ id, lane }]: Run, handler: string | undefined): Reservation | NoRoom {
+    const { chance, here, link } = this.#options;
+    if (handler === undefined) {
+      const place = this.#selector.pick(link.working());
+      return place === undefined ? "no-slot" : this.#reservation(lane, place);
+    }
+    const offered = this.#offersIn.get(lane) ?? 0;
+    if (offered >= (hasKey(lane) ? OFFERS_MAX.key : OFFERS_MAX.lane)) return "no-lane";
+    const nodes = this.handlers.nodesWith(handler);
+    const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];
+    if (!any) return "no-lane";
+    if (this.#offers.size >= OFFERS_MAX.all) return "no-queue";
+    const free = this.#selector.pick(nodes);
+    if (free === undefined && here.knows(handler)) return "no-lane";
+    this.#offers.add(id);
+    this.#offersIn.set(lane, offered + 1);
+    const place = free ?? { node: any.name, boot: any.boot };
+    const reservation = this.#reservation(lane, place);
+    const release = () => this.#endOffer({ id, lane }, place);
+    return {
+      ...reservation,
+      beforeWake: (entry) => this.#offer(entry, place),
+      run: (effect) => (reservation.run(effect), release()),
+      release,
+    };
+  }
+
+  /** The place of the first job in `run` that another node has offered; -1: there is none. */
+  firstGuestIn(run: Run): number {
+    return this.#guests.size === 0 ? -1 : run.findIndex(({ id }) => this.#guests.has(id));
+  }
+
+  /** Reserves a slot of this node for such a job. Its wake-up lasts until its attempt has come, or won't. */
+  reserveForGuest(entry: DueEntry): Reservation | NoRoom {
+    const room = this.#options.here.reserve([entry], handlerOfLane(entry.lane)) ?? "no-lane";
+    if (typeof room === "string") return room === "no-slot" ? "no-queue" : room;
+    let hasRun = false;
+    const run: Reservation["run"] = (effect) => (hasRun = true, room.run(effect));
+    return {
+      count: 1,
+      start: room.start,
+      beforeWake: () => this.#hold(entry.id, { ...room, run }),
+      run,
+      release: () => hasRun ? undefined : room.release(entry),
+    };
+  }
+
+  abort({ boot, key, reason }: AbortEffect): void {
+    this.#options.link.calls.tell(boot, ABORT, { ...key, reason });
+  }
+
+  confirm({ boot, key }: Pick<ConfirmEffect, "boot" | "key">): void {
+    void this.#options.link.calls.askUntilHandled(boot, CONFIRM, key);
+  }
+
+  #reservation(lane: string, place: ExecutorPlace): Reservation {
+    return {
+      count: 1,
+      start: { kind: "start", lane, executor: place },
+      run: ({ order, repeated }) =>
+        void this.#run(place, { order, repeated, lane: baseLane(lane) }),
+      release: () => {},
+    };
+  }
+
+  async #offer(
+    { id, wakeAtMs, lane, rank }: DueEntry,
+    { boot }: ExecutorPlace,
+  ): Promise<WakeDecision> {
+    const { clock, link } = this.#options;
+    const answer = await link.calls.ask(boot, OFFER, { id, wakeAtMs, lane, rank })
+      .catch((): OfferAnswer => "refused");
+    if (answer === "reserved") return "wake";
+    this.#selector.markFull(boot);
+    // Asking again at once would get the same refusal.
+    if (answer !== "busy") await delay(PEER_FULL_MS, { clock });
+    return "again"; // (dispatch.HL3)
+  }
+
+  /** The release follows the attempt, if there is one, which has taken over the slot by then. */
+  #endOffer({ id, lane }: Pick<DueEntry, "id" | "lane">, { boot }: ExecutorPlace): void {
+    const { link, system } = this.#options;
+    link.calls.tell(boot, RELEASE, id);
+    this.#offers.delete(id);
+    const left = (this.#offersIn.get(lane) ?? 0) - 1;
+    if (left > 0) this.#offersIn.set(lane, left);
+    else this.#offersIn.delete(lane);
+    system().capacityFreed(lane);
+  }
+
+  /** An order without an answer is settled by asking whether the attempt runs there. */
+  async #run(place: ExecutorPlace, dispatch: AttemptDispatch): Promise<void> {
+    const { key } = dispatch.order;
+    try {
+      if (await this.#send(place, dispatch)) return;
+      this.#selector.markFull(place.boot);
+    } catch (error) {
+      const isUndelivered = error instanceof Fault && error.code !== "timeout";
+      if (!isUndelivered) return this.confirm({ boot: place.boot, key });
+    }
+    this.#options.attempts.giveBack(key, "the node it was given to had no room"); // (dispatch.X6)
+  }
+
+  /** False: that node has no slot. The attempt's span is a child of the dispatch's. */
+  async #send({ node, boot }: ExecutorPlace, dispatch: AttemptDispatch): Promise<boolean> {
+    const { link: { calls }, traceDispatch } = this.#options;
+    const { order } = dispatch;
+    const span = order.trace && traceDispatch?.(order, { ...order.trace, to: node });
+    if (span === undefined) return await calls.ask(boot, RUN, dispatch) === true;
+    const { traceparent } = span;
+    const trace = { ...order.trace, parent: traceparent };
+    try {
+      const traced = { ...dispatch, order: { ...order, trace } };
+      const taken = await calls.ask(boot, RUN, traced, { traceparent }) === true;
+      span.end(taken ? undefined : NO_ROOM);
+      return taken;
+    } catch (error) {
+      span.end(error as Error);
+      throw error;
+    }
+  }
+
+  /** Lets another node's job wait for its turn here (dispatch.HL1). */
+  #receive(entry: DueEntry): OfferAnswer | Promise<OfferAnswer> {
+    const { clock, here, system } = this.#options;
+    const { id, lane } = entry;
+    const isWelcome = system().mayWork && here.knows(handlerOfLane(lane) ?? "");
+    if (!isWelcome || this.#guests.has(id) || this.#offers.has(id)) return "refused";
+    return new Promise((answer) => {
+      this.#guests.set(id, { answer, timer: clock.after(OFFER_WAIT_MS, () => this.#dismiss(id)) });
+      system().enqueue(entry);
+    });
+  }
+
+  #hold(id: ActorId, room: Reservation): Promise<WakeDecision> {
+    const guest = this.#guests.get(id);
+    if (guest === undefined) return Promise.resolve("drop");
+    guest.timer.cancel();
+    guest.timer = this.#options.clock.after(RESERVED_MS, () => this.#dismiss(id));
+    guest.answer("reserved");
+    return new Promise((decide) => guest.held = { room, end: () => decide("drop") });
+  }
+
+  /** Runs an attempt of another node's job; false: there is no room for it (dispatch.X6). */
+  #accept(dispatch: AttemptDispatch): boolean {
+    const { attempts, here, system } = this.#options;
+    const { token, jobId } = dispatch.order.key;
+    if (attempts.knows(token)) return true;
+    if (!system().mayWork) return false;
+    const room = this.#guests.get(jobId as ActorId)?.held?.room;
+    const isHeld = room !== undefined && baseLane(room.start.lane ?? "") === dispatch.lane;
+    if (!isHeld) return here.runIfFree(dispatch);
+    room.run(dispatch);
+    this.#dismiss(jobId as ActorId);
+    return true;
+  }
+
+  #dismiss(id: ActorId): void {
+    const guest = this.#guests.get(id);
+    if (guest === undefined) return;
+    this.#guests.delete(id);
+    guest.timer.cancel();
+    if (guest.held !== undefined) return guest.held.end();
+    this.#options.system().dequeue(id);
+    guest.answer("busy");
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * Runner: the interface of everything that runs jobs: this node, the other nodes, and remote workers.
+ *
+ * A runner takes due jobs by reserving room for them. Each is then woken with the reservation's message, and either
+ * its start is committed and it runs, or the room is given back. Reports go through {@link Attempts} on the node that
+ * supervises the attempt.
+ * @module
+ */
+import type { DueEntry } from "../runtime/snapshot.ts";
+import type { NoRoom, Run, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
+import type { JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
+
+export type AbortEffect = Extract<JobEffect, { kind: "abort" }>;
+export type ConfirmEffect = Extract<JobEffect, { kind: "confirm" }>;
+
+/** An attempt whose start is committed. */
+export interface AttemptDispatch {
+  readonly order: AttemptOrder;
+  readonly lane: string;
+  /** Earlier attempts may have left steps behind. */
+  readonly repeated: boolean;
+}
+
+/** Room for the first jobs of a run. For each of them, `run` or `release` is called once. */
+export interface Reservation {
+  readonly count: number;
+  readonly start: StartMessage;
+  /** As in `WakeAdmission`. */
+  beforeWake?(entry: DueEntry): Promise<WakeDecision> | undefined;
+  afterWake?(entry: DueEntry): Promise<WakeDecision> | undefined;
+  run(effect: Pick<RunEffect, "order" | "repeated" | "trialMs">): void;
+  release(entry: DueEntry): void;
+}
+
+export interface Runner {
+  /** `handler`: that of the jobs' lane, if it has one. Undefined: such jobs are not for this runner. */
+  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined;
+  /** Stops an attempt. */
+  abort(effect: AbortEffect): void;
+  /** Ends an attempt that should be running and is not (dispatch.X4). */
+  confirm(effect: ConfirmEffect): void;
+}

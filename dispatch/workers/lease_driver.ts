@@ -1,0 +1,458 @@
+/**
+ * Lease: one attempt of a remote worker, on the node that supervises it. It takes the worker's reports, and ends the
+ * attempt when the worker is silent or doesn't stop.
+ *
+ *     started ──handed out──▶ held ──end reported, or lease or grace period over──▶ ending ──job has handled it──▶ gone
+ *     taking over ──counted, and stored as supervisor──▶ held
+ *
+ * Invariants: worker.L1. A job accepts reports only from the supervisor that it has stored, so a node that was taken
+ * for dead ends no attempt. worker.L2. Leases run only while this node could have heard their heartbeats.
+ * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
+ * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
+ * gets neither new jobs nor those that it is about to lose. worker.L6. The silence of a worker counts against a job
+ * only if the worker was there to receive it, and its process had no other.
+ * @module
+ */
+import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
+import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
+import type { WaitReport, WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { Execution } from "../attempts_driver.ts";
+import { tryKeyOf } from "../history.ts";
+import type { Slots } from "../slots.ts";
+import {
+  type AttemptOrder,
+  type AttemptOutcome,
+  type AttemptReports,
+  idempotencyKeyOf,
+} from "../../actors/job/attempt/attempt.ts";
+import type { JobReply } from "../../actors/job/messages.ts";
+import { maxAttemptsOf } from "../../actors/job/retry_policy.ts";
+import type { AssignedWorker } from "../../actors/job/state.ts";
+import type { AttemptHooks } from "./attempt_hooks.ts";
+import { GRACE_MS, heartbeatMsOf } from "./limits.ts";
+import type { Neighbours } from "./neighbours_driver.ts";
+import { type EndAnswer, type HandedAttempt, handlerOf, type Report, type Verdict, workerToken } from "./protocol.ts";
+import type { WorkerRegistry } from "./registry_driver.ts";
+
+const OK: Verdict = { verdict: "ok" };
+const NOT_CANCELLED: Verdict = {
+  verdict: "refused",
+  message: "the job was not cancelled: report cancelled only after a stop order with that reason",
+};
+
+export const NOT_RECEIVED: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "its worker never received the attempt" },
+  begun: false,
+};
+
+/** Frees the attempt's slot here and ends its span. Its job refuses it (worker.L1). */
+export const TAKEN_OVER: AttemptOutcome = {
+  kind: "interrupted",
+  error: { name: "AttemptInterrupted", message: "this node no longer supervises the attempt" },
+};
+
+/** A verdict; null: this node doesn't supervise the attempt. */
+export type LocalVerdict = Verdict | null;
+
+/** Takes the verdict on a report: once, at once or later. */
+export type OnVerdict = (verdict: LocalVerdict) => void;
+
+/** How the attempts of a take were handed out. */
+export interface Handout {
+  readonly workerId: string;
+  /** Their poll had waited, so its worker may have gone before. */
+  readonly isOld: boolean;
+  /** The nodes of the cluster at that time. */
+  readonly nodes: readonly InstanceId[];
+}
+
+/** What the leases of a node share. */
+export interface LeaseHost {
+  readonly clock: Clock;
+  readonly slots: Slots;
+  readonly supervisor: InstanceId;
+  readonly registry: WorkerRegistry;
+  readonly neighbours: Pick<Neighbours, "endedUnreported" | "wasAlone">;
+  readonly hasRevision?: (() => boolean) | undefined;
+  hooks: AttemptHooks | undefined;
+  reports: AttemptReports;
+  /** The attempt of this job has ended. */
+  readonly onEnd: (jobId: string) => void;
+  /** A lease has begun to run. */
+  readonly held: () => void;
+  /** The job has handled the attempt's end. `answer`: that end came from its worker, and was stored. */
+  readonly gone: (lease: Lease, answer: EndAnswer | undefined) => void;
+}
+
+/** What the attempts of one lane in one take have in common. */
+export interface LeaseTerms {
+  readonly worker: AssignedWorker;
+  readonly lane: string;
+  readonly queue: string;
+  /** Undefined: the attempt is taken over from another node. */
+  readonly takeId: string | undefined;
+  /** Called once for each: when it is due and its steps are known to be readable, or it has ended before. */
+  readonly ready: (attempt?: HandedAttempt) => void;
+}
+
+export class Lease implements Execution {
+  /** As the worker has it. */
+  readonly token: string;
+  readonly slots: Slots;
+  readonly supervisor: InstanceId;
+  state: "started" | "taking-over" | "held" | "ending";
+  /** Wall clock, ms. */
+  startedAtMs = 0;
+  /** False while it waits for the rest of its take: its lease doesn't run yet. */
+  isHandedOut: boolean;
+  /** The worker has shown that it has the attempt. */
+  isReceived = false;
+  stop: { readonly reason: "cancelled" | "timeout"; sinceMs: number } | undefined;
+  readonly #host: LeaseHost;
+  #isReady = false;
+  /** When the lease began or was last renewed (monotonic, ms). */
+  #renewedMs = 0;
+  /** Heartbeats that were missed in a row, at the last look. */
+  #missed = 0;
+  /** Absent: not yet, or by another node. */
+  #handout: Handout | undefined;
+  #knownHandler: WorkerHandler | undefined;
+  /** The highest `seq` of each kind of report, and the writes that a repeated report waits for (worker.L4). */
+  #seqs: Record<string, number> | undefined;
+  #writes: Map<string, Promise<LocalVerdict>> | undefined;
+  /** Its latest request about waits, for a repetition of that. */
+  #asked: { readonly seq: number | undefined; readonly verdict: Promise<LocalVerdict> } | undefined;
+  /** The end that came from its worker, if one did. */
+  #reportedEnd: AttemptOutcome["kind"] | undefined;
+  #onEnded: OnVerdict[] | undefined;
+
+  constructor(public order: AttemptOrder, readonly terms: LeaseTerms, host: LeaseHost) {
+    this.token = workerToken(order.key);
+    this.slots = host.slots;
+    this.supervisor = host.supervisor;
+    this.#host = host;
+    this.isHandedOut = terms.takeId === undefined;
+    this.state = this.isHandedOut ? "taking-over" : "started";
+  }
+
+  get hasReportedEnd(): boolean {
+    return this.#reportedEnd !== undefined;
+  }
+
+  /** Tells whether a heartbeat has shown already that the worker won't get the attempt (worker.L3). */
+  get isKnownLost(): boolean {
+    const { id, poll } = this.terms.worker;
+    const { finishedPoll, held } = this.#host.registry.heartbeatOf(id);
+    return poll <= finishedPoll && !held.includes(this.token);
+  }
+
+  /** Its steps have been read. It is handed out at its due time, never before. */
+  run(order: AttemptOrder): void {
+    const { clock, hooks } = this.#host;
+    if (this.state === "ending") return;
+    const nowMs = clock.wallMs();
+    if (this.state === "started") {
+      const earlyMs = order.notBeforeMs - nowMs;
+      if (earlyMs > 0) return void clock.after(earlyMs, () => this.run(order));
+      if (this.isKnownLost) return this.end(NOT_RECEIVED);
+    }
+    const isTakeover = this.state === "taking-over";
+    // Steps are not kept, and a takeover is no late start, for metrics and traces.
+    const kept = order.historyChars === undefined ? order : {
+      ...order,
+      steps: [],
+      waits: undefined,
+      notBeforeMs: isTakeover ? nowMs : order.notBeforeMs,
+    };
+    this.order = hooks?.began(kept) ?? kept;
+    if (isTakeover) return this.#tellReady();
+    this.startedAtMs = nowMs;
+    this.state = "held";
+    const [firstStep] = order.steps;
+    this.#tellReady(this.#handedAttempt({ hasSteps: firstStep !== undefined }));
+  }
+
+  /** `drain`: the job has refused a write of this node (worker.L1). */
+  abort(_token: string, reason: "cancelled" | "drain"): void {
+    if (reason === "drain") this.end(TAKEN_OVER);
+    else if (this.state === "started") this.end({ kind: "cancelled" });
+    else this.stop ??= { reason, sinceMs: this.#host.clock.monotonicMs() };
+  }
+
+  /** It may also have ended while its steps were read. */
+  ended(): void {
+    if (this.state !== "ending") this.#close({ mayRun: this.state !== "started" });
+  }
+
+  acknowledged(reply: JobReply | undefined): void {
+    const answer = reply?.kind === "done" ? this.#answerTo(reply) : undefined;
+    this.#host.gone(this, this.hasReportedEnd ? answer : undefined);
+    const verdict: LocalVerdict = answer === undefined ? null : { verdict: "ok", ...answer };
+    for (const act of this.#onEnded ?? []) act(verdict);
+  }
+
+  /** Calls `act` when the job has handled the end of this attempt, which is ending. */
+  whenEnded(act: OnVerdict): void {
+    if (this.#onEnded === undefined) this.#onEnded = [act];
+    else this.#onEnded.push(act);
+  }
+
+  /** Its lease runs from now on. `handout`: by this node. */
+  hold(nowMs: number, handout?: Handout): void {
+    this.state = "held";
+    this.isHandedOut = true;
+    this.#handout = handout;
+    this.#renewedMs = nowMs;
+    this.#host.held();
+  }
+
+  renew(nowMs: number): void {
+    this.isReceived = true;
+    this.#renewedMs = nowMs;
+  }
+
+  /** Applies a report of its worker while it is held. */
+  report(report: Report, key: WorkerKey, answer: OnVerdict): void {
+    const { reports } = this.#host;
+    const attempt = this.order.key;
+    switch (report.kind) {
+      case "end":
+        return this.#endAsReported(report, key, answer);
+      case "progress":
+        if (this.#isNew(report)) reports.progress(attempt, report.percent);
+        return answer(OK);
+      case "log":
+        if (this.#isNew(report)) reports.log(attempt, report.lines);
+        return answer(OK);
+      case "checkpoint": {
+        if (this.#isNew(report)) this.#writes?.delete("checkpoint");
+        const write = () => reports.checkpoint(attempt, report.value, report.final);
+        return void this.#write("checkpoint", write).then(answer);
+      }
+      case "step": {
+        const write = () => reports.step(attempt, ...report.step);
+        return void this.#write(tryKeyOf(report.step), write).then(answer);
+      }
+      case "wait": {
+        const { seq, request } = report;
+        if (seq === undefined || this.#asked?.seq !== seq) {
+          this.#asked = { seq, verdict: this.#askAboutWaits(request, key) };
+        }
+        return void this.#asked.verdict.then(answer);
+      }
+      case "submit":
+        return answer(this.#checkCall({ ...report, key }));
+    }
+  }
+
+  end(outcome: AttemptOutcome): void {
+    if (this.state === "ending") return;
+    this.#close({ mayRun: !this.hasReportedEnd && outcome !== NOT_RECEIVED });
+    const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
+    const retry = hasFailed ? this.#handler?.retry : undefined;
+    this.#host.reports.ended(this.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);
+  }
+
+  /**
+   * Ends the attempt or orders it to stop if its time is up; this node could not have heard the worker for `deafMs`.
+   * Returns true once for each heartbeat's time, from the second missed one on, and when the lease has run out.
+   */
+  look({ nowMs, deafMs }: { nowMs: number; deafMs: number }): boolean {
+    const { leaseMs } = this.terms.worker;
+    this.#renewedMs = Math.min(nowMs, this.#renewedMs + deafMs); // (worker.L2)
+    if (nowMs - this.#renewedMs >= leaseMs) void this.#expire();
+    else this.#lookAtStop({ nowMs, deafMs });
+    const missed = Math.floor((nowMs - this.#renewedMs) / heartbeatMsOf(leaseMs));
+    const isNews = missed > this.#missed || this.state === "ending";
+    this.#missed = missed;
+    return missed >= 2 && isNews;
+  }
+
+  lost(why: string): Extract<AttemptOutcome, { kind: "lost" }> {
+    const { id } = this.terms.worker;
+    const host = this.#host.registry.get(id)?.worker.host;
+    const message = `the attempt was lost: worker ${id}${host ? ` on ${host}` : ""} ${why}`;
+    return { kind: "lost", error: { name: "AttemptLost", message } };
+  }
+
+  /** After a takeover it is known only from the worker's next request. */
+  get #handler(): WorkerHandler | undefined {
+    if (this.#knownHandler !== undefined) return this.#knownHandler;
+    const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
+    return this.#knownHandler = worker && handlerOf(worker, this.order.name);
+  }
+
+  get #timeoutMs(): number | undefined {
+    return this.order.timeoutMs ?? this.#handler?.timeoutMs;
+  }
+
+  #tellReady(attempt?: HandedAttempt): void {
+    if (this.#isReady) return;
+    this.#isReady = true;
+    this.terms.ready(attempt);
+  }
+
+  #handedAttempt({ hasSteps }: { hasSteps: boolean }): HandedAttempt {
+    const { order } = this;
+    return {
+      token: this.token,
+      jobId: order.key.jobId,
+      name: order.name,
+      queue: this.terms.queue,
+      payload: order.payload,
+      attempt: order.key.attempt,
+      maxAttempts: maxAttemptsOf(order, this.#handler?.retry),
+      idempotencyKey: idempotencyKeyOf(order),
+      fence: order.fence,
+      scheduledForMs: order.scheduledForMs,
+      timeoutMs: this.#timeoutMs,
+      checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
+      checkpointFinal: order.checkpointFinal,
+      revision: order.revision,
+      parents: order.parents,
+      run: order.run,
+      traceparent: order.trace?.parent,
+      hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
+      historyChars: order.historyChars || undefined,
+      waitSummary: order.waitSummary,
+    };
+  }
+
+  /** Tells whether the report is later than all of its kind so far, and notes it (worker.L4). */
+  #isNew({ kind, seq }: Report): boolean {
+    if (seq === undefined) return true;
+    const seqs = this.#seqs ??= {};
+    if (seq <= (seqs[kind] ?? -1)) return false;
+    seqs[kind] = seq;
+    return true;
+  }
+
+  #write(name: string, write: () => Promise<void>): Promise<LocalVerdict> {
+    const writes = this.#writes ??= new Map<string, Promise<LocalVerdict>>();
+    const written = writes.get(name) ?? write().then(() => OK, (error: Error): LocalVerdict => {
+      writes.delete(name);
+      return this.state === "ending" ? null : { verdict: "refused", message: error.message };
+    });
+    writes.set(name, written);
+    return written;
+  }
+
+  async #askAboutWaits(request: WaitRequest, key: WorkerKey): Promise<LocalVerdict> {
+    const { hooks, reports } = this.#host;
+    try {
+      const checked = hooks?.checkWaits(this.order, request, key) ?? request;
+      const { refusal, ...answer } = "kind" in checked
+        ? await reports.wait(this.order.key, checked)
+        : checked;
+      if (refusal === undefined) return { verdict: "ok", ...answer };
+      const { message, retryable } = refusal;
+      return { verdict: "refused", message, ...(retryable && { retryable }) };
+    } catch (error) {
+      if (this.state === "ending") return null;
+      return { verdict: "refused", message: (error as Error).message };
+    }
+  }
+
+  #suspension(report: WaitReport, key: WorkerKey): AttemptOutcome {
+    const request = { kind: "wait", ...report } as const;
+    const checked = this.#host.hooks?.checkWaits(this.order, request, key) ?? request;
+    return "kind" in checked ? suspension(checked as WaitReport) : refusedWaits(checked.refusal!);
+  }
+
+  #checkCall(call: Parameters<AttemptHooks["check"]>[1]): Verdict {
+    const { hooks } = this.#host;
+    try {
+      if (hooks === undefined) throw new SubmissionRefused("this node takes no submissions");
+      return { verdict: "ok", id: hooks.check(this.order, call) };
+    } catch (error) {
+      if (!(error instanceof SubmissionRefused)) throw error;
+      const { message, retryable } = error;
+      return { verdict: "refused", message, ...(retryable && { retryable }) };
+    }
+  }
+
+  #endAsReported(
+    { outcome, submitted: calls = [] }: Extract<Report, { kind: "end" }>,
+    key: WorkerKey,
+    answer: OnVerdict,
+  ): void {
+    if (outcome.kind === "cancelled" && this.stop?.reason !== "cancelled") {
+      return answer(NOT_CANCELLED);
+    }
+    this.#reportedEnd = outcome.kind;
+    this.whenEnded(answer);
+    if (outcome.kind === "timeout") this.end(this.#timedOut());
+    else if (outcome.kind === "interrupted" && outcome.waits !== undefined) {
+      this.end(this.#suspension(outcome.waits, key));
+    } else if (outcome.kind !== "ok" || calls.length === 0) this.end(outcome);
+    else {
+      const { result } = outcome;
+      const checked = this.#host.hooks?.complete(this.order, { result, calls, key }) ?? outcome;
+      this.end(checked.kind === "ok" ? { ...outcome, ...checked } : checked);
+    }
+  }
+
+  #answerTo({ state, error }: EndAnswer): EndAnswer {
+    if (state === undefined) return {};
+    const isKnown = this.#reportedEnd === "error" || this.#reportedEnd === "timeout";
+    return error === undefined || isKnown ? { state } : { state, error };
+  }
+
+  /** The lease has run out (worker.L6). */
+  async #expire(): Promise<void> {
+    const { clock, neighbours, hasRevision, reports } = this.#host;
+    const { terms: { worker: { id: workerId, leaseMs } }, order: { key }, startedAtMs } = this;
+    const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms`);
+    // An older node wouldn't find a suspect in its lane.
+    if (hasRevision?.() === false) return this.end(outcome);
+    const silentMs = clock.monotonicMs() - this.#renewedMs;
+    const heardMs = this.isReceived ? clock.wallMs() - silentMs : startedAtMs;
+    const leastMs = Math.max(0, Math.round(heardMs - startedAtMs));
+    const ran = { leastMs, mostMs: leastMs + heartbeatMsOf(leaseMs) };
+    this.#close({ mayRun: true });
+    const silentAtMs = heardMs + 2 * heartbeatMsOf(leaseMs);
+    const handout = this.#handout;
+    const isToBlame = handout !== undefined && (this.isReceived || !handout.isOld) &&
+      await neighbours.wasAlone(
+        { workerId, jobId: key.jobId, atMs: startedAtMs, silentAtMs },
+        handout.nodes,
+      );
+    reports.ended(key, { ...outcome, ran, ...(!isToBlame && { shared: true }) });
+  }
+
+  /** `mayRun`: the worker hasn't said that the handler has ended. */
+  #close({ mayRun }: { mayRun: boolean }): void {
+    const { clock, neighbours, onEnd } = this.#host;
+    const { terms: { worker: { id: workerId, leaseMs } }, order: { key: { jobId } } } = this;
+    this.state = "ending";
+    this.#tellReady();
+    if (mayRun) neighbours.endedUnreported({ workerId, jobId, atMs: clock.wallMs() }, leaseMs);
+    onEnd(jobId);
+  }
+
+  #lookAtStop({ nowMs, deafMs }: { nowMs: number; deafMs: number }): void {
+    const { stop } = this;
+    if (stop === undefined) {
+      const ranMs = this.#host.clock.wallMs() - this.startedAtMs;
+      if (ranMs >= (this.#timeoutMs ?? Infinity)) this.stop = { reason: "timeout", sinceMs: nowMs };
+      return;
+    }
+    stop.sinceMs = Math.min(nowMs, stop.sinceMs + deafMs);
+    const heartbeatMs = heartbeatMsOf(this.terms.worker.leaseMs);
+    if (nowMs - stop.sinceMs < (this.#handler?.graceMs ?? GRACE_MS) + 2 * heartbeatMs) return;
+    // A worker that died before the time-out would make it a failure of all its jobs (worker.L6).
+    if (stop.reason === "timeout" && this.#renewedMs < stop.sinceMs) return;
+    this.end(stop.reason === "timeout" ? this.#timedOut() : { kind: "cancelled" });
+  }
+
+  #timedOut(): AttemptOutcome {
+    const timeoutMs = this.#timeoutMs;
+    const bound = timeoutMs === undefined ? "" : ` of ${timeoutMs} ms`;
+    const message = `the attempt ran longer than its time-out${bound}`;
+    return { kind: "timeout", error: { name: "TimeoutError", message } };
+  }
+}

@@ -1,0 +1,345 @@
+/**
+ * Leases: the attempts of remote workers that this node supervises, by worker.
+ *
+ * Intuition: the node that starts an attempt counts it against the limits, takes its reports and watches its lease,
+ * wherever the job's shard moves. Leases are in memory, so heartbeats commit nothing. When that node ends, the job's
+ * owner takes the attempt over, and the worker notices nothing.
+ *
+ * Invariants: worker.L1–worker.L6 (lease_driver.ts).
+ * @module
+ */
+import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
+import { delay } from "../../runtime/async.ts";
+import type { Timer } from "../../runtime/clock.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import type { SignalJob } from "../attempt_writer_driver.ts";
+import type { Attempts } from "../attempts_driver.ts";
+import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
+import { queueOfLane } from "../../actors/job/codec.ts";
+import type { ExecutorPlace, JobEffect, JobMessage, JobReply, RunEffect } from "../../actors/job/messages.ts";
+import type { AttemptHooks } from "./attempt_hooks.ts";
+import {
+  type Handout,
+  Lease,
+  type LeaseHost,
+  type LeaseTerms,
+  type LocalVerdict,
+  NOT_RECEIVED,
+  type OnVerdict,
+  TAKEN_OVER,
+} from "./lease_driver.ts";
+import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
+import type { LostAttempt } from "./neighbours_driver.ts";
+import { type EndAnswer, type HandedAttempt, type Heartbeat, processOf, type Report, type StopOrder, type Verdict, workerToken } from "./protocol.ts";
+import { earliest, type Occupancy } from "./reservations_driver.ts";
+import { StoredEnds } from "./stored_ends.ts";
+
+const LOOK_EVERY_MS = 100;
+
+const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
+const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
+const FULL: Verdict = { verdict: "retry", message: "the answer has no room for this verdict" };
+const OVER = { verdict: "stale", message: "the attempt has ended" } as const;
+
+/** The worker that a report or heartbeat comes from. */
+export interface Sender {
+  readonly id: string;
+  readonly key: WorkerKey;
+}
+
+export interface LeasesOptions
+  extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onEnd"> {
+  readonly self: ExecutorPlace;
+  readonly attempts: Attempts;
+  readonly signal: SignalJob;
+  readonly mayWork: () => boolean;
+  /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
+  readonly endPolls: (workerId: string) => void;
+  /** Resolves when the limiters know how many attempts of this lane the node counts. */
+  readonly recount: (lane: string) => Promise<void>;
+}
+
+/** An attempt that a worker runs, for people. */
+export interface LeasedJob {
+  readonly id: string;
+  readonly name: string;
+  readonly queue: string;
+  readonly attempt: number;
+  readonly startedAtMs: number;
+}
+
+/** One per node. */
+export class Leases {
+  readonly #options: LeasesOptions;
+  readonly #host: LeaseHost;
+  /** By the worker's id, and the token that it has. */
+  readonly #byWorker = new Map<string, ChurnMap<string, Lease>>();
+  readonly #storedEnds = new StoredEnds();
+  #isLooking = false;
+
+  constructor(options: LeasesOptions) {
+    const { clock, slots, registry, neighbours, hasRevision, onEnd } = options;
+    this.#options = options;
+    this.#host = {
+      clock,
+      slots,
+      registry,
+      neighbours,
+      hasRevision,
+      onEnd,
+      supervisor: options.self.boot,
+      hooks: undefined,
+      reports: options.attempts,
+      held: () => this.#isLooking || this.#lookLater(),
+      gone: (lease, answer) => this.#remove(lease, answer),
+    };
+  }
+
+  join(hooks: AttemptHooks): void {
+    this.#host.hooks = hooks;
+    this.#host.reports = hooks.reports(this.#options.attempts);
+  }
+
+  /** A start for a worker is committed, in a slot that is reserved for it. */
+  start({ order, repeated }: Pick<RunEffect, "order" | "repeated">, terms: LeaseTerms): Lease {
+    const lease = new Lease(order, terms, this.#host);
+    let own = this.#byWorker.get(terms.worker.id);
+    if (own === undefined) this.#byWorker.set(terms.worker.id, own = new ChurnMap());
+    own.set(lease.token, lease);
+    this.#options.attempts.begin({ order, repeated, lane: terms.lane }, lease);
+    return lease;
+  }
+
+  /** The attempt's supervisor has ended: counts it here, and then stores that (worker.O1). */
+  async takeOver(
+    { order, worker, startedAtMs }: Extract<JobEffect, { kind: "take-over" }>,
+    lane: string,
+  ): Promise<void> {
+    const { clock, recount, self, slots } = this.#options;
+    const { key } = order;
+    const { token } = key;
+    const find = () => this.#byWorker.get(worker.id)?.get(workerToken(key));
+    let lease = find();
+    if (lease?.state === "taking-over") return;
+    if (lease === undefined) {
+      const { promise: ordered, resolve: ready } = Promise.withResolvers<unknown>();
+      const terms = { worker, lane, queue: queueOfLane(lane) ?? "", takeId: undefined, ready };
+      slots.force(lane);
+      lease = this.start({ order, repeated: true }, terms);
+      lease.startedAtMs = startedAtMs;
+      await ordered;
+    }
+    await recount(lane);
+    // Refused: the attempt is over, or another node supervises it or is about to.
+    if (!await this.#tell(key, { kind: "supervise", token, node: self })) {
+      return lease.end(TAKEN_OVER);
+    }
+    // An end that was sent before this node was the supervisor may still be refused.
+    if (lease.state === "ending" && find() === lease) {
+      await new Promise((ended) => lease.whenEnded(ended));
+    }
+    if (find() === undefined) {
+      // It has ended here meanwhile, which its job didn't accept yet: its steps may be unreadable.
+      const why = "was running it when its node went down, and no other node could take it over";
+      const outcome = { ...lease.lost(why), shared: true } as const;
+      return void await this.#tell(key, { kind: "ended", token, outcome, supervisor: self.boot });
+    }
+    if (lease.state !== "taking-over") return;
+    // The answer with the attempt may have ended with its node.
+    if (lease.isKnownLost) lease.end(NOT_RECEIVED);
+    else lease.hold(clock.monotonicMs());
+  }
+
+  /** The attempts of a take that are still held. Their leases begin now: the first may have waited for the last. */
+  handOut(attempts: readonly HandedAttempt[], handout: Handout): HandedAttempt[] {
+    const leases = this.#byWorker.get(handout.workerId);
+    const nowMs = this.#options.clock.monotonicMs();
+    return attempts.filter(({ token }) => {
+      const lease = leases?.get(token);
+      if (lease?.state !== "held") return false;
+      lease.hold(nowMs, handout);
+      return true;
+    });
+  }
+
+  /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
+  giveBack(workerId: string, which: { token: string } | { takeId: string }): void {
+    const found = "token" in which
+      ? [this.#byWorker.get(workerId)?.get(which.token)]
+      : this.#ofTake(workerId, which.takeId);
+    for (const lease of found) {
+      if (lease?.state === "held" && !lease.isReceived) lease.end(NOT_RECEIVED);
+    }
+  }
+
+  /** Gives back the attempts of a take that are not ready to be handed out yet. */
+  giveBackUnready(workerId: string, takeId: string): void {
+    for (const lease of this.#ofTake(workerId, takeId)) {
+      if (lease.state === "started") lease.end(NOT_RECEIVED);
+    }
+  }
+
+  /** Renews the listed leases, and ends attempts that the worker doesn't have. Returns the tokens that are known here. */
+  heartbeat(
+    sender: Sender,
+    { held, finishedPoll }: Heartbeat,
+  ): { readonly known: string[]; readonly stop: StopOrder[] } {
+    const known: string[] = [];
+    const stop: StopOrder[] = [];
+    const leases = this.#byWorker.get(sender.id)?.values() ?? [];
+    const listed = new Set(leases.length > 0 ? held : []);
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const lease of leases) {
+      const { token, terms: { worker, queue } } = lease;
+      if (lease.state !== "held" || !covers(sender.key.namespaces, queue)) continue;
+      if (listed.has(token)) {
+        lease.renew(nowMs);
+        known.push(token);
+        if (lease.stop !== undefined) stop.push({ token, reason: lease.stop.reason });
+      } else if (worker.poll <= finishedPoll) {
+        const why = "dropped it without reporting its end";
+        lease.end(lease.isReceived ? lease.lost(why) : NOT_RECEIVED);
+      }
+    }
+    return { known, stop };
+  }
+
+  /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */
+  report(sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
+    const { clock } = this.#options;
+    return new Promise((resolve) => {
+      const verdicts = new Array<LocalVerdict>(reports.length).fill(SLOW);
+      const nowMs = clock.monotonicMs();
+      let timer: Timer | undefined;
+      let left = reports.length;
+      const answer = () => resolve(withinAnswer(verdicts));
+      reports.forEach((report, at) => {
+        this.#apply(sender, report, nowMs, (verdict) => {
+          verdicts[at] = verdict;
+          if (--left > 0 || timer === undefined) return;
+          timer.cancel();
+          answer();
+        });
+      });
+      if (left === 0) answer();
+      else timer = clock.after(STORE_WAIT_MS, answer);
+    });
+  }
+
+  /** The attempts in a process that have not ended. */
+  occupancyOf(process: string): Occupancy {
+    const leases = this.#openIn(process);
+    const nowMs = this.#options.clock.wallMs();
+    const starts = leases.filter(({ order }) => order.exclusive).map((one) =>
+      one.startedAtMs || nowMs
+    );
+    return { attempts: leases.length, atMostOnceSinceMs: earliest(starts) };
+  }
+
+  /** Tells whether an attempt that has not ended may have run beside the lost one. */
+  hasNeighbour({ workerId, silentAtMs }: LostAttempt): boolean {
+    // A worker may end without its process, as in a thread, and the others there go on taking jobs.
+    return this.#openIn(processOf(workerId))
+      .some(({ terms, startedAtMs }) => terms.worker.id === workerId || startedAtMs < silentAtMs);
+  }
+
+  /** The attempts that are held, by the id of their worker. */
+  jobs(): Map<string, LeasedJob[]> {
+    const jobOf = ({ order: { key, name }, terms: { queue }, startedAtMs }: Lease): LeasedJob => (
+      { id: key.jobId, name, queue, attempt: key.attempt, startedAtMs }
+    );
+    return new Map(Array.from(
+      this.#byWorker,
+      ([id, leases]) => [id, leases.values().filter(({ state }) => state === "held").map(jobOf)],
+    ));
+  }
+
+  #ofTake(workerId: string, takeId: string): Lease[] {
+    return this.#byWorker.get(workerId)?.values().filter(({ terms }) => terms.takeId === takeId) ??
+      [];
+  }
+
+  #openIn(process: string): Lease[] {
+    return this.#byWorker.entries()
+      .filter(([id]) => id.endsWith(process) && processOf(id) === process)
+      .flatMap(([, leases]) => leases.values().filter(({ state }) => state !== "ending")).toArray();
+  }
+
+  #remove({ token, terms: { worker, queue } }: Lease, answer: EndAnswer | undefined): void {
+    const own = this.#byWorker.get(worker.id);
+    if (own?.delete(token) && own.size === 0) this.#byWorker.delete(worker.id);
+    if (answer !== undefined) this.#storedEnds.add(token, { workerId: worker.id, queue, answer });
+  }
+
+  #apply(sender: Sender, report: Report, nowMs: number, answer: OnVerdict): void {
+    const lease = this.#byWorker.get(sender.id)?.get(report.token);
+    if (lease === undefined) return answer(this.#afterStoredEnd(sender, report));
+    if (!covers(sender.key.namespaces, lease.terms.queue)) return answer(null);
+    if (lease.state === "held") {
+      lease.renew(nowMs);
+      return lease.report(report, sender.key, answer);
+    }
+    if (lease.state !== "ending") return answer(MOVING);
+    lease.whenEnded((verdict) => {
+      const isRepeated = report.kind === "end" && lease.hasReportedEnd;
+      answer(
+        verdict === null || isRepeated ? verdict : this.#afterStoredEnd(sender, report) ?? OVER,
+      );
+    });
+  }
+
+  /** Also for the reports that are sent again with the end: a worker forgets an attempt at its first `stale`. */
+  #afterStoredEnd({ id, key }: Sender, { token }: Report): LocalVerdict {
+    const end = this.#storedEnds.get(token);
+    if (end?.workerId !== id || !covers(key.namespaces, end.queue)) return null;
+    return { ...OVER, ...end.answer };
+  }
+
+  /** Repeats a message until the attempt's job has handled it; false: it was refused. */
+  async #tell({ jobId }: AttemptKey, message: JobMessage): Promise<boolean> {
+    const { clock, signal } = this.#options;
+    for (;;) {
+      const settled = await new Promise<MessageOutcome<JobReply>>((settle) =>
+        signal(actorId(jobId), message, settle)
+      );
+      if (settled.kind === "missing") return false;
+      if (settled.kind === "handled") return settled.reply?.kind === "done";
+      await delay(STORE_RETRY_MIN_MS, { clock });
+    }
+  }
+
+  #lookLater(): void {
+    const { clock, mayWork, endPolls } = this.#options;
+    const lookedMs = clock.monotonicMs();
+    this.#isLooking = true;
+    clock.after(LOOK_EVERY_MS, () => {
+      const nowMs = clock.monotonicMs();
+      // A timer that is late shows for how long this process was paused or blocked.
+      const deafMs = Math.max(0, nowMs - lookedMs - (mayWork() ? 2 * LOOK_EVERY_MS : 0));
+      for (const [workerId, leases] of [...this.#byWorker]) {
+        const silent = leases.values().filter((lease) =>
+          lease.state === "held" && lease.isHandedOut && lease.look({ nowMs, deafMs })
+        );
+        if (silent.length > 0) endPolls(workerId);
+      }
+      if (this.#byWorker.size > 0) this.#lookLater();
+      else this.#isLooking = false;
+    });
+  }
+}
+
+/** Puts off large verdicts once the answer is full: one that fits into no message would hold up all of its reports. */
+function withinAnswer(verdicts: readonly LocalVerdict[]): LocalVerdict[] {
+  let chars = 0;
+  return verdicts.map((verdict) => {
+    const values = verdict?.verdict === "ok" ? verdict.outcomes ?? verdict.ended : undefined;
+    if (!values?.length) return verdict;
+    if (chars >= ANSWER_CHARS_MAX) return FULL;
+    chars += JSON.stringify(values).length;
+    return verdict;
+  });
+}

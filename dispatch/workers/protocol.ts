@@ -1,0 +1,168 @@
+/**
+ * Protocol: what remote workers and nodes tell each other, after validation. See docs/worker-protocol.md.
+ * @module
+ */
+import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
+import type { WaitAnswer, WaitRequest, WaitSummary } from "../../actors/job/attempt/waits.ts";
+import type { AttemptKey, AttemptOutcome, KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type { JobReply } from "../../actors/job/messages.ts";
+import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
+
+/** The queue of the jobs of a handler's declared schedule; `key` is absent for a node's handler. */
+export function scheduleQueueOf({ queue }: Pick<WorkerHandler, "queue">, key?: WorkerKey): string {
+  return queue ?? key?.queue ?? QUEUE_DEFAULT;
+}
+
+/** A worker's declaration. */
+export interface WorkerInfo {
+  readonly id: string;
+  readonly handlers: readonly WorkerHandler[];
+  /** Null: every queue that its key allows. */
+  readonly queues: readonly string[] | null;
+  readonly leaseMs: number;
+  readonly key: WorkerKey;
+  readonly concurrency: number | null;
+  readonly name: string | null;
+  readonly host: string | null;
+  readonly sdk: string | null;
+  readonly pid: number | null;
+}
+
+export type WorkerState = "working" | "stopping" | "stopped";
+
+export interface Heartbeat {
+  /** Tokens as workers have them. */
+  readonly held: readonly string[];
+  /** All polls up to this number are finished: their attempts are in `held`, or were never received. */
+  readonly finishedPoll: number;
+  readonly state?: "stopping" | "stopped" | undefined;
+}
+
+/** An attempt as a worker gets it, without its steps. */
+export interface HandedAttempt {
+  readonly token: string;
+  readonly jobId: string;
+  readonly name: string;
+  readonly queue: string;
+  readonly payload: string;
+  readonly attempt: number;
+  readonly maxAttempts: number | undefined;
+  readonly idempotencyKey: string;
+  readonly fence: number;
+  readonly scheduledForMs: number;
+  readonly timeoutMs: number | undefined;
+  readonly checkpoint: string | undefined;
+  readonly checkpointFinal: true | undefined;
+  readonly revision: number | undefined;
+  readonly parents: string | undefined;
+  readonly run: number | undefined;
+  readonly traceparent: string | undefined;
+  /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
+  readonly hasSteps: true | undefined;
+  /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
+  readonly historyChars?: number | undefined;
+  readonly waitSummary: WaitSummary | undefined;
+}
+
+/** What a worker reports about an attempt. */
+export type Report =
+  & { readonly token: string; readonly seq?: number | undefined }
+  & (
+    | { readonly kind: "progress"; readonly percent: number }
+    | { readonly kind: "log"; readonly lines: readonly string[] }
+    | { readonly kind: "checkpoint"; readonly value: string; readonly final?: true | undefined }
+    | { readonly kind: "step"; readonly step: KeptStep }
+    | { readonly kind: "wait"; readonly request: WaitRequest }
+    /** `number`: of the call among those outside of steps. */
+    | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }
+    | {
+      readonly kind: "end";
+      readonly outcome: AttemptOutcome;
+      readonly submitted?: readonly JobRequestCall[];
+    }
+  );
+
+/** What has become of a job through the end of its attempt; `error`: a failure that the worker didn't report. */
+export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "error">;
+
+export type Verdict =
+  | { readonly verdict: "ok"; readonly id?: string } & Omit<WaitAnswer, "refusal"> & EndAnswer
+  | { readonly verdict: "retry"; readonly message: string }
+  /** With a `state`, the attempt is over through the end that its worker has reported. */
+  | { readonly verdict: "stale"; readonly message: string } & EndAnswer
+  | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
+
+export interface StopOrder {
+  readonly token: string;
+  readonly reason: "cancelled" | "timeout" | "stale";
+}
+
+/** The token that workers get: it leads to the attempt's job, and to the node that started it. */
+export function workerToken({ token, jobId }: AttemptKey): string {
+  return [token, jobId].join("/");
+}
+
+/** Reverses {@link workerToken}. The parts of any other text lead nowhere. */
+export function parseWorkerToken(
+  text: string,
+): { readonly token: string; readonly jobId: string; readonly startedOn: InstanceId } {
+  const slash = text.indexOf("/");
+  const token = text.slice(0, Math.max(0, slash));
+  const startedOn = token.slice(0, token.lastIndexOf(".")) as InstanceId;
+  return { token, jobId: text.slice(slash + 1), startedOn };
+}
+
+/** Tells whether that node has started the attempt of a worker's token. */
+export function wasStartedOn(node: InstanceId, token: string): boolean {
+  return token[node.length] === "." && token.startsWith(node);
+}
+
+const PROCESS_MARK = /_in_[0-9a-f]{16}$/;
+
+/**
+ * Names the process of a worker: the end of its id, if that has the agreed form, or else the worker is taken to have a
+ * process of its own. `host` and `pid` don't tell: containers share them, with each other and across restarts.
+ */
+export function processOf(workerId: string): string {
+  return PROCESS_MARK.exec(workerId)?.[0] ?? workerId;
+}
+
+const handlersByName = new WeakMap<WorkerInfo, ReadonlyMap<string, WorkerHandler>>();
+
+/** The worker's handler of that name, if it has one. Cost: O(1). */
+export function handlerOf(worker: WorkerInfo, name: string): WorkerHandler | undefined {
+  let handlers = handlersByName.get(worker);
+  if (handlers === undefined) {
+    handlers = new Map(worker.handlers.map((handler) => [handler.name, handler]));
+    handlersByName.set(worker, handlers);
+  }
+  return handlers.get(name);
+}
+
+/** Jobs of one name in one queue. */
+export interface JobKind {
+  readonly queue: string;
+  readonly name: string;
+}
+
+/** The jobs of a kind that a node has ready. Nodes of 0.3.0 send and read only the kind. */
+export interface DueJobs extends JobKind {
+  /** Their level of suspicion (actors/job/suspicion.ts); absent: they are no suspects. */
+  readonly level?: number | undefined;
+  /** They may fail by a loss, so they go only to a worker that has just shown that it is there (worker.P3). */
+  readonly needsNewPoll?: true | undefined;
+}
+
+/** Suspects never are: a loss fails such a job. */
+export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
+  return needsNewPoll === true && !level;
+}
+
+/** Tells whether the worker takes such jobs. */
+export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
+  return handlerOf(worker, name) !== undefined && (worker.queues?.includes(queue) ?? true) &&
+    covers(worker.key.namespaces, queue);
+}

@@ -1,0 +1,239 @@
+/**
+ * RemoteWorkers: a node's part in the work of remote workers. It connects the other files of this folder with each
+ * other, with the jobs, and with the same parts of the other nodes.
+ *
+ *     worker ──poll──▶ any node (polls) ──take──▶ a job's owner (takes) ──start──▶ the same node supervises (leases)
+ *     worker ──report, heartbeat──▶ any node ──▶ the supervisor ──▶ the job
+ * @module
+ */
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { Behaviour } from "../../runtime/actor/behaviour.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import type { AttemptsOptions } from "../attempts_driver.ts";
+import type { PeerLink } from "../peer_handlers_driver.ts";
+import type { AbortEffect, ConfirmEffect, Reservation, Runner } from "../runner.ts";
+import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
+import type { JobEffect } from "../../actors/job/messages.ts";
+import type { LimiterEffect, LimiterMessage, LimiterReply } from "../../actors/limiter/messages.ts";
+import type { LimiterState } from "../../actors/limiter/state.ts";
+import type { LocalVerdict } from "./lease_driver.ts";
+import { type LeasedJob, Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
+import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
+import { type Channel, Nodes } from "./nodes_driver.ts";
+import { Orphans } from "./orphans_driver.ts";
+import { Polls } from "./polls_driver.ts";
+import {
+  type DueJobs,
+  type Heartbeat,
+  isAtMostOnce,
+  type Report,
+  type StopOrder,
+} from "./protocol.ts";
+import { WorkerRegistry } from "./registry_driver.ts";
+import { Reservations } from "./reservations_driver.ts";
+import { type TakeRequest, Takes } from "./takes_driver.ts";
+import { Trials } from "./trials_driver.ts";
+
+/** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
+export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
+
+export interface RemoteWorkersOptions
+  extends
+    Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls">,
+    Pick<AttemptsOptions, "capacityFreed" | "log"> {
+  readonly system: () => Pick<ActorSystem, "labelCounts"> & {
+    readonly mayWork: boolean;
+    capacityFreed(lane?: string): void;
+    rescan(): void;
+  };
+  /** Absent: this node is alone. */
+  readonly link?: PeerLink | undefined;
+}
+
+/** What one node supervises for one worker. */
+export interface WorkerLoad {
+  readonly workerId: string;
+  readonly running: number;
+  readonly jobs: readonly LeasedJob[];
+}
+
+type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
+
+/** One per node. */
+export class RemoteWorkers implements Runner {
+  readonly nodes: Nodes;
+  readonly registry: WorkerRegistry;
+  readonly polls: Polls;
+  readonly leases: Leases;
+  readonly orphans: Orphans;
+  /** Calls to the leases of any node. */
+  readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
+  readonly heartbeats: Channel<
+    { sender: Sender; heartbeat: Heartbeat },
+    { readonly known: string[]; readonly stop: StopOrder[] }
+  >;
+  /** Gives back an attempt that was handed out, but is left out of its poll's answer. */
+  readonly returns: Channel<{ workerId: string; token: string }, void>;
+  readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
+  readonly #options: RemoteWorkersOptions;
+  readonly #takes: Takes;
+  readonly #cancels: Channel<AttemptKey, void>;
+  readonly #confirms: Channel<AttemptKey, void>;
+
+  constructor(options: RemoteWorkersOptions) {
+    const { clock, slots, self, system, attempts } = options;
+    this.#options = options;
+    const nodes = this.nodes = new Nodes(self.boot, options.link);
+    const registry = this.registry = new WorkerRegistry(clock, nodes);
+    this.orphans = new Orphans({ clock, self: self.boot, system });
+    const silences = nodes.channel(
+      "workers/silent",
+      (id: string): void => this.polls.finished(id, Infinity),
+    );
+    const reservations = this.#reservations();
+    const vacated = () => this.#takes.announceSuspects();
+    const trials = new Trials({ clock, nodes, reservations, vacated });
+    const hasNeighbour = (lost: LostAttempt): boolean => this.leases.hasNeighbour(lost);
+    const leases = this.leases = new Leases({
+      ...options,
+      registry,
+      neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
+      onEnd: (jobId) => trials.end(jobId),
+      mayWork: () => system().mayWork,
+      endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
+    });
+    const announcements = nodes.channel(
+      "workers/due",
+      (jobs: DueJobs, from): void => this.polls.announced(jobs, from),
+    );
+    const takes = this.#takes = new Takes({
+      clock,
+      slots,
+      registry,
+      trials,
+      reservations,
+      capacityFreed: (lane) => system().capacityFreed(lane),
+      slotFreed: options.capacityFreed,
+      started: (effect, terms) => leases.start(effect, terms),
+      announce: (jobs) => nodes.all().forEach((node) => announcements.tell(node, jobs)),
+      giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
+      giveBackUnready: (workerId, takeId) => leases.giveBackUnready(workerId, takeId),
+    });
+    this.returns = nodes.channel(
+      "workers/return",
+      ({ workerId, token }) => leases.giveBack(workerId, { token }),
+    );
+    const take = nodes.channel("workers/take", async (request: TakeRequest) => {
+      const { workerId, isOld = false } = request;
+      return leases.handOut(await takes.take(request), { workerId, isOld, nodes: nodes.all() });
+    });
+    const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
+      takes.abandon(id);
+      leases.giveBack(workerId, { takeId: id });
+    });
+    this.polls = new Polls({
+      clock,
+      self: self.boot,
+      take: take.ask,
+      abandon: abandon.deliver,
+      reservations,
+    });
+    this.reports = nodes.channel(
+      "workers/report",
+      (body) => leases.report(body.sender, body.reports),
+    );
+    this.heartbeats = nodes.channel("workers/heartbeat", ({ sender, heartbeat }) => {
+      const finishedPoll = heartbeat.state === undefined ? heartbeat.finishedPoll : Infinity;
+      registry.noteHeartbeat(sender.id, heartbeat);
+      this.polls.finished(sender.id, finishedPoll);
+      return leases.heartbeat(sender, heartbeat);
+    });
+    this.loads = nodes.channel("workers/load", ({ namespaces }) => this.#loads(namespaces));
+    this.#cancels = nodes.channel(
+      "workers/cancel",
+      ({ token }: AttemptKey) => attempts.abort(token),
+    );
+    this.#confirms = nodes.channel(
+      "workers/confirm",
+      (key: AttemptKey) => attempts.confirm(key, self.boot),
+    );
+    // Lanes that no worker served are shut.
+    registry.onChange(({ state }) => state === "working" && system().mayWork && system().rescan());
+  }
+
+  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
+    return handler === undefined ? undefined : this.#takes.reserve(run, handler);
+  }
+
+  abort({ boot, key }: AbortEffect): void {
+    this.#cancels.deliver(boot, key);
+  }
+
+  confirm({ boot, key }: ConfirmEffect): void {
+    this.#confirms.deliver(boot, key);
+  }
+
+  /** The supervisor of a worker's attempt in this lane has ended. */
+  takeOver(effect: Extract<JobEffect, { kind: "take-over" }>, lane: string): void {
+    void this.leases.takeOver(effect, lane);
+  }
+
+  /**
+   * A limiter that leaves an ended node its permits while workers run attempts with them (worker.O1). `call` asks a node
+   * to claim again.
+   */
+  limiter(
+    behaviour: LimiterBehaviour,
+    call: (to: InstanceId, call: { queue: string; gates: readonly string[] }) => void,
+  ): LimiterBehaviour {
+    return {
+      ...behaviour,
+      receive: (state, claim, context) => {
+        const isAlive = (boot: InstanceId) => {
+          if (context.isAlive(boot)) {
+            this.orphans.isAlive(boot);
+            return true;
+          }
+          const gates = claim.gates.map(({ gate }) => gate);
+          const then = () => call(claim.boot, { queue: state.queue, gates });
+          return this.orphans.needsPermits(boot, { waiter: `${claim.boot} ${context.id}`, then });
+        };
+        return behaviour.receive(state, claim, { ...context, isAlive });
+      },
+    };
+  }
+
+  #reservations(): Reservations {
+    const { clock, log } = this.#options;
+    return new Reservations({
+      clock,
+      log,
+      nodes: this.nodes,
+      registry: this.registry,
+      occupancyOf: (process) => {
+        const { attempts, atMostOnceSinceMs } = this.leases.occupancyOf(process);
+        const woken = this.#takes.wokenFor(process);
+        return {
+          attempts: attempts + woken.length,
+          atMostOnceSinceMs: atMostOnceSinceMs ??
+            (woken.some(isAtMostOnce) ? clock.wallMs() : null),
+        };
+      },
+      waitingFor: (worker) => this.registry.get(worker.id) && this.#takes.aloneFor(worker),
+      ready: () => this.#takes.announceSuspects(),
+      released: (process) => this.polls.released(process),
+    });
+  }
+
+  #loads(namespaces: readonly string[] | null): WorkerLoad[] {
+    let room: number = JOBS_LISTED_MAX.node;
+    return Array.from(this.leases.jobs(), ([workerId, all]) => {
+      const visible = all.filter(({ queue }) => covers(namespaces, queue));
+      const jobs = visible.slice(0, Math.min(room, JOBS_LISTED_MAX.worker));
+      room -= jobs.length;
+      return { workerId, running: visible.length, jobs };
+    });
+  }
+}

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { actorId } from "../../runtime/ids.ts";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { Slots } from "../slots.ts";
+import type { RunEffect } from "../../actors/job/messages.ts";
+import type { LeaseTerms } from "./lease_driver.ts";
+import type { HandedAttempt } from "./protocol.ts";
+import { Takes, type TakesOptions } from "./takes_driver.ts";
+
+Deno.test("a worker's job doesn't wait for one that is due later, which the next poll gets", async () => {
+  const clock = new VirtualClock(1_000);
+  const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
+  let announced = 0;
+  const takes = new Takes({
+    clock,
+    slots: new Slots(Infinity),
+    started: ({ order }: RunEffect, { ready }: LeaseTerms) =>
+      ready({ token: order.key.jobId, payload: "null" } as HandedAttempt),
+    registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
+    trials: { allows: () => true },
+    capacityFreed: () => {},
+    announce: () => announced++,
+    giveBack: () => assert.fail("nothing is given back"),
+  } as unknown as TakesOptions);
+  const due = (id: string, wakeAtMs: number) => (
+    { id: actorId(id), lane: "job/default", rank: 0, wakeAtMs }
+  );
+  const start = (room: ReturnType<Takes["reserve"]>, ids: string[]) => {
+    assert.ok(typeof room === "object" && room.count === ids.length);
+    for (const jobId of ids) room.run({ order: { key: { jobId } } } as RunEffect);
+  };
+  const later = due("later", 1_030);
+  const take = async (poll: number) =>
+    (await takes.take({ id: `t${poll}`, workerId: "w", poll, free: 100 })).map(({ token }) =>
+      token
+    );
+
+  const first = take(1);
+  const room = takes.reserve([due("overdue", 500), due("soon", 1_002), later], "mail");
+  assert.equal(takes.reserve([later], "mail"), "no-lane");
+  start(room, ["overdue", "soon"]);
+  await clock.pass(2);
+  assert.deepEqual(await first, ["overdue", "soon"]);
+  assert.ok(announced > 0);
+
+  const second = take(2);
+  start(takes.reserve([later], "mail"), ["later"]);
+  await clock.pass(28);
+  assert.deepEqual(await second, ["later"]);
+});

@@ -1,0 +1,60 @@
+/**
+ * WorkerHooks: the hooks of a worker's handler files. Their failures go to the host, and what they print goes to the
+ * process's output and so to the node's log, because it belongs to no job.
+ * @module
+ */
+import { reportOf } from "../../handler/attempt/error_report.ts";
+import { FileHooks, type HookedFile, realTimers, type Starter } from "../file_hooks.ts";
+import type { HookFailure } from "../pool/protocol.ts";
+
+export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly url: string };
+type Post = (event: HookEvent) => void;
+
+/** Must be created before the output is redirected. */
+export class WorkerHooks {
+  readonly #post: Post;
+  readonly #hooks: FileHooks;
+  readonly #write = Deno.stdout.writeSync.bind(Deno.stdout);
+  #running = 0;
+  #stopping = false;
+
+  constructor(post: Post) {
+    this.#post = post;
+    this.#hooks = new FileHooks({
+      clock: realTimers(),
+      failed: (url, hook, error) =>
+        post({ kind: "hook-failed", url, hook, error: reportOf(error) }),
+    });
+  }
+
+  get running(): boolean {
+    return this.#running > 0;
+  }
+
+  /** See {@link FileHooks.start}. A file that is loaded while the worker stops is not started. */
+  start(file: HookedFile): Promise<Starter> {
+    if (this.#stopping) return new Promise(() => {});
+    if (file.onStop) this.#post({ kind: "has-stop-hook", url: file.url });
+    return this.#counted(this.#hooks.start(file));
+  }
+
+  stop(): Promise<void> {
+    this.#stopping = true;
+    return this.#counted(this.#hooks.stop());
+  }
+
+  printLine(parts: readonly unknown[]): void {
+    const texts = parts.map((part) => typeof part === "string" ? part : Deno.inspect(part));
+    this.print(`${texts.join(" ")}\n`);
+  }
+
+  print(text: string): void {
+    let bytes = new TextEncoder().encode(text);
+    while (bytes.length > 0) bytes = bytes.subarray(this.#write(bytes));
+  }
+
+  #counted<Result>(work: Promise<Result>): Promise<Result> {
+    this.#running++;
+    return work.finally(() => this.#running--);
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Context: builds the `ctx` of one attempt on a sink for its reports. Shared by workers and inline code.
+ *
+ * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
+ * at the line that made it; progress and log lines never fail the attempt.
+ *
+ * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (worker/, inline.ts).
+ * @module
+ */
+import type { HandlerContext } from "../define.ts";
+import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { Course } from "./course.ts";
+import { encodeJson, lostIfRepeated } from "./json.ts";
+import type { AttemptFacts, ContextParts } from "./parts.ts";
+import { createPostpone } from "./postpone.ts";
+import { parseForeignJson } from "./bigint_json.ts";
+import { Date, defineGetter } from "./primordials.ts";
+import { createSubmit } from "./submit.ts";
+
+const COURSE = Symbol("course");
+
+/** A `ctx` before it has its getters. */
+interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
+  readonly [COURSE]: Course;
+}
+
+/**
+ * The getters are shared by all contexts. V8 puts a getter of an object literal into the old generation, where it keeps
+ * its whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
+ */
+function signal(this: PlainContext): AbortSignal {
+  return this[COURSE].signal;
+}
+
+function lastCheckpoint(this: PlainContext): unknown {
+  return this[COURSE].checkpoints.read();
+}
+
+/** The `ctx` of one attempt. */
+export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
+  const { sink, bigint, now } = parts;
+  let oddProgress = false;
+  const course = new Course(facts, parts);
+  const { steps, log } = course;
+  const { attempt, maxAttempts = attempt } = facts;
+  const ctx: PlainContext = {
+    jobId: facts.jobId,
+    name: facts.name,
+    attempt,
+    maxAttempts,
+    isLastAttempt: attempt >= maxAttempts,
+    idempotencyKey: facts.idempotencyKey ?? facts.jobId,
+    fence: facts.fence,
+    scheduledFor: new Date(facts.scheduledForMs),
+    parents: {},
+    step: ((name, fn, options) => steps.use(name, fn, options)) as HandlerContext["step"],
+    sleep: (when, options) => course.waits.sleep(when, options),
+    waitFor: ((name, options) => course.waits.waitFor(name, options)) as HandlerContext["waitFor"],
+    call:
+      ((...[name, payload, options]) =>
+        course.waits.call(name, payload, options)) as HandlerContext[
+          "call"
+        ],
+    callEach:
+      ((name, items, options) => course.waits.callEach(name, items, options)) as HandlerContext[
+        "callEach"
+      ],
+    continueAsNew: (payload) => course.continueAsNew(payload) as never,
+    async checkpoint(value) {
+      const text = encodeJson(value, {
+        charsMax: CHECKPOINT_CHARS_MAX,
+        what: "the checkpoint",
+        digits: bigint === true,
+        lost: lostIfRepeated(course.isRepeated),
+      });
+      await course.checkpoints.write(text, course);
+    },
+    progress(percent: unknown) {
+      const known = percentOf(percent);
+      if (known !== undefined && !course.isRepeated) sink.progress(known);
+      if ((known === undefined || Math.abs(known - Number(percent)) > 1) && !oddProgress) {
+        oddProgress = true;
+        const taken = known === undefined ? "ignored" : `taken as ${known}`;
+        log("progress must be a number from 0 to 100:", percent, `is ${taken}`);
+      }
+      return Promise.resolve();
+    },
+    submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), course),
+    postpone: createPostpone(course, now),
+    log,
+    // Last, because V8 adds the properties after a computed key one by one.
+    [COURSE]: course,
+  };
+  const text = facts.parents;
+  if (text !== undefined) {
+    let parents: unknown;
+    const get = () => parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
+    defineGetter(ctx, "parents", get);
+  }
+  defineGetter(ctx, "lastCheckpoint", lastCheckpoint);
+  defineGetter(ctx, "signal", signal);
+  return ctx as PlainContext & HandlerContext;
+}
+
+/** To be told when the handler that has this `ctx` has returned or thrown. */
+export function courseOf(ctx: HandlerContext): Pick<Course, "returned" | "threw" | "continues"> {
+  return (ctx as HandlerContext & PlainContext)[COURSE];
+}
+
+/** 0 to 100, without rounding errors. Undefined: no number. */
+function percentOf(value: unknown): number | undefined {
+  const text = typeof value === "string" ? value.trim().replace(/\s*%$/, "") : value;
+  if (text === "" || !["number", "string", "bigint"].includes(typeof text)) return undefined;
+  const number = Number(text);
+  if (!Number.isFinite(number)) return undefined;
+  return Math.min(100, Math.max(0, Math.round(number * 1e6) / 1e6));
+}

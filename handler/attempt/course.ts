@@ -1,0 +1,269 @@
+/**
+ * Course: connects the steps, waits and checkpoints of one attempt, and decides how the attempt ends.
+ *
+ * Invariant: executor.CO1. An attempt doesn't end by itself while a step that can be undone is running: that step
+ * would finish, and never be undone.
+ * Not here: the functions of `ctx` (context.ts).
+ * @module
+ */
+import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import type { WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
+import { Checkpoints } from "../steps/checkpoints.ts";
+import { type Backoff, type StepHost, Steps } from "../steps/steps.ts";
+import { WaitFunctions } from "../waits/wait_functions.ts";
+import { parseOwnJson } from "./bigint_json.ts";
+import { cut, reportOf } from "./error_report.ts";
+import { failureOf } from "./failure.ts";
+import { encodeJson } from "./json.ts";
+import { boundedLog } from "./log.ts";
+import type { AttemptFacts, ContextParts } from "./parts.ts";
+import { Date, JSON, Object, Promise } from "./primordials.ts";
+
+/** How soon a job looks again whether all nodes are upgraded, ms. */
+const UPGRADE_POLL_MS = 10_000;
+/** What `ctx.continueAsNew` returns. */
+const CONTINUES = Object.freeze({ continues: "as new" });
+const { setTimeout, clearTimeout } = globalThis;
+
+/** A wrong use of `ctx.continueAsNew`. Not retried. */
+class ContinueRefusedError extends Error {
+  override readonly name = "ContinueRefusedError";
+  readonly retryable = false;
+}
+
+/** Gives the result's JSON text, or throws. `lost` gets a line for the job's log. */
+type Encode = (lost: (line: string) => void) => string;
+type Failure = AttemptOutcome & { readonly kind: "error" };
+
+export class Course implements StepHost {
+  readonly steps: Steps;
+  readonly hasRevision: boolean;
+  readonly #facts: AttemptFacts;
+  readonly #parts: ContextParts;
+  readonly #write: (...parts: readonly unknown[]) => void;
+  #checkpoints: Checkpoints | undefined;
+  #waits: WaitFunctions | undefined;
+  /** The outcome that the attempt is bound to have. */
+  #fate: AttemptOutcome | undefined;
+  /** The payload with which the job continues, as JSON text. */
+  #next: string | undefined;
+  #warned: Set<string> | undefined;
+
+  constructor(facts: AttemptFacts, parts: ContextParts) {
+    const { sink, signal, spans, bigint, nextTurn } = parts;
+    this.#facts = facts;
+    this.#parts = parts;
+    this.#write = boundedLog(sink.log);
+    this.hasRevision = facts.revision !== undefined;
+    this.steps = new Steps(facts.steps, {
+      signal,
+      spans,
+      bigint,
+      nextTurn,
+      host: this,
+      log: this.log,
+      lost: this.#write,
+      fail: (error) => this.endWith(failureOf(error)),
+      keep: sink.step,
+      submit: sink.submit,
+      waits: facts.waits,
+    });
+  }
+
+  /** What the handler reported before it was suspended is not reported again. */
+  get isRepeated(): boolean {
+    return this.steps.timeline.isReplaying && !this.isInStep;
+  }
+
+  /** `ctx.continueAsNew` was called. */
+  get continues(): boolean {
+    return this.#next !== undefined;
+  }
+
+  get signal(): AbortSignal {
+    return this.#parts.signal();
+  }
+
+  get isInStep(): boolean {
+    return this.steps.current !== undefined;
+  }
+
+  readonly log = (...parts: readonly unknown[]): void => {
+    if (!this.isRepeated) this.#write(...parts);
+  };
+
+  /** Logs once for each `path` that `value` is taken as ms, if it is so small that seconds may be meant. */
+  warnOfUnit(path: string, value: unknown): void {
+    const [warning] = unitWarnings(path, value, TIMEOUT_UNIT);
+    if (warning === undefined || this.#warned?.has(path)) return;
+    (this.#warned ??= new Set()).add(path);
+    this.log(warning);
+  }
+
+  get checkpoints(): Checkpoints {
+    const { sink, bigint } = this.#parts;
+    return this.#checkpoints ??= new Checkpoints({
+      start: this.#facts.checkpoint,
+      isFinal: this.#facts.checkpointFinal === true,
+      parse: (text) => parseOwnJson(text, bigint),
+      store: (text, final) =>
+        this.steps.timeline.request(() =>
+          sink.checkpoint(text, this.hasRevision ? final : undefined)
+        ),
+      restart: (stored) => void this.#halt(this.#postponement(0), stored),
+      refuse: (error) => void this.#halt(failureOf(error)),
+    });
+  }
+
+  get waits(): WaitFunctions {
+    const { sink, signal, bigint, after = afterRealTime } = this.#parts;
+    const { steps, hasRevision, checkpoints, log } = this;
+    return this.#waits ??= new WaitFunctions(this.#facts.waits, {
+      timeline: steps.timeline,
+      steps,
+      checkpoints,
+      hasRevision,
+      signal,
+      bigint,
+      log,
+      warnOfUnit: (path, value) => this.warnOfUnit(path, value),
+      after,
+      ask: sink.wait,
+      end: sink.end,
+      fail: (outcome) => this.endWith(this.#fate ?? outcome),
+      fate: () => this.#fate,
+    });
+  }
+
+  /** The attempt ends with `outcome`, however its code ends. */
+  endWith(outcome: AttemptOutcome): void {
+    this.#parts.sink.postpone(this.#fate = outcome);
+  }
+
+  isEnding(): boolean {
+    return this.#fate !== undefined || this.signal.aborted;
+  }
+
+  backOff(backoff: Backoff): Promise<void> {
+    return this.waits.backOff(backoff);
+  }
+
+  async keepUndo(undo: WaitRequest): Promise<void> {
+    const { refusal } = await this.#parts.sink.wait(undo);
+    if (refusal !== undefined) throw new Error(refusal.message);
+  }
+
+  restart(feature?: string): void {
+    void this.#halt(feature === undefined ? this.#postponement(0) : this.#untilUpgrade(feature));
+  }
+
+  /** `ctx.continueAsNew`. */
+  continueAsNew(payload: unknown): unknown {
+    try {
+      if (this.steps.current !== undefined) throw new Error("a step can't call it");
+      if (this.#next !== undefined) throw new Error(`it was called twice: ${RETURN_IT}`);
+      const bounds = { charsMax: PAYLOAD_BYTES_MAX, what: "the payload", digits: true };
+      this.#next = encodeJson(payload, bounds);
+      return CONTINUES;
+    } catch (cause) {
+      throw this.#refuseToContinue(reportOf(cause).message);
+    }
+  }
+
+  /** The handler has returned `value`. */
+  returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
+    const undoable = this.steps.settled("undoable"); // (executor.CO1)
+    if (undoable !== undefined) {
+      this.steps.timeline.isClosed = true;
+      return undoable.then(() => this.returned(value, encode));
+    }
+    return this.#waits?.finish().then(() => this.#success(value, encode)) ??
+      this.#success(value, encode);
+  }
+
+  /** The handler has thrown `error`, which makes `failure`. */
+  async threw(error: unknown, failure: Failure): Promise<AttemptOutcome> {
+    const { steps } = this;
+    steps.timeline.isClosed = true;
+    const outcome = this.#judged(error, failure);
+    await steps.settled("undoable"); // (executor.CO1)
+    return outcome;
+  }
+
+  #success(value: unknown, encode: Encode): AttemptOutcome {
+    const unread = this.steps.timeline.signals?.unread() ?? [];
+    if (this.#next === undefined) {
+      if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);
+      const result = encode(this.#write);
+      if (unread.length > 0) {
+        const names = [...new Set(unread.map(({ name }) => JSON.stringify(name)))].join(", ");
+        this.#write(
+          `the job ends with unread signals, which a waitFor took that nobody awaited: ${names}`,
+        );
+      }
+      return { kind: "ok", result };
+    }
+    if (value !== CONTINUES && value !== undefined) {
+      throw this.#refuseToContinue(`the handler then returned another value: ${RETURN_IT}`);
+    }
+    if (!this.hasRevision) return this.#untilUpgrade("ctx.continueAsNew");
+    return { kind: "ok", result: this.#next, continues: { unread } };
+  }
+
+  /** The attempt's end, with what it means for the steps that have thrown. */
+  #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
+    let outcome = this.#fate ?? reached;
+    if (this.signal.aborted && this.#fate === undefined) return outcome;
+    const verdict = this.steps.judge(error);
+    if (verdict === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
+      return outcome;
+    }
+    const { rerun, mayRetry, note } = verdict;
+    if (note !== undefined) this.#write(note);
+    if (rerun.length > 0) outcome = { ...outcome, rerun };
+    if (!mayRetry && outcome.kind === "error" && outcome.retryable) {
+      const message = cut(
+        outcome.error.message + (note ? " (not retried: see the job's log)" : ""),
+      );
+      outcome = { ...outcome, retryable: false, error: { ...outcome.error, message } };
+    }
+    if (this.#fate !== undefined) this.endWith(outcome);
+    return outcome;
+  }
+
+  /** Ends the attempt when its running steps have. Meanwhile the handler begins nothing new. */
+  async #halt(outcome: AttemptOutcome, stored?: Promise<void>): Promise<void> {
+    const { steps } = this;
+    steps.timeline.isClosed = true;
+    this.endWith(this.#fate ?? outcome);
+    await Promise.allSettled([stored, steps.settled("all")]);
+    steps.timeline.isHalted = true;
+    this.#parts.sink.end(outcome);
+  }
+
+  #refuseToContinue(why: string): Error {
+    const error = new ContinueRefusedError(`ctx.continueAsNew: ${why}`);
+    this.endWith(failureOf(error));
+    return error;
+  }
+
+  #untilUpgrade(feature: string): AttemptOutcome {
+    this.#write(`${feature} needs version 0.4.0 on all nodes, so the job waits for their upgrade`);
+    return this.#postponement(UPGRADE_POLL_MS);
+  }
+
+  #postponement(delayMs: number): AttemptOutcome {
+    const postponedToMs = (this.#parts.now ?? Date.now)() + delayMs;
+    return { kind: "interrupted", error: postponedReport(postponedToMs), postponedToMs };
+  }
+}
+
+const RETURN_IT = "write `return ctx.continueAsNew(payload)`";
+
+function afterRealTime(ms: number, run: () => void): () => void {
+  const timer = setTimeout(run, ms);
+  return () => clearTimeout(timer);
+}

@@ -1,0 +1,85 @@
+/**
+ * Failure: turns a thrown value into the attempt's outcome: whether to retry, and when.
+ *
+ * Intuition: `retryAfter` may be milliseconds, `"30s"`, a date, or the text of a `Retry-After` header, which is seconds
+ * or an HTTP date. Each form has one meaning; for an ambiguous or invalid value the job's log says how it was taken.
+ *
+ * Not here: the report of the error (error_report.ts).
+ * @module
+ */
+import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
+import { RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { classesOf } from "./error_classes.ts";
+import { read, reportOf } from "./error_report.ts";
+
+/**
+ * The outcome of an attempt whose handler threw `thrown`; honours `retryable: false` and `retryAfter`. `log` gets a
+ * line if the latter is ambiguous.
+ */
+export function failureOf(
+  thrown: unknown,
+  { log, nowMs = Date.now() }: {
+    readonly log?: ((line: string) => void) | undefined;
+    readonly nowMs?: number;
+  } = {},
+): AttemptOutcome & { kind: "error" } {
+  const bound = read(thrown, RETRY_NO_SOONER);
+  const { ms, note } = typeof bound === "number"
+    ? { ms: bound }
+    : readRetryAfter(read(thrown, "retryAfter"), nowMs);
+  if (note !== undefined) log?.(note);
+  const error = reportOf(thrown);
+  const bases = classesOf(thrown).filter((name) => name !== error.name);
+  return {
+    kind: "error",
+    error: bases.length > 0 ? { ...error, bases } : error,
+    retryable: read(thrown, "retryable") !== false,
+    ...(ms !== undefined && { retryAfterMs: ms }),
+    ...(typeof bound === "number" && { retryNoSooner: true }),
+  };
+}
+
+/** A parsed `retryAfter`. */
+export interface RetryAfter {
+  /** Absent: the value was invalid. */
+  readonly ms?: number;
+  /** A line for the job's log. */
+  readonly note?: string;
+}
+
+/** `Retry-After` headers have numbers up to here, so such a value may be meant as seconds. */
+const SECONDS_LIKELY_MAX = 3_600;
+const SECONDS = /^\s*\d{1,9}(\.\d+)?\s*$/;
+/** `Wed, 21 Oct 2026 07:28:00 GMT`, `2026-10-21T07:28:00Z`. */
+const MOMENT = /^\s*([A-Za-z]{3,9},? \d|\d{4}-\d\d-\d\d)/;
+
+/** Parses `value`, of any type, at `nowMs` (wall clock). */
+export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
+  if (value === undefined || value === null) return {};
+  if (typeof value === "number" && value >= 0 && value <= DURATION_MS_MAX) {
+    const ms = Math.round(value);
+    if (value === 0 || value > SECONDS_LIKELY_MAX) return { ms };
+    const note = `\`retryAfter: ${value}\` is read as ${ms} ms; for seconds write "${value}s"`;
+    return { ms, note };
+  }
+  const ms = parseDuration(value) ?? headerMs(value, nowMs);
+  if (ms !== undefined) return { ms };
+  const shown = typeof value === "object"
+    ? "an object"
+    : JSON.stringify(String(value).slice(0, 100));
+  return {
+    note: `\`retryAfter\` is ${shown}, which is not a valid time: the job's normal backoff applies`,
+  };
+}
+
+/**
+ * The pause in a `Retry-After` header or until a date, ms from `nowMs`; undefined when it is neither. A past date means
+ * now.
+ */
+function headerMs(value: unknown, nowMs: number): number | undefined {
+  if (typeof value === "string" && SECONDS.test(value)) return Number(value) * 1_000;
+  const isMoment = value instanceof Date || typeof value === "string" && MOMENT.test(value);
+  const atMs = isMoment ? new Date(value).getTime() : NaN;
+  return Number.isNaN(atMs) ? undefined : Math.max(0, atMs - nowMs);
+}

@@ -1,0 +1,120 @@
+/**
+ * Json: turns a value that a handler returns or passes to `ctx` into JSON text of bounded size, or refuses it.
+ *
+ * Intuition: a value that is passed can be refused before anything has happened. One that is returned comes after the
+ * work, so JSON's part of it is stored, and the job's log tells what is missing.
+ *
+ * Not here: the rules, which the client shares (json_writer.ts).
+ * @module
+ */
+import { RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { errorValue } from "./error_report.ts";
+import { METHOD, pathOf, whyUnfit, writeValue } from "./json_writer.ts";
+import { JSON } from "./primordials.ts";
+
+/** A value that cannot be kept: not JSON, or too long. Not retried: the same code would return the same. */
+export class UnserializableError extends Error {
+  override readonly name = "UnserializableError";
+  readonly retryable = false;
+}
+
+/** `what` names the value in messages ("the result"). */
+export interface EncodeOptions {
+  readonly charsMax: number;
+  readonly what: string;
+  /** Gets one line on what JSON does not keep, which is then not refused. Cycles and typed arrays still are. */
+  readonly lost?: ((line: string) => void) | undefined;
+  /** True: BigInts are written as their digits; otherwise they are refused, because they would be read back as numbers. */
+  readonly digits?: boolean;
+  /** True: a handler or a step has returned it. */
+  readonly isReturned?: boolean;
+}
+
+/** How many places one line names. */
+const LOSSES_NAMED_MAX = 5;
+const KEPT = {
+  null: "which is written as null",
+  fields: "of which only public fields are written",
+  nothing: "which is left out",
+};
+const BIGINT_REFUSED =
+  "which would be read back as a number: set `bigint: true` on the handler to keep it";
+
+/**
+ * `value` as JSON text of at most `charsMax` characters; undefined becomes `null`. Throws
+ * {@link UnserializableError} for anything that would not arrive as it is, or is too long.
+ */
+export function encodeJson(value: unknown, options: EncodeOptions): string {
+  if (value === undefined || value === null) return "null";
+  const { charsMax, what, digits, lost, isReturned } = options;
+  const named = (thing: string, keys: readonly string[]) =>
+    keys.length > 0
+      ? `${what} contains ${thing} at \`${pathOf("", keys)}\``
+      : `${what} ${thing.startsWith("the key") ? "has" : "is"} ${thing}`;
+  const losses: string[] = [];
+  let unnamed = 0;
+  try {
+    const text = writeValue(value, {
+      bound: {
+        charsMax,
+        exceeded() {
+          throw new UnserializableError(`${what} is longer than ${charsMax} characters of JSON`);
+        },
+      },
+      isReturned,
+      errorValue,
+      bigint(keys) {
+        if (digits === true) return;
+        throw new UnserializableError(`${named("a bigint", keys)}, ${BIGINT_REFUSED}`);
+      },
+      unfit(unfit, keys) {
+        if (lost === undefined || unfit.kept === undefined) {
+          throw new UnserializableError(`${named(unfit.thing, keys)}, ${whyUnfit(unfit)}`);
+        }
+        if (unfit === METHOD) return;
+        if (losses.length === LOSSES_NAMED_MAX) unnamed++;
+        else losses.push(`${named(unfit.thing, keys)}, ${KEPT[unfit.kept]}`);
+      },
+    });
+    if (losses.length > 0) lost?.(losses.join("; ") + (unnamed > 0 ? `; and ${unnamed} more` : ""));
+    return text;
+  } catch (error) {
+    if (error instanceof UnserializableError) throw error;
+    throw new UnserializableError(`${what} cannot be written as JSON: ${reasonOf(error)}`);
+  }
+}
+
+/** What a handler has returned, as by {@link encodeJson}. */
+export function encodeResult(value: unknown, lost: (line: string) => void): string {
+  const charsMax = RESULT_CHARS_MAX;
+  return encodeJson(value, { charsMax, what: "the result", digits: true, isReturned: true, lost });
+}
+
+/** The option `lost` for a call that an earlier attempt has made, perhaps under version 0.3.0, which refused less. */
+export function lostIfRepeated(isRepeated: boolean): EncodeOptions["lost"] {
+  return isRepeated ? () => {} : undefined;
+}
+
+/** A handler's `schedule` as the node gets it. Its payload is written, or refused, like any other. */
+export function scheduleAsJson<Schedule>(schedule: Schedule): Schedule {
+  const options = { charsMax: 2 * PAYLOAD_BYTES_MAX, what: "the handler's schedule" };
+  return JSON.parse(encodeJson(schedule, options));
+}
+
+/** The beginning of `text`, if possible all of it, whose JSON has at most `charsMax` characters. */
+export function fitJson(text: string, charsMax: number): string {
+  let fitting = text.slice(0, charsMax);
+  for (let json = JSON.stringify(fitting); json.length > charsMax; json = JSON.stringify(fitting)) {
+    fitting = fitting.slice(0, Math.floor(fitting.length * charsMax / json.length) - 1);
+  }
+  return fitting;
+}
+
+function reasonOf(error: unknown): string {
+  try {
+    return error instanceof Error ? error.message.slice(0, 500) : "it throws when it is read";
+  } catch {
+    return "it throws when it is read";
+  }
+}

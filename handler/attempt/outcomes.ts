@@ -1,0 +1,100 @@
+/**
+ * AttemptOutcomes: the outcomes of attempts that do not end by themselves.
+ * @module
+ */
+import { isPostponed } from "../../actors/job/attempt/postponement.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+
+/** The outcome of an attempt that was stopped for `reason`. */
+export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
+  switch (reason) {
+    case "timeout":
+      return timedOut(timeoutMs);
+    case "cancelled":
+      return { kind: "cancelled" };
+    case "drain":
+      return interrupted("the node is draining");
+  }
+}
+
+/**
+ * The outcome of an attempt that reported `said`; `reason`: why it had been asked to stop, if it was. A postponement
+ * also counts during a drain.
+ */
+export function endOf(
+  said: AttemptOutcome,
+  { reason, timeoutMs }: {
+    readonly reason: StopReason | null | undefined;
+    readonly timeoutMs: number | null;
+  },
+): AttemptOutcome {
+  if (!reason || reason === "drain" && isPostponed(said)) return said;
+  return stopped(reason, timeoutMs);
+}
+
+/** It exceeded its time-out. */
+function timedOut(timeoutMs: number | null): AttemptOutcome {
+  const message = `the attempt exceeded its timeout of ${timeoutMs ?? 0} ms`;
+  return { kind: "timeout", error: { name: "TimeoutError", message } };
+}
+
+/** It ended for a reason outside of it. */
+export function interrupted(why: string): AttemptOutcome & { readonly kind: "interrupted" } {
+  return {
+    kind: "interrupted",
+    error: { name: "Interrupted", message: `the attempt was interrupted: ${why}` },
+  };
+}
+
+/** It was sent back before its handler was called. */
+export function neverBegan(why: string): AttemptOutcome {
+  return { ...interrupted(why), begun: false };
+}
+
+/** No worker began it in time: its job waits for one. */
+export const NO_WORKER: AttemptOutcome = {
+  ...interrupted("no worker was ready for it"),
+  begun: false,
+  noWorker: true,
+};
+
+/** The outcome of an attempt that was stopped for `reason` before its handler was called. */
+export function stoppedBefore(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
+  return reason === "drain" ? neverBegan("the node is draining") : stopped(reason, timeoutMs);
+}
+
+/** Its worker or host ended, for an unknown reason. */
+export function lost(why: string): AttemptOutcome & { readonly kind: "lost" } {
+  return { kind: "lost", error: { name: "AttemptLost", message: `the attempt was lost: ${why}` } };
+}
+
+/** It did something that ended its sandbox, while no other attempt could have done it. */
+export function broke(name: string, message: string): AttemptOutcome {
+  return { kind: "error", error: { name, message }, retryable: true };
+}
+
+/**
+ * Its host ended. `neighbour`: other attempts in it are suspected, so that this one is not blamed (executor.E3).
+ * `alone`: only this attempt can be the cause; otherwise the loss does not count against its job.
+ */
+export function hostDied(
+  exit: { readonly memory: boolean; readonly description: string },
+  { alone, neighbour, heapMiB }: {
+    readonly alone: boolean;
+    readonly neighbour: boolean;
+    readonly heapMiB: number;
+  },
+): AttemptOutcome {
+  if (neighbour) return interrupted(`another attempt caused the crash: ${exit.description}`);
+  if (!alone) return { ...lost(exit.description), shared: true };
+  if (!exit.memory) return lost(exit.description);
+  return broke(
+    "MemoryLimitExceeded",
+    `the handler's process was stopped for exceeding its memory limit of ${heapMiB} MiB`,
+  );
+}
+
+/** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
+export const GRACE_MS = 5_000;
+/** Why an attempt is to stop. */
+export type StopReason = "timeout" | "cancelled" | "drain";

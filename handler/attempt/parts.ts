@@ -1,0 +1,62 @@
+/**
+ * What the `ctx` of an attempt is made of.
+ * @module
+ */
+import type { AttemptOutcome, KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { BigIntChoice } from "./bigint_json.ts";
+import type { CodeSpans } from "./spans.ts";
+
+/** The part of an attempt's order that its `ctx` shows. */
+export interface AttemptFacts {
+  readonly jobId: string;
+  readonly name: string;
+  readonly attempt: number;
+  /** Absent: the job's node is too old to tell, so any attempt may be the last. */
+  readonly maxAttempts?: number | undefined;
+  readonly fence: number;
+  readonly scheduledForMs: number;
+  /** JSON text. */
+  readonly checkpoint: string;
+  readonly checkpointFinal?: true | undefined;
+  /** Of the worker protocol; absent: the first. */
+  readonly revision?: number | undefined;
+  readonly steps: Iterable<KeptStep>;
+  readonly waits?: StoredWaits | undefined;
+  /** JSON text; absent: the job had no parents. */
+  readonly parents?: string | undefined;
+  /** Absent: the job's id. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/** The receiver of an attempt's reports. Promises resolve when the report is durable. */
+export interface ReportSink {
+  progress(percent: number): void;
+  log(line: string): void;
+  step(...step: KeptStep): Promise<void>;
+  checkpoint(value: string, final?: true): Promise<void>;
+  /** Resolves with the id of the future job. */
+  submit(call: SubmitCall): Promise<string>;
+  /** The attempt ends with `outcome`, however its code ends. */
+  postpone(outcome: AttemptOutcome): void;
+  wait(request: WaitRequest): Promise<WaitAnswer>;
+  /** The attempt ends now, while its handler waits. */
+  end(outcome: AttemptOutcome): void;
+}
+
+export interface ContextParts {
+  readonly sink: ReportSink;
+  /** Called only when the handler reads it. */
+  readonly signal: () => AbortSignal;
+  /** Absent: the attempt is not traced. */
+  readonly spans?: CodeSpans | undefined;
+  /** The present time, ms. Default: this process's clock. */
+  readonly now?: () => number;
+  /** Starts a timer, and returns the function that cancels it. Default: on this process's clock. */
+  readonly after?: (ms: number, run: () => void) => () => void;
+  /** Calls `run` in the next turn of the event loop. Default: of this process's. */
+  readonly nextTurn?: (run: () => void) => void;
+  /** The handler's declaration. */
+  readonly bigint?: BigIntChoice;
+}

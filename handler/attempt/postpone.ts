@@ -1,0 +1,56 @@
+/**
+ * Postpone: `ctx.postpone`: the attempt ends, and its job runs again later.
+ *
+ * Intuition: it throws, so that the handler ends there. Other code may catch the error; so the end itself is recorded,
+ * and counts however the handler ends. The same applies to an invalid time, which fails the attempt.
+ * @module
+ */
+import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
+import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
+import { POSTPONED_NAME, postponedReport } from "../../actors/job/attempt/postponement.ts";
+import type { HandlerContext } from "../define.ts";
+import type { Course } from "./course.ts";
+import { failureOf } from "./failure.ts";
+
+const DAY_MS = 86_400_000;
+
+/** Thrown by `ctx.postpone`. */
+class Postponed extends Error {
+  override readonly name = POSTPONED_NAME;
+}
+
+/** Thrown by `ctx.postpone` for an invalid argument. Not retried. */
+class PostponeRefused extends TypeError {
+  override readonly name = "PostponeRefused";
+  readonly retryable = false;
+}
+
+/** `ctx.postpone`; `now` returns the time from which a duration is counted, ms. */
+export function createPostpone(
+  course: Pick<Course, "endWith" | "warnOfUnit">,
+  now: () => number = Date.now,
+): HandlerContext["postpone"] {
+  return (when) => {
+    const atMs = momentOf(when, now());
+    if (atMs === undefined) {
+      const refused = new PostponeRefused(
+        `ctx.postpone takes a duration of up to ${DURATION_MS_MAX / DAY_MS} days ` +
+          `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
+      );
+      course.endWith(failureOf(refused));
+      throw refused;
+    }
+    const error = postponedReport(atMs);
+    course.warnOfUnit("ctx.postpone", when);
+    course.endWith({ kind: "interrupted", error, postponedToMs: atMs });
+    throw new Postponed(error.message);
+  };
+}
+
+function momentOf(when: unknown, nowMs: number): number | undefined {
+  const delayMs = parseDuration(when);
+  if (delayMs !== undefined) return nowMs + delayMs;
+  if (typeof when === "string") return parseInstant(when);
+  const atMs = when instanceof Date ? when.getTime() : NaN;
+  return atMs >= 0 && atMs < INSTANT_MS_END ? atMs : undefined;
+}

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { isPostponed } from "../../actors/job/attempt/postponement.ts";
+import { createPostpone } from "./postpone.ts";
+
+function call(when: unknown): { readonly noted: AttemptOutcome; readonly thrown: Error } {
+  const notes: AttemptOutcome[] = [];
+  const postpone = createPostpone({ endWith: (outcome) => notes.push(outcome), warnOfUnit() {} });
+  try {
+    postpone(when as never);
+  } catch (error) {
+    return { noted: notes[0] ?? assert.fail("nothing was noted"), thrown: error as Error };
+  }
+  return assert.fail("it returned");
+}
+
+function momentOf(when: unknown): number {
+  const { noted, thrown } = call(when);
+  assert.ok(isPostponed(noted), thrown.message);
+  assert.equal(thrown.name, "Postponed");
+  return noted.kind === "interrupted" ? noted.postponedToMs ?? NaN : NaN;
+}
+
+Deno.test("ctx.postpone() takes spans, dates and moments, and throws", () => {
+  for (const [when, ms] of [[5_000, 5_000], ["2h", 7_200_000], ["PT30S", 30_000]] as const) {
+    const beforeMs = Date.now();
+    const atMs = momentOf(when);
+    assert.ok(atMs >= beforeMs + ms && atMs <= Date.now() + ms, String(when));
+  }
+  const at = "2027-01-01T02:00:00+01:00";
+  assert.equal(momentOf(at), Date.parse(at));
+  assert.equal(momentOf(new Date(at)), Date.parse(at));
+});
+
+Deno.test("ctx.postpone() fails the attempt for an invalid time, including a time in ms", () => {
+  const wrong = ["tomorrow", "5", 1.5, -1, NaN, null, undefined, new Date(NaN), {}, Date.now()];
+  for (const when of wrong) {
+    const { noted, thrown } = call(when);
+    assert.ok(noted.kind === "error" && !noted.retryable, String(when));
+    assert.match(thrown.message, /^ctx.postpone takes a duration/);
+    assert.equal(noted.error.message, thrown.message);
+  }
+});

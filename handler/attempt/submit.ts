@@ -1,0 +1,60 @@
+/**
+ * Submit: `ctx.submit`, on the handler's side: its arguments become two texts, which the node parses.
+ *
+ * Invariant: executor.SU1. A refusal, here or by the node, fails the attempt, whether or not the handler waited for it:
+ * no submission is lost silently.
+ * Not here: the rules (node/executor/handler_submission.ts), the further handling of the jobs (submissions.ts).
+ * @module
+ */
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import {
+  SUBMIT_REQUEST_CHARS_MAX,
+  type SubmitCall,
+} from "../../actors/job/submitting/submit_call.ts";
+import type { HandlerContext } from "../define.ts";
+import type { Course } from "./course.ts";
+import { reportOf } from "./error_report.ts";
+import { encodeJson, lostIfRepeated } from "./json.ts";
+
+/** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
+export function createSubmit(
+  submit: (call: SubmitCall) => Promise<string>,
+  course: Pick<Course, "warnOfUnit" | "isRepeated">,
+): HandlerContext["submit"] {
+  return (name, payload, options) => {
+    course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
+    const submitted = submit(callOf({ name, payload, options, isRepeated: course.isRepeated }));
+    submitted.catch(() => {}); // (executor.SU1)
+    return submitted;
+  };
+}
+
+function callOf(
+  { name, payload, options, isRepeated }: {
+    readonly name: string;
+    readonly payload: unknown;
+    readonly options: unknown;
+    readonly isRepeated: boolean;
+  },
+): SubmitCall {
+  const lost = lostIfRepeated(isRepeated);
+  try {
+    return {
+      kind: "submit",
+      payload: encodeJson(payload, {
+        charsMax: PAYLOAD_BYTES_MAX,
+        what: "the payload",
+        lost,
+        digits: true,
+      }),
+      request: encodeJson({ ...options as object, name }, {
+        charsMax: SUBMIT_REQUEST_CHARS_MAX,
+        what: "the options argument",
+        lost,
+        digits: true,
+      }),
+    };
+  } catch (error) {
+    return { kind: "unfit", problem: reportOf(error).message };
+  }
+}

@@ -1,0 +1,365 @@
+/**
+ * Define: the types of a handler file, and `defineJob`, which marks a definition as a handler.
+ *
+ * Intuition: a handler is a plain object. In plain JavaScript that is `export default {…}`; {@link defineJob} around it
+ * gives editors the type of `ctx`. This file imports only types, so that a handler that uses it stays as small as one that
+ * does not.
+ *
+ * Not here: how definitions are checked when they are loaded (catalog/description.ts).
+ * @module
+ */
+import type { AsJson, SubmitArguments } from "../sdk/typescript/client/handler_types.ts";
+import type { StandardSchema } from "./standard_schema.ts";
+
+/** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
+export type DurationLike = number | string;
+
+/**
+ * A handler's permissions, in Deno's terms: `true` for everything of a kind, a list for exactly that. Everything else
+ * is refused. Relative paths are relative to the node's working folder.
+ */
+export interface HandlerPermissions {
+  readonly net?: boolean | readonly string[] | undefined;
+  readonly read?: boolean | readonly string[] | undefined;
+  readonly write?: boolean | readonly string[] | undefined;
+  readonly env?: boolean | readonly string[] | undefined;
+  readonly run?: boolean | readonly string[] | undefined;
+  readonly ffi?: boolean | readonly string[] | undefined;
+  readonly sys?: boolean | readonly string[] | undefined;
+  readonly import?: boolean | readonly string[] | undefined;
+}
+
+/** Retry rules for jobs of this handler that have none of their own; as in a job's `retry`. */
+export interface HandlerRetry {
+  readonly attempts?: number;
+  readonly backoff?: "exponential" | "fixed";
+  readonly base?: DurationLike;
+  readonly factor?: number;
+  readonly max?: DurationLike;
+  readonly jitter?: number;
+  /** Only these errors are retried. A name matches an error's `name`, its class, and its base classes below `Error`. */
+  readonly on?: readonly string[];
+  /** These errors are never retried; names match as in `on`. */
+  readonly notOn?: readonly string[];
+}
+
+/** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
+export interface HandlerSchedule<Payload = unknown> {
+  /** Default: the handler's name. */
+  readonly id?: string;
+  readonly payload?: Payload;
+  /** True switches it off, until it is declared without this again. */
+  readonly paused?: boolean;
+  /** Exactly one of `cron`, `every` and `rrule` is given. */
+  readonly cron?: string;
+  readonly every?: DurationLike;
+  readonly rrule?: string;
+  readonly dialect?: "crontab" | "quartz" | "eventbridge";
+  /** An IANA name. Default: UTC. */
+  readonly timezone?: string;
+  readonly startAt?: Date | string;
+  readonly endAt?: Date | string;
+  readonly count?: number;
+  readonly jitter?: DurationLike;
+  readonly daily?: { readonly from: string; readonly to: string };
+  readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+  readonly misfire?: {
+    readonly policy?: "fire-once" | "skip" | "catch-up";
+    readonly window?: DurationLike;
+    readonly max?: number;
+  };
+  readonly dst?: {
+    readonly gap?: "auto" | "run-after" | "skip";
+    readonly overlap?: "auto" | "first" | "last" | "both";
+  };
+  readonly exclude?: {
+    readonly dates?: readonly string[];
+    readonly calendars?: readonly string[];
+    readonly weekends?: boolean;
+    readonly move?: "next-workday" | "previous-workday";
+  };
+  readonly succeedBy?: string;
+  readonly pauseAfterFailures?: number;
+  readonly alertAfterFailures?: number;
+}
+
+/**
+ * How a submitted job is to run: the options of `POST /job`, with its rules and defaults, except that its default queue
+ * is the one that its handler declares, or else that of the submitting job. At most one of `key`, `id` and `unique` is given.
+ */
+export interface SubmitOptions {
+  readonly queue?: string;
+  /** 0 to 9, 9 first. */
+  readonly priority?: number;
+  /** When it runs: a Date, or ISO 8601 text with a zone. Excludes `delay`. */
+  readonly runAt?: Date | string;
+  /** Counted from the submitting job's end. */
+  readonly delay?: DurationLike;
+  readonly timeout?: DurationLike;
+  readonly retry?: HandlerRetry;
+  /** If it has not begun by then it is cancelled: a duration after its due time, a Date, or a time. */
+  readonly expires?: DurationLike | Date;
+  readonly sla?: {
+    readonly startWithin?: DurationLike;
+    readonly finishWithin?: DurationLike;
+    readonly succeedWithin?: DurationLike;
+  };
+  readonly delivery?: "at-least-once" | "at-most-once";
+  readonly tags?: readonly string[];
+  readonly retention?: { readonly completed?: DurationLike; readonly failed?: DurationLike };
+  readonly concurrencyKey?: string;
+  /** The basis of its id, instead of its position among the attempt's submissions: any text, once in an attempt. */
+  readonly key?: string;
+  /** An id of your own. If a job with that id exists, none is created, and the submitting job's log says so. */
+  readonly id?: string;
+  /** No job is created while another one holds the key; the submitting job's log says so. */
+  readonly unique?: { readonly key: string; readonly window?: DurationLike };
+}
+
+/**
+ * Tells the compiler which handlers a program has, so that it checks the names and payloads of `ctx.submit`:
+ *
+ *     declare module "orrery" {
+ *       interface Register { handlers: typeof handlers }
+ *     }
+ */
+export interface Register extends Record<never, never> {}
+
+/**
+ * The arguments of `ctx.submit`. It has no type parameter: so the compiler knows its result without looking at the
+ * handlers, whose own results may depend on it.
+ */
+type JobArguments<Options> = Register extends { readonly handlers: infer Handlers }
+  ? SubmitArguments<Handlers, Options>
+  : [name: string, payload?: unknown, options?: Options];
+
+/** A step's result as the handler gets it. */
+export type StepResult<Result> = unknown extends Result ? Result
+  : [Result] extends [PlainJson] ? Result
+  : [void, Result] extends [Result, void] ? void
+  : AsJson<Result>;
+
+type PlainJson =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly PlainJson[]
+  | { readonly [key: string]: PlainJson };
+
+export interface StepOptions<Result = unknown> {
+  /** Tries the step again by these rules before its error is thrown. The job holds no slot between the tries. */
+  readonly retry?: HandlerRetry | undefined;
+  /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
+  readonly undo?: string | UndoOptions<Result> | undefined;
+}
+
+/** The job that undoes a step. */
+export interface UndoOptions<Result = unknown>
+  extends Omit<SubmitOptions, "key" | "id" | "unique"> {
+  /** Its handler. */
+  readonly name: string;
+  /** Makes its payload from the step's result. */
+  readonly payload?: (result: Result) => unknown;
+}
+
+export interface WaitOptions {
+  /**
+   * Identifies the wait when the job resumes, like the name of a step, so that new code can add and remove other waits.
+   * Default: `sleep`, the signal's name, or the child's handler.
+   */
+  readonly name?: string;
+}
+
+export interface WaitForOptions extends WaitOptions {
+  /** How long to wait at most: a duration, or until a Date. */
+  readonly timeout?: DurationLike | Date;
+}
+
+/** How a child job runs. Its `delay` counts from its creation. */
+type ChildOptions = WaitOptions & Omit<SubmitOptions, "key" | "id" | "unique">;
+
+export interface CallOptions extends ChildOptions {
+  /** The child goes on when this job ends before it. Default: it is cancelled then. */
+  readonly detached?: boolean;
+}
+
+export interface CallEachOptions extends ChildOptions {
+  /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
+  readonly concurrency?: number;
+}
+
+/** How the child for one item of `ctx.callEach` ended. */
+export type ChildOutcome<Result = unknown> =
+  & { readonly index: number; readonly jobId: string }
+  & (
+    | { readonly state: "completed"; readonly result: Result }
+    | {
+      readonly state: "failed" | "cancelled";
+      readonly error: { readonly name: string; readonly message: string };
+    }
+  );
+
+/** The end of `ctx.callEach`. `for await` reads the outcomes, in the order of the items. */
+export interface FanOut<Result = unknown> extends AsyncIterable<ChildOutcome<Result>> {
+  readonly total: number;
+  readonly completed: number;
+  /** Children that failed or were cancelled. */
+  readonly failed: number;
+}
+
+/** How a parent ended, with its result. */
+export interface ParentView {
+  readonly state: "completed" | "failed" | "cancelled" | "skipped";
+  readonly result?: unknown;
+  readonly error?: { readonly name: string; readonly message: string };
+  /** Its result or error was too large. */
+  readonly omitted?: true;
+}
+
+/** The context of a handler's call. */
+export interface HandlerContext {
+  readonly jobId: string;
+  /** The name of the job, and of its handler. */
+  readonly name: string;
+  /** 1 for the first. An attempt that was lost or interrupted is repeated under the same number. */
+  readonly attempt: number;
+  /** The number of the last attempt that the retry rules allow. Nodes of 0.3.0 don't tell: then it is `attempt`. */
+  readonly maxAttempts: number;
+  /** No retry follows if this attempt fails. An error that isn't retried fails the job earlier. */
+  readonly isLastAttempt: boolean;
+  /** The same for every attempt of the job: pass it to services that deduplicate. */
+  readonly idempotencyKey: string;
+  /** Grows with every attempt: pass it to storage that can refuse late writers. */
+  readonly fence: number;
+  /**
+   * The ends of the jobs that this one waited for in its flow, by their keys; empty outside of flows. Together at most
+   * 256 Ki characters: omitted results are marked, and available at `GET /job/{id}`.
+   */
+  readonly parents: Readonly<Record<string, ParentView>>;
+  /** When the job was due, as requested. */
+  readonly scheduledFor: Date;
+  /**
+   * Aborts at the time-out, on cancellation and when the node drains. From then on the handler has its `grace` period
+   * to clean up; the attempt ends as timed out or cancelled, whatever it returns or throws. After the grace period it
+   * has ended: further calls of its code are refused, and the code is terminated as soon as no other attempt is in its
+   * worker.
+   */
+  readonly signal: AbortSignal;
+  /** The last value given to `checkpoint` by this attempt or an earlier one of this job; null when there is none. */
+  readonly lastCheckpoint: unknown;
+  /**
+   * Runs `fn` once in the job's life. Resolves with its result, as JSON keeps it, once that is durable; a later
+   * attempt gets the stored result and `fn` is not called. A name that is used again is the next step of that name; two
+   * at once fail the job: give each a name of its own. If its error fails the attempt, a retry calls `fn` again.
+   * A crash between `fn`'s effect and the commit repeats `fn`.
+   */
+  step<Result>(
+    name: string,
+    fn: () => Result | Promise<Result>,
+    options?: StepOptions<StepResult<NoInfer<Result>>>,
+  ): Promise<StepResult<Result>>;
+  /** Stores `value` (JSON, at most 64 Ki characters) for later attempts; resolves once it is durable. */
+  checkpoint(value: unknown): Promise<void>;
+  /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
+  progress(percent: number): Promise<void>;
+  /**
+   * Submits a job that is created together with this one's successful end, or not at all: an attempt that fails, is
+   * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
+   * that is refused fails the attempt.
+   */
+  submit(...call: JobArguments<SubmitOptions>): Promise<string>;
+  /**
+   * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
+   * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.
+   */
+  sleep(when: DurationLike | Date, options?: WaitOptions): Promise<void>;
+  /** Waits for the next signal of this name, and resolves with its body; with undefined at the time-out. */
+  waitFor<Body = unknown>(
+    signal: string,
+    options: WaitForOptions & { readonly timeout: DurationLike | Date },
+  ): Promise<Body | undefined>;
+  waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
+  /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
+  call<Result = unknown>(...call: JobArguments<CallOptions>): Promise<Result>;
+  /**
+   * Runs a child job for each item, which is its payload, and waits until all have ended, however they end. The items
+   * are read once and stored: up to 1,000,000.
+   */
+  callEach<Result = unknown>(
+    name: string,
+    items: Iterable<unknown> | AsyncIterable<unknown>,
+    options?: CallEachOptions,
+  ): Promise<FanOut<Result>>;
+  /**
+   * Return this from the handler: the job then runs again under its id, with this payload, a fresh history and its
+   * unread signals. For loops that would pass 1,000 steps and waits.
+   */
+  continueAsNew(payload?: unknown): never;
+  /**
+   * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
+   * but not within a second. No attempt is spent; steps, checkpoint and progress stay.
+   */
+  postpone(when: DurationLike | Date): never;
+  /** Adds a line to the job's log. Values that are not text are shown as JSON, errors with their stack. */
+  log(...parts: readonly unknown[]): void;
+}
+
+/** A handler file's default export. */
+export interface JobDefinition<Payload = unknown, Result = unknown, Name extends string = string> {
+  /** The name that jobs use: unique among the node's handlers. */
+  readonly name: Name;
+  /** The queue of its jobs, unless they name one. */
+  readonly queue?: string;
+  /** Validates the payload, and `run` gets its output. A job with an invalid payload fails without retries. */
+  readonly schema?: StandardSchema;
+  /** Runs it regularly. The schedule is created, and later changed, when the handler is loaded. */
+  readonly schedule?: HandlerSchedule;
+  /** Longest run of one attempt, unless the job says otherwise. */
+  readonly timeout?: DurationLike;
+  /** How long an attempt may go on after its signal, to clean up. Default: 5 s; 2.5 s at most when the node stops. */
+  readonly grace?: DurationLike;
+  readonly permissions?: HandlerPermissions;
+  /** `inline` runs in the node's own process, for trusted code only. Default: `worker`. */
+  readonly isolation?: "worker" | "inline";
+  readonly retry?: HandlerRetry;
+  /**
+   * `true`: whole numbers beyond ±(2^53 - 1) come as BigInt, in the payload and wherever else the handler reads JSON.
+   * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
+   */
+  readonly bigint?: boolean;
+  /** Does the work. The returned value becomes the job's result, as JSON. */
+  run(ctx: HandlerContext, payload: Payload): Result | Promise<Result>;
+}
+
+/** A definition whose schema, `run` and schedule agree: jobs are submitted with `Input`, and `run` gets `Payload`. */
+export interface DefinedJob<Payload, Result, Name extends string, Input>
+  extends JobDefinition<Payload, Result, Name> {
+  readonly schema?: StandardSchema<Input, Payload>;
+  readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
+}
+
+type RequiredPayload<Input> = undefined extends Input ? unknown
+  : null extends Input ? unknown
+  : { readonly payload: unknown };
+
+/** Marks what `defineJob` returns. It is the same symbol in every copy of this module. */
+const DEFINED = Symbol.for("orrery.job");
+
+/** Tells whether `value` was made with {@link defineJob}. */
+export function isDefinedJob(value: unknown): boolean {
+  return typeof value === "object" && value !== null && Object.hasOwn(value, DEFINED);
+}
+
+/** Returns `definition`, with types for `ctx`, and marked so that it is a handler also as a named export. */
+export function defineJob<
+  Payload = unknown,
+  Result = unknown,
+  Name extends string = string,
+  Input = Payload,
+>(
+  definition: DefinedJob<Payload, Result, Name, Input>,
+): DefinedJob<Payload, Result, Name, Input> {
+  Reflect.defineProperty(definition, DEFINED, { value: true });
+  return definition;
+}

@@ -1,0 +1,227 @@
+/**
+ * Description: checks a handler file's default export, as copied from its sandbox, and finds every mistake in it.
+ *
+ * Intuition: the sandbox copies the export's plain fields and the type of `run`; none of the handler's code comes here.
+ * All problems of a file are reported at once, so that they can be fixed together.
+ *
+ * Not here: importing (worker/describe.ts), comparing files with one another (catalog.ts).
+ * @module
+ */
+import type {
+  HandlerPermissions,
+  HandlerRetry,
+  HandlerSchedule,
+} from "./define.ts";
+import { parseDuration, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
+import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
+
+/** A default export as the sandbox copied it; the fields are untrusted. */
+export interface RawDescription {
+  /** `typeof` the default export, or `none`. */
+  readonly exportType: string;
+  /** `typeof` its `run`. */
+  readonly runType: string;
+  /** Its other fields, as JSON values; values that JSON cannot hold are replaced by the name of their type. */
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/** A handler that can be loaded. */
+export interface Description {
+  readonly name: string;
+  readonly timeoutMs: number | null;
+  /** Null: the default. */
+  readonly graceMs: number | null;
+  readonly permissions: HandlerPermissions;
+  readonly isolation: "worker" | "inline";
+  readonly retry: HandlerRetry | null;
+  readonly queue?: string;
+  /** Its fields are checked by the node, like those of any schedule. */
+  readonly schedule?: HandlerSchedule;
+  /** Values that may be meant differently. */
+  readonly warnings: readonly string[];
+}
+
+/** Longest handler name. */
+const NAME_CHARS_MAX = 200;
+const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._:/-]*$/;
+const QUEUE_PATTERN = /^(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/;
+const FIELDS: ReadonlySet<string> = new Set([
+  "name",
+  "timeout",
+  "grace",
+  "permissions",
+  "isolation",
+  "retry",
+  "description",
+  "bigint",
+  "queue",
+  "schema",
+  "schedule",
+]);
+const RETRY_FIELDS: ReadonlySet<string> = new Set([
+  "attempts",
+  "backoff",
+  "base",
+  "factor",
+  "max",
+  "jitter",
+  "on",
+  "notOn",
+]);
+
+/** The handler, or every problem with it. */
+export type Described =
+  | { readonly kind: "handler"; readonly description: Description }
+  | { readonly kind: "problems"; readonly problems: readonly string[] };
+
+/** Checks `raw` completely. */
+export function describe(raw: RawDescription): Described {
+  if (raw.exportType === "none") return rejected(["it has no default export"]);
+  if (raw.exportType !== "object") {
+    return rejected([`its default export is a ${raw.exportType}, not an object`]);
+  }
+  const { name, timeout, grace, permissions, isolation, retry, bigint, queue, schedule } =
+    raw.fields;
+  const problems = [
+    ...nameProblems(name),
+    ...(raw.runType === "function" ? [] : ["`run` must be a function"]),
+    ...(timeout === undefined || isTimeout(timeout)
+      ? []
+      : ['`timeout` must be a duration above zero, such as "30s" or 30000']),
+    ...(grace === undefined || parseDuration(grace) !== undefined
+      ? []
+      : ['`grace` must be a duration, such as "10s" or 10000']),
+    ...permissionProblems(permissions),
+    ...(isolation === undefined || isolation === "worker" || isolation === "inline"
+      ? []
+      : ['`isolation` must be "worker" or "inline"']),
+    ...retryProblems(retry),
+    ...(bigint === undefined || typeof bigint === "boolean"
+      ? []
+      : ["`bigint` must be true or false"]),
+    ...declarationProblems(raw.fields),
+    ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
+  ];
+  if (problems.length > 0) return rejected(problems);
+  return {
+    kind: "handler",
+    description: {
+      name: name as string,
+      timeoutMs: parseDuration(timeout) ?? null,
+      graceMs: parseDuration(grace) ?? null,
+      permissions: (permissions ?? {}) as HandlerPermissions,
+      isolation: isolation === "inline" ? "inline" : "worker",
+      retry: (retry ?? null) as HandlerRetry | null,
+      ...(typeof queue === "string" && { queue }),
+      ...(isRecord(schedule) && { schedule }),
+      warnings: [
+        ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
+        ...unitWarnings("grace", grace, TIMEOUT_UNIT),
+      ],
+    },
+  };
+}
+
+function rejected(problems: readonly string[]): Described {
+  return { kind: "problems", problems };
+}
+
+function nameProblems(name: unknown): string[] {
+  if (typeof name !== "string") return ["`name` must be a string"];
+  if (name.length > NAME_CHARS_MAX || !NAME_PATTERN.test(name)) {
+    return [`\`name\` must be 1 to ${NAME_CHARS_MAX} characters from A-Z a-z 0-9 . _ : / -`];
+  }
+  return [];
+}
+
+function declarationProblems({ queue, schema, schedule }: RawDescription["fields"]): string[] {
+  const problems: string[] = [];
+  if (queue !== undefined && !(typeof queue === "string" && QUEUE_PATTERN.test(queue))) {
+    problems.push(
+      "`queue` must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, start with a letter or " +
+        "digit, and not start with `orrery.`",
+    );
+  }
+  if (schema !== undefined && schema !== SCHEMA_MARK && !isSchema(schema)) {
+    problems.push("`schema` must be a Standard Schema, as from zod 3.24, valibot 1 or later");
+  }
+  if (schedule !== undefined && !isRecord(schedule)) {
+    problems.push('`schedule` must be an object of at most 16 KiB, such as { cron: "0 2 * * *" }');
+  }
+  return problems;
+}
+
+function isTimeout(timeout: unknown): boolean {
+  const ms = parseDuration(timeout);
+  return ms !== undefined && ms > 0;
+}
+
+function permissionProblems(permissions: unknown): string[] {
+  if (permissions === undefined) return [];
+  if (!isRecord(permissions)) return ["`permissions` must be an object"];
+  const kinds: readonly string[] = PERMISSION_KINDS;
+  return Object.entries(permissions).flatMap(([kind, grant]) => {
+    if (!kinds.includes(kind)) return [`unknown permission \`${kind}\``];
+    return typeof grant === "boolean" || isTextList(grant)
+      ? []
+      : [`permission \`${kind}\` must be true, false or a list of strings`];
+  });
+}
+
+/** What is wrong with these retry rules. */
+export function retryProblems(retry: unknown): string[] {
+  if (retry === undefined) return [];
+  if (!isRecord(retry)) return ["`retry` must be an object"];
+  const { attempts, backoff, base, factor, max, jitter, on, notOn } = retry;
+  const rules: readonly (readonly [string, boolean])[] = [
+    [
+      "`retry.attempts` must be a whole number from 1 to 100",
+      attempts === undefined || Number.isInteger(attempts) && within(attempts, [1, 100]),
+    ],
+    [
+      '`retry.backoff` must be "exponential" or "fixed"',
+      backoff === undefined || backoff === "exponential" || backoff === "fixed",
+    ],
+    ["`retry.base` must be a duration", base === undefined || parseDuration(base) !== undefined],
+    [
+      "`retry.factor` must be a number from 1 to 100",
+      factor === undefined || within(factor, [1, 100]),
+    ],
+    ["`retry.max` must be a duration", max === undefined || parseDuration(max) !== undefined],
+    ["`retry.jitter` must be a number from 0 to 1", jitter === undefined || within(jitter, [0, 1])],
+    ["`retry.on` must be a list of error names", on === undefined || isTextList(on)],
+    ["`retry.notOn` must be a list of error names", notOn === undefined || isTextList(notOn)],
+  ];
+  return [
+    ...rules.filter(([, holds]) => !holds).map(([problem]) => problem),
+    ...unknownFields(retry, RETRY_FIELDS).map((field) => `unknown field \`retry.${field}\``),
+  ];
+}
+
+function unknownFields(fields: Record<string, unknown>, known: ReadonlySet<string>): string[] {
+  return Object.keys(fields).filter((field) => !known.has(field));
+}
+
+function within(value: unknown, [least, most]: readonly [number, number]): boolean {
+  return typeof value === "number" && value >= least && value <= most;
+}
+
+function isTextList(value: unknown): boolean {
+  return Array.isArray(value) && value.every((entry) => typeof entry === "string" && entry !== "");
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** The kinds of permission, as Deno names them. */
+export const PERMISSION_KINDS = [
+  "net",
+  "read",
+  "write",
+  "env",
+  "run",
+  "ffi",
+  "sys",
+  "import",
+] as const;

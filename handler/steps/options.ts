@@ -1,0 +1,56 @@
+/**
+ * The options of `ctx.step`: checked before its function runs.
+ * @module
+ */
+import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
+import type { StepOptions, UndoOptions } from "../define.ts";
+import { handlerPolicy } from "../../actors/job/retry_policy.ts";
+import type { RetryPolicy } from "../../actors/job/spec.ts";
+import { encodeJson } from "../attempt/json.ts";
+import { JSON, Object } from "../attempt/primordials.ts";
+import { retryProblems } from "../description.ts";
+
+export interface StepRules {
+  readonly retry?: RetryPolicy | undefined;
+  readonly undo?: Undo | undefined;
+}
+
+interface Undo {
+  /** As in a call of `ctx.submit`. */
+  readonly request: string;
+  readonly payloadOf: ((result: never) => unknown) | undefined;
+}
+
+/** Throws a `TypeError` that names the mistake. */
+export function rulesOf(options: StepOptions<never>): StepRules {
+  if (typeof options !== "object" || options === null) {
+    throw new TypeError("the options must be an object");
+  }
+  const { retry, undo, ...others } = options;
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) {
+    throw new TypeError(`there is no option ${JSON.stringify(unknown)}, only retry and undo`);
+  }
+  const [problem] = retryProblems(retry);
+  if (problem !== undefined) throw new TypeError(problem);
+  return { retry: retry && handlerPolicy(retry), undo: undo === undefined ? undo : undoOf(undo) };
+}
+
+function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
+  const { payload, ...job }: UndoOptions<never> = typeof undo === "string"
+    ? { name: undo }
+    : { ...undo };
+  if (typeof job.name !== "string" || job.name === "") {
+    throw new TypeError(
+      'undo must name the handler that undoes the step, as in { undo: "cancel-booking" }: it runs ' +
+        "as a job of its own, also when this handler isn't running",
+    );
+  }
+  if (payload !== undefined && typeof payload !== "function") {
+    throw new TypeError("undo.payload must be a function, which gets the step's result");
+  }
+  const [problem] = retryProblems(job.retry);
+  if (problem !== undefined) throw new TypeError(`in undo, ${problem}`);
+  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the option undo", digits: true };
+  return { request: encodeJson(job, bounds), payloadOf: payload };
+}

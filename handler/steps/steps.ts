@@ -1,0 +1,522 @@
+/**
+ * Steps: `ctx.step`: runs each piece of work once in a job's life, with its own retries, and notes what undoes it.
+ *
+ * Intuition: where the order of a name's uses is not certain, results cannot be assigned. So two uses at once fail the
+ * attempt, whether or not the handler waits for them: otherwise work would be skipped.
+ *
+ * A later attempt skips a completed step's code, so the step is stored with its effects: the jobs that it submitted,
+ * which every later attempt submits again at its start, and the steps that it used, whose numbers are then passed over.
+ * The async context tells which step a call belongs to. A step that throws leaves its effects to the step around it.
+ * Its error is stored only if the handler goes on to another step or wait, or if it has retries of its own.
+ *
+ * Invariants: executor.C1. A use that succeeded, in this attempt or an earlier one, is not run again unless it was undone,
+ * and none gets the result of another. executor.C2. No step begins after the signal aborted. executor.ST1. A step is
+ * stored only if all its submissions were accepted, and with them. executor.ST2. What undoes a step is stored before it.
+ * Not here: stored results (ledger.ts), which steps a retry runs again (step_errors.ts).
+ * @module
+ */
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { StepOptions } from "../define.ts";
+import { type KeptStep, RESULT_CHARS_MAX, type StepEffects } from "../../actors/job/attempt/attempt.ts";
+import { decideRetry } from "../../actors/job/backoff.ts";
+import { PAYLOAD_BYTES_MAX, type RetryPolicy } from "../../actors/job/spec.ts";
+import { AsyncStorage } from "../attempt/async_storage.ts";
+import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
+import { read, reportOf } from "../attempt/error_report.ts";
+import { failureOf } from "../attempt/failure.ts";
+import { encodeJson } from "../attempt/json.ts";
+import { JSON, Promise } from "../attempt/primordials.ts";
+import type { CodeSpans } from "../attempt/spans.ts";
+import { outsideOfStretch, stretchOf } from "../waits/combinators.ts";
+import { Timeline } from "../waits/timeline.ts";
+import { Listeners, never, Watched } from "../waits/watched.ts";
+import type { Checkpoints } from "./checkpoints.ts";
+import { copyOf, storedReportOf } from "./error_copies.ts";
+import { isOver, Ledger, type StepUses, type StoredStep } from "./ledger.ts";
+import { rulesOf, type StepRules } from "./options.ts";
+import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
+
+/** Longest name of a step. */
+const NAME_CHARS_MAX = 200;
+
+/** A step that cannot be identified, has wrong options, or is one too many. Not retried: the same code would do the same. */
+export class StepRefusedError extends Error {
+  override readonly name = "StepRefusedError";
+  readonly retryable = false;
+}
+
+/** The sleep between two tries of a step. `listeners` are those of the step's promise. */
+export interface Backoff {
+  readonly name: string;
+  readonly turn: number;
+  readonly delayMs: number;
+  readonly listeners: Listeners;
+}
+
+/** What steps need of the rest of their attempt. */
+export interface StepHost {
+  readonly checkpoints: Pick<Checkpoints, "before">;
+  /** False while a node doesn't know the worker protocol's present revision. */
+  readonly hasRevision: boolean;
+  /** Tells whether the attempt was told to stop, or is bound to fail or to be postponed. */
+  isEnding(): boolean;
+  backOff(backoff: Backoff): Promise<void>;
+  /** Resolves when that is durable. */
+  keepUndo(undo: WaitRequest & { readonly kind: "undo" }): Promise<void>;
+  /** Ends the attempt, and runs the job again: at once, or when all nodes know `feature`. */
+  restart(feature?: string): void;
+}
+
+export interface StepParts {
+  readonly signal: () => AbortSignal;
+  /** Stores a result; resolves when that is durable. */
+  readonly keep: (...step: KeptStep) => Promise<void>;
+  /** Sends the node a call of `ctx.submit`; resolves with the future job's id. */
+  readonly submit: (call: SubmitCall) => Promise<string>;
+  readonly log: (...parts: readonly unknown[]) => void;
+  /** Logs what a step's result has lost, also during a replay. */
+  readonly lost: (line: string) => void;
+  /** Makes the attempt fail with this error, however its code ends. */
+  readonly fail: (error: Error) => void;
+  readonly host: StepHost;
+  /** Absent: the attempt is not traced. */
+  readonly spans?: CodeSpans | undefined;
+  readonly bigint?: BigIntChoice;
+  /** Absent: the job has had no waits and no signals. */
+  readonly waits?: StoredWaits | undefined;
+  /** See {@link Timeline}. */
+  readonly nextTurn?: ((run: () => void) => void) | undefined;
+}
+
+/** One call of `ctx.step`. */
+interface StepCall extends StepRules {
+  readonly uses: StepUses;
+  readonly fn: () => unknown;
+  readonly outer: StepScope | undefined;
+  readonly listeners: Listeners;
+}
+
+/** One try of a step whose function was called in this attempt. */
+interface StepScope {
+  readonly owner: Steps;
+  readonly outer: StepScope | undefined;
+  readonly name: string;
+  readonly turn: number;
+  readonly tries: number;
+  /** False once its function has ended: later calls belong to the step around it. */
+  open: boolean;
+  /** Its own calls of `ctx.submit` so far. */
+  calls: number;
+  readonly submitted: { readonly call: SubmitCall; readonly accepted: Promise<string> }[];
+  readonly inner: [name: string, turn: number][];
+}
+
+/** How a try ended, unless with the step's final error. */
+type TryEnd = { readonly result: string } | { readonly backoffMs: number };
+
+/** The step whose function is running. */
+const currentScope = new AsyncStorage<StepScope>();
+
+/** The steps of one attempt. */
+export class Steps {
+  readonly timeline: Timeline;
+  readonly #parts: StepParts;
+  readonly #ledger: Ledger;
+  #errors: StepErrors | undefined;
+  /** Steps outside of others that have thrown, and are not stored. */
+  #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
+  /** The tries outside of others that are not stored yet, and whether they can be undone. */
+  #running: { readonly ended: Promise<unknown>; readonly hasUndo: boolean }[] = [];
+
+  /** Submits again what the stored steps `kept` have submitted. */
+  constructor(kept: Iterable<KeptStep>, parts: StepParts) {
+    const { ended = [], resumeAt } = parts.waits ?? {};
+    this.#parts = parts;
+    this.#ledger = new Ledger(kept, ended);
+    this.timeline = new Timeline(this.#ledger.length + ended.length, resumeAt, parts.nextTurn);
+    // A refusal fails the attempt at the node (executor.SU2).
+    for (const call of this.#ledger.submitted) {
+      parts.submit({ ...call, restored: true }).catch(() => {});
+    }
+  }
+
+  /** The name of the step that the running code belongs to; undefined: none. */
+  get current(): string | undefined {
+    return this.#openScope()?.name;
+  }
+
+  get errors(): StepErrors {
+    return this.#errors ??= new StepErrors();
+  }
+
+  get hasErrorsToStore(): boolean {
+    return this.#unstored !== undefined && !this.timeline.isClosed;
+  }
+
+  /** Stores the errors of steps, each at the position at which the handler got it. */
+  async storeErrors(): Promise<void> {
+    const unstored = this.#unstored ?? [];
+    this.#unstored = undefined;
+    // The handler may end before they are.
+    for (const { thrown } of unstored) thrown.stored = "yes";
+    for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
+      const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
+      const effects = {
+        ...await effectsOf(scope),
+        ...(retryable && { retryable }),
+        error: storedReportOf(thrown.error),
+        position: position + earlier,
+      };
+      this.#assertRoom();
+      this.#ledger.length++;
+      await this.#parts.keep(scope.name, "null", scope.turn, effects);
+      this.timeline.length++;
+    }
+  }
+
+  /** Resolves when the running steps are stored or have failed: all, or those that can be undone. Undefined: there are none. */
+  settled(which: "all" | "undoable"): Promise<unknown> | undefined {
+    if (this.#ledger.isUnused) return undefined;
+    const running = this.#running.filter(({ hasUndo }) => hasUndo || which === "all");
+    return running.length === 0 ? undefined : Promise.all(running.map(({ ended }) => ended));
+  }
+
+  /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
+  judge(thrown: unknown): Verdict | undefined {
+    const isEarly = (name: string) =>
+      this.timeline.isReplaying || this.#ledger.usesOf(name).hasUnusedResults;
+    const verdict = this.#errors?.judge(thrown, isEarly);
+    if (verdict === undefined || verdict.rerun.length === 0) return verdict;
+    if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };
+    return {
+      ...verdict,
+      rerun: [...this.#ledger.toRerun(), ...verdict.rerun].slice(0, JOURNAL_LINES_MAX),
+    };
+  }
+
+  /** Sends a call of `ctx.submit` to the node, and notes it for the step in which it is made. */
+  submit(asked: SubmitCall): Promise<string> {
+    const scope = this.#openScope();
+    if (scope === undefined) return this.#parts.submit(asked);
+    const step = [scope.name, scope.turn, ++scope.calls] as const;
+    const call = asked.kind === "submit" ? { ...asked, step } : asked;
+    const accepted = this.#parts.submit(call);
+    scope.submitted.push({ call, accepted });
+    return accepted;
+  }
+
+  /** `ctx.step`: the result of the next use of `name` (executor.C1). */
+  use(name: string, fn: () => unknown, options?: StepOptions<never>): Promise<unknown> {
+    if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX) {
+      const rule = `a step's name must be a string of 1 to ${NAME_CHARS_MAX} characters`;
+      return Promise.reject(new TypeError(rule));
+    }
+    if (typeof fn !== "function") {
+      return Promise.reject(new TypeError("a step needs a function"));
+    }
+    const { timeline } = this;
+    const outer = this.#openScope();
+    if (timeline.isHalted || timeline.isClosed && outer === undefined) return never();
+    if (outer === undefined) {
+      timeline.signals?.used();
+      stretchOf(timeline);
+    }
+    const uses = this.#ledger.usesOf(name);
+    const listeners = new Listeners(outer === undefined ? timeline : undefined);
+    // A caller that doesn't wait for a step doesn't fail with it.
+    return Watched.of(this.#checked({ uses, fn, outer, listeners }, options), listeners);
+  }
+
+  #checked(call: StepCall, options: StepOptions<never> | undefined): Promise<unknown> {
+    const { name, busy } = call.uses;
+    if (busy) {
+      const advice = `await one before the next, or ${hint(name)}`;
+      return this.#refuse(
+        name,
+        `is still running, and concurrent steps need different names: ${advice}`,
+      );
+    }
+    if (options === undefined) return this.#take(call);
+    let rules: StepRules;
+    try {
+      rules = rulesOf(options);
+    } catch (error) {
+      return this.#refuse(name, `has a wrong option: ${reportOf(error).message}`);
+    }
+    if (call.outer === undefined || (rules.retry ?? rules.undo) === undefined) {
+      return this.#take({ ...call, ...rules });
+    }
+    const why =
+      `is inside the step ${JSON.stringify(call.outer.name)}, so it can have neither retry ` +
+      "nor undo: give the option to the outer step";
+    return this.#refuse(name, why);
+  }
+
+  #refuse(name: string, why: string): Promise<never> {
+    const error = new StepRefusedError(`the step ${JSON.stringify(name)} ${why}`);
+    this.#parts.fail(error);
+    return Promise.reject(error);
+  }
+
+  async #take(call: StepCall): Promise<unknown> {
+    const { uses, outer } = call;
+    const { name } = uses;
+    uses.busy = true;
+    try {
+      const turn = uses.nextTurn();
+      for (let scope = outer; scope !== undefined; scope = scope.outer) {
+        scope.inner.push([name, turn]);
+      }
+      const kept = this.#keptOf(uses, turn);
+      const isStored = kept !== undefined && isOver(kept);
+      let completed: (() => void) | undefined;
+      if (outer === undefined) {
+        completed = this.errors.stepBegins(name);
+        const stored = this.#parts.host.checkpoints.before({ kind: "step", name, isStored });
+        if (stored !== undefined) await stored;
+        if (this.timeline.isClosed) return await never();
+      }
+      const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
+      completed?.();
+      return parseOwnJson(text, this.#parts.bigint);
+    } finally {
+      uses.busy = false;
+    }
+  }
+
+  #keptOf(uses: StepUses, turn: number): StoredStep | undefined {
+    const kept = uses.keptOf(turn);
+    if (kept !== "ambiguous") return kept;
+    const why =
+      `the step ${JSON.stringify(uses.name)} failed in an earlier attempt that then reused the ` +
+      `name, so its saved results are ambiguous: ${hint(uses.name)}`;
+    this.#parts.log(why);
+    throw new StepRefusedError(why);
+  }
+
+  async #replay(
+    { uses, listeners, retry }: StepCall,
+    turn: number,
+    kept: StoredStep,
+  ): Promise<string> {
+    await this.timeline.turnOf(kept.position);
+    if (kept.error === undefined) return kept.result;
+    const error = copyOf(kept.error, { retryable: kept.retryable === true });
+    const use = [uses.name, turn, kept.tries] as const;
+    this.errors.add({ use, error, listeners, stored: "replayed", isSpent: retry !== undefined });
+    throw error;
+  }
+
+  /** Runs the tries that follow `kept`. */
+  async #run(call: StepCall, turn: number, kept: StoredStep | undefined): Promise<string> {
+    const { uses, outer, listeners } = call;
+    const { name } = uses;
+    const { host, spans } = this.#parts;
+    if (!host.hasRevision && (call.retry ?? call.undo) !== undefined) {
+      host.restart("a step with retry or undo");
+      return await never();
+    }
+    let { tries = 0, failures = 0, backoffMs: delayMs } = kept ?? {};
+    for (let hadEffects = false;; failures++) {
+      if (delayMs !== undefined) {
+        await host.backOff({ name: `${name} (retry)`, turn: uses.backoffs, delayMs, listeners });
+      }
+      // Only a replay forgets what the failed try has submitted, and counts its inner steps anew.
+      if (hadEffects) host.restart();
+      if (outer === undefined && this.hasErrorsToStore) await this.#storeErrorsFirst();
+      if (outer === undefined && this.timeline.isClosed) return await never();
+      const scope: StepScope = {
+        owner: this,
+        outer,
+        name,
+        turn,
+        tries: ++tries,
+        open: true,
+        calls: 0,
+        submitted: [],
+        inner: [],
+      };
+      const perform = () => this.#perform(call, scope, failures + 1);
+      const end = await (spans === undefined ? perform() : spans.step(name, perform));
+      if ("result" in end) return end.result;
+      delayMs = end.backoffMs;
+      hadEffects = scope.submitted.length + scope.inner.length > 0;
+    }
+  }
+
+  /** The next step may build on an error, so a replay must throw that again. */
+  async #storeErrorsFirst(): Promise<void> {
+    const { timeline } = this;
+    const { host } = this.#parts;
+    if (!host.hasRevision) return;
+    timeline.working++;
+    try {
+      await timeline.exclusively(async () =>
+        void (this.hasErrorsToStore && !host.isEnding() && await this.storeErrors())
+      );
+    } finally {
+      timeline.working--;
+    }
+  }
+
+  async #perform(call: StepCall, scope: StepScope, failures: number): Promise<TryEnd> {
+    const { signal, host } = this.#parts;
+    const { timeline } = this;
+    signal().throwIfAborted(); // (executor.C2)
+    this.#assertRoom();
+    const ended = this.#noteRunning(call);
+    timeline.working++;
+    try {
+      const result = await this.#resultOf(call, scope);
+      await this.#store(scope, result, { stored: ended });
+      return { result };
+    } catch (error) {
+      scope.open = false;
+      const { name, turn, tries, outer } = scope;
+      const thrown = { use: [name, turn, tries] as const, error, listeners: call.listeners };
+      if (call.retry !== undefined && !host.isEnding()) {
+        const backoffMs = this.#backoffOf(error, call.retry, failures);
+        const failure = {
+          error: storedReportOf(error),
+          ...(backoffMs !== undefined && { backoffMs }),
+        };
+        await this.#store(scope, "null", { failure, stored: ended });
+        if (backoffMs !== undefined) return call.uses.backoffs++, { backoffMs };
+        this.errors.add({ ...thrown, stored: "yes", isSpent: true });
+        throw error;
+      }
+      ended();
+      this.#openScope()?.submitted.push(...scope.submitted);
+      const position = await timeline.afterAll();
+      if (outer === undefined) {
+        const unstored: ThrownStep = { ...thrown, stored: "no", isSpent: false };
+        this.errors.add(unstored);
+        (this.#unstored ??= []).push({ scope, thrown: unstored, position });
+      }
+      throw error;
+    } finally {
+      ended();
+      timeline.working--;
+    }
+  }
+
+  /** Calls the step's function, and stores what undoes it (executor.ST2). */
+  async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
+    const { bigint, lost } = this.#parts;
+    const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
+    scope.open = false;
+    const what = `the result of step ${JSON.stringify(scope.name)}`;
+    let result: string | undefined;
+    try {
+      return result = encodeJson(value, {
+        charsMax: RESULT_CHARS_MAX,
+        what,
+        digits: bigint === true,
+        isReturned: true,
+        lost,
+      });
+    } finally {
+      // A step whose result can't be stored has had its effect all the same.
+      const given = () => result === undefined ? value : parseOwnJson(result, bigint);
+      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
+    }
+  }
+
+  async #storeUndo(
+    { name, turn, tries }: StepScope,
+    { request, payloadOf }: NonNullable<StepRules["undo"]>,
+    { result, given }: { readonly result: string | undefined; readonly given: () => unknown },
+  ): Promise<void> {
+    const { host } = this.#parts;
+    try {
+      const payload = payloadOf === undefined && result !== undefined ? result : encodeJson(
+        payloadOf === undefined ? given() : await payloadOf(given() as never),
+        { charsMax: PAYLOAD_BYTES_MAX, what: "its payload", digits: true },
+      );
+      await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload });
+    } catch (error) {
+      await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);
+    }
+  }
+
+  /** Resolves when it is the turn of this result. `stored` is called before, as soon as it is durable. */
+  async #store(
+    scope: StepScope,
+    result: string,
+    { failure, stored }: { failure?: Pick<StepEffects, "error" | "backoffMs">; stored: () => void },
+  ): Promise<void> {
+    const { name, turn, tries, submitted, inner } = scope;
+    const { keep, waits } = this.#parts;
+    const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
+    const effects = isPlain ? undefined : { ...await effectsOf(scope), ...failure };
+    this.#ledger.length++;
+    await this.timeline.append(async (position) => {
+      // The outcome of a wait may reach the journal first.
+      if ((waits ?? this.timeline.onQuiet) !== undefined) {
+        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position });
+      } else if (effects !== undefined) await keep(name, result, turn, effects);
+      else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
+      stored();
+    });
+  }
+
+  /** Undefined: no further try follows. */
+  #backoffOf(error: unknown, policy: RetryPolicy, failures: number): number | undefined {
+    const failure = failureOf(error, { log: this.#parts.log });
+    const next = decideRetry(
+      policy,
+      { ...failure, errorName: failure.error.name, bases: failure.error.bases, failures },
+      Math.random(),
+    );
+    return next.kind === "retry" ? next.delayMs : undefined;
+  }
+
+  /** Returns the function to call when the try is stored, or won't be. */
+  #noteRunning({ outer, undo }: StepCall): () => void {
+    if (outer !== undefined) return () => {};
+    let resolve = (_?: unknown) => {};
+    const running = { ended: new Promise((given) => resolve = given), hasUndo: undo !== undefined };
+    this.#running.push(running);
+    return () => {
+      this.#running = this.#running.filter((one) => one !== running);
+      resolve();
+    };
+  }
+
+  #assertRoom(): void {
+    const { ended = [], open = [] } = this.#parts.waits ?? {};
+    if (this.#ledger.length + ended.length + open.length < JOURNAL_LINES_MAX) return;
+    const rule = `a job can have ${JOURNAL_LINES_MAX} steps at most, waits included: use a ` +
+      "checkpoint to track progress instead, or go on with ctx.continueAsNew";
+    throw new StepRefusedError(rule);
+  }
+
+  /** The innermost step of this attempt that the running code belongs to, and whose function has not ended. */
+  #openScope(): StepScope | undefined {
+    if (this.#ledger.isUnused) return undefined;
+    let scope = currentScope.getStore();
+    while (scope?.open === false) scope = scope.outer;
+    return scope?.owner === this ? scope : undefined;
+  }
+}
+
+/** Rejects if a submission was refused (executor.ST1). */
+async function effectsOf({ submitted, inner, tries }: StepScope): Promise<StepEffects> {
+  const calls: JobRequestCall[] = [];
+  for (const { call, accepted } of submitted) {
+    await accepted;
+    if (call.kind === "submit") calls.push(call);
+  }
+  // A job has no more steps; only uses that failed can be beyond this.
+  return {
+    submitted: calls,
+    inner: inner.slice(0, JOURNAL_LINES_MAX),
+    ...(tries > 1 && { try: tries }),
+  };
+}
+
+function hint(name: string): string {
+  return `give each a unique name, e.g. \`${name} \${id}\``;
+}

@@ -1,0 +1,235 @@
+/**
+ * The functions of `ctx` that wait: checks their arguments, and turns outcomes into their values.
+ *
+ * Not here: when a wait is reported, and when its job is suspended (waits.ts).
+ * @module
+ */
+import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
+import {
+  FAN_OUT_CONCURRENCY,
+  NO_ITEMS,
+  SIGNAL_NAME,
+  SIGNAL_NAME_RULE,
+  type StoredWaits,
+  WAIT_NAME_CHARS_MAX,
+  type WaitOutcome,
+  type WaitTime,
+} from "../../actors/job/attempt/waits.ts";
+import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
+import { fnv1a } from "../../runtime/ids.ts";
+import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
+import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
+import { reportOf } from "../attempt/error_report.ts";
+import { failureOf } from "../attempt/failure.ts";
+import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.ts";
+import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
+import type { Backoff } from "../steps/steps.ts";
+import { storedError, WaitRefusedError } from "./errors.ts";
+import { fanOutOf, sendItems } from "./fan_out.ts";
+import { formerText } from "./former_text.ts";
+import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
+import { Watched } from "./watched.ts";
+
+export interface WaitFunctionParts extends WaitParts {
+  readonly log: (...parts: readonly unknown[]) => void;
+  readonly warnOfUnit: (path: string, value: unknown) => void;
+  readonly bigint?: BigIntChoice;
+}
+
+/** Created with an attempt's first wait. */
+export class WaitFunctions {
+  readonly #parts: WaitFunctionParts;
+  readonly #waits: Waits;
+  readonly #emptyBelow: number | undefined;
+
+  constructor(stored: StoredWaits | undefined, parts: WaitFunctionParts) {
+    this.#parts = parts;
+    this.#waits = new Waits(stored, parts);
+    this.#emptyBelow = stored?.emptyBelow;
+  }
+
+  /** See {@link Waits.finish}. */
+  finish(): Promise<void> {
+    return this.#waits.finish();
+  }
+
+  sleep(when: unknown, options?: WaitOptions): Promise<void> {
+    return this.#use("ctx.sleep", () => {
+      const { name = "sleep" } = optionsOf(options, ["name"]);
+      const time = timeOf(when, "the time");
+      this.#parts.warnOfUnit("ctx.sleep", when);
+      return { kind: "sleep", name, terms: () => ({ kind: "sleep", ...time }), valueOf: () => {} };
+    });
+  }
+
+  backOff({ name, delayMs, ...backoff }: Backoff): Promise<void> {
+    const terms = () => ({ kind: "sleep", delayMs } as const);
+    return this.#waits.use({ kind: "sleep", name, backoff, terms, valueOf: () => {} });
+  }
+
+  waitFor(signal: string, options?: WaitOptions & { timeout?: unknown }): Promise<unknown> {
+    return this.#use("ctx.waitFor", () => {
+      const { name = signal, timeout } = optionsOf(options, ["name", "timeout"]);
+      if (typeof signal !== "string" || !SIGNAL_NAME.test(signal)) {
+        throw new TypeError(`the name of a signal ${SIGNAL_NAME_RULE}`);
+      }
+      const time = timeout === undefined ? {} : timeOf(timeout, "timeout");
+      this.#parts.warnOfUnit("the timeout of ctx.waitFor", timeout);
+      return {
+        kind: "signal",
+        name,
+        check: signal,
+        terms: () => ({ kind: "signal", signal, ...time }),
+        valueOf: (outcome) => this.#valueOf(outcome, "the signal's body"),
+      };
+    });
+  }
+
+  call(handler: string, value: unknown, options?: CallOptions): Promise<unknown> {
+    return this.#use("ctx.call", () => {
+      const { name, detached = false, ...job } = optionsOf(options);
+      if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
+      const lost = lostIfRepeated(this.#waits.hasBegun("call", name ?? handler));
+      const request = requestOf(handler, job, lost);
+      this.#parts.warnOfUnit("the timeout of ctx.call", job.timeout);
+      const payload = this.#encode(value, "the payload", lost);
+      return {
+        kind: "call",
+        name: name ?? handler,
+        // Without a name, only its payload tells a call from another one that new code has put before it.
+        check: name === undefined ? hashOf(payload) : hashOf(handler),
+        formerCheck() {
+          const text = name === undefined ? formerText(value) : undefined;
+          return text && hashOf(text);
+        },
+        terms: () => ({ kind: "call", request, payload, detached }),
+        valueOf: (outcome) => {
+          if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
+          return this.#valueOf(outcome, "the child's result");
+        },
+      };
+    });
+  }
+
+  callEach(handler: string, items: unknown, options?: CallEachOptions): Promise<unknown> {
+    return this.#use("ctx.callEach", () => {
+      const { name, concurrency = FAN_OUT_CONCURRENCY.standard, ...job } = optionsOf(options);
+      const { max } = FAN_OUT_CONCURRENCY;
+      if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > max) {
+        throw new TypeError(`concurrency must be a whole number from 1 to ${max}`);
+      }
+      if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
+      const lost = lostIfRepeated(this.#waits.hasBegun("each", name ?? handler));
+      const request = requestOf(handler, job, lost);
+      this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
+      const { timeline, steps, hasRevision } = this.#parts;
+      const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
+      const encode = (item: unknown, what: string) => this.#encode(item, what);
+      const parse = (text: string) => this.#parse(text, "a child's result");
+      return {
+        kind: "each",
+        name: name ?? handler,
+        check: hashOf(handler),
+        terms: async (key) => {
+          if (timeline.isBefore(this.#emptyBelow ?? -Infinity)) return null;
+          const sent = await sendItems(items, { key, request, encode, ask });
+          return sent.total === 0 && !hasRevision
+            ? null
+            : { kind: "each", request, concurrency, ...sent };
+        },
+        valueOf: ({ result, error }) => {
+          if (error !== undefined) throw storedError(error);
+          steps.errors.childCompleted();
+          const ended = result === undefined ? NO_ITEMS : JSON.parse(result);
+          return fanOutOf(ended, { ask, parse });
+        },
+      };
+    });
+  }
+
+  #use<Value>(title: string, describe: () => WaitCall<Value>): Promise<Value> {
+    let call: WaitCall<Value>;
+    try {
+      const step = this.#parts.steps.current;
+      if (step !== undefined) {
+        throw new TypeError(
+          `it was called inside the step ${JSON.stringify(step)}, but a step can't wait: ` +
+            "call it before or after the step",
+        );
+      }
+      call = describe();
+      const { name } = call;
+      if (typeof name !== "string" || name === "" || name.length > WAIT_NAME_CHARS_MAX) {
+        throw new TypeError(`name must be a string of 1 to ${WAIT_NAME_CHARS_MAX} characters`);
+      }
+    } catch (cause) {
+      const error = new WaitRefusedError(`${title}: ${reportOf(cause).message}`);
+      this.#parts.fail(failureOf(error));
+      return Watched.of(Promise.reject(error));
+    }
+    return this.#waits.use(call);
+  }
+
+  #valueOf({ result, error }: WaitOutcome, what: string): unknown {
+    if (error !== undefined) throw storedError(error);
+    return result === undefined ? undefined : this.#parse(result, what);
+  }
+
+  #parse(text: string, what: string): unknown {
+    const { bigint, log } = this.#parts;
+    return parseForeignJson({ text, what, bigint, log });
+  }
+
+  #encode(value: unknown, what: string, lost?: EncodeOptions["lost"]): string {
+    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true, lost });
+  }
+}
+
+/** `known`: all options that there are; absent: the node checks them. */
+function optionsOf<Options extends object>(
+  options: Options | undefined,
+  known?: readonly string[],
+): Partial<Options> {
+  if (options === undefined) return {};
+  if (typeof options !== "object" || options === null) {
+    throw new TypeError("the options must be an object");
+  }
+  const unknown = known && Object.keys(options).find((key) => !known.includes(key));
+  if (unknown === undefined) return options;
+  throw new TypeError(
+    `there is no option ${JSON.stringify(unknown)}, only ${known?.join(" and ")}`,
+  );
+}
+
+function timeOf(when: unknown, what: string): WaitTime {
+  const delayMs = parseDelay(when);
+  if (delayMs !== undefined) return { delayMs };
+  const untilMs = typeof when === "string"
+    ? parseInstant(when)
+    : when instanceof Date
+    ? when.getTime()
+    : undefined;
+  if (untilMs !== undefined && untilMs < INSTANT_MS_END) return { untilMs: Math.max(0, untilMs) };
+  const shown = typeof when === "string" ? JSON.stringify(when.slice(0, 100)) : String(when);
+  throw new TypeError(
+    `${what} must be a duration of up to ${DURATION_MS_MAX / 86_400_000} days ` +
+      `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z", but is ${shown}`,
+  );
+}
+
+function requestOf(name: unknown, options: object, lost: EncodeOptions["lost"]): string {
+  if (typeof name !== "string") throw new TypeError("the handler's name must be a string");
+  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
+  return encodeJson({ ...options, name }, { ...bounds, lost });
+}
+
+function hashOf(text: string): string {
+  return `${text.length.toString(36)}.${(fnv1a(text) >>> 0).toString(36)}`;
+}
+
+function isIterable(value: unknown): value is Iterable<unknown> | AsyncIterable<unknown> {
+  return typeof value === "object" && value !== null &&
+    (Symbol.iterator in value || Symbol.asyncIterator in value);
+}

@@ -1,0 +1,356 @@
+/**
+ * Waits: the waits of one attempt: finds their stored outcomes, reports new ones, and suspends the job.
+ *
+ * When the handler awaits a wait and nothing else of it is under way, the attempt ends, and its promises never settle.
+ * While steps run beside open waits, it asks the node for their outcomes instead.
+ *
+ * Invariants: executor.WT1. A wait gets only an outcome that was stored for the same kind, name, turn and check.
+ * executor.WT2. The errors of steps are stored before any wait that follows them, so that a replay takes the same way.
+ * executor.WT3. An attempt that is bound to fail, or was told to stop, begins no wait.
+ * Not here: the functions of `ctx` (wait_functions.ts), the order of results (timeline.ts).
+ * @module
+ */
+import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
+import { NEW_WAITS_MAX, type NewWait, REVISION, type StoredWaits, WAIT_PAYLOAD_CHARS_MAX, type WaitAnswer, waitId, type WaitKey, type WaitOutcome, type WaitReport, type WaitRequest, type WaitTerms } from "../../actors/job/attempt/waits.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { failureOf } from "../attempt/failure.ts";
+import { Map, Promise } from "../attempt/primordials.ts";
+import type { Checkpoints } from "../steps/checkpoints.ts";
+import type { Steps } from "../steps/steps.ts";
+import { stretchOf } from "./combinators.ts";
+import { ReplayMismatchError } from "./errors.ts";
+import { type SignalWait, TakenSignals } from "./taken_signals.ts";
+import type { Timeline } from "./timeline.ts";
+import { Listeners, never, Watched } from "./watched.ts";
+
+export interface WaitParts {
+  readonly timeline: Timeline;
+  readonly steps: Steps;
+  readonly checkpoints: Pick<Checkpoints, "before">;
+  /** False while a node doesn't know the worker protocol's present revision. */
+  readonly hasRevision: boolean;
+  readonly signal: () => AbortSignal;
+  /** Rejects when the attempt is over. */
+  readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
+  /** Ends the attempt now. */
+  readonly end: (outcome: AttemptOutcome) => void;
+  /** Makes the attempt end like this, however its code ends. */
+  readonly fail: (outcome: AttemptOutcome) => void;
+  /** The outcome that the attempt is bound to have, if any. */
+  readonly fate: () => AttemptOutcome | undefined;
+  /** Starts a timer, and returns the function that cancels it. */
+  readonly after: (ms: number, run: () => void) => () => void;
+}
+
+/** One use of a function of `ctx` that waits. */
+export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
+  /** What a stored wait must have to be this one. */
+  readonly check?: string;
+  /** Another check that fits. Called only if the stored one differs. */
+  readonly formerCheck?: () => string | undefined;
+  /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
+  readonly backoff?: { readonly turn: number; readonly listeners: Listeners };
+  /** Called only if the wait is new. Null: it ends at once, without a result, and is not stored. */
+  readonly terms: (key: WaitKey) => WaitTerms | Promise<WaitTerms | null>;
+  /** What the handler gets; may throw. */
+  readonly valueOf: (outcome: WaitOutcome) => Value;
+}
+
+/** A wait that the handler has begun, and whose outcome hasn't come. */
+interface PendingWait {
+  readonly listeners: Listeners;
+  readonly isBackoff: boolean;
+  readonly signalWait: SignalWait | undefined;
+  readonly settle: (outcome: PlacedOutcome) => void;
+  /** Set until the node has it. */
+  unsent: NewWait | undefined;
+  /** Its items are being sent. */
+  isPreparing: boolean;
+}
+
+type PlacedOutcome = StoredWaits["ended"][number];
+
+export class Waits {
+  readonly #parts: WaitParts;
+  readonly #ended = new Map<string, PlacedOutcome>();
+  /** The checks of the waits that earlier attempts have left open. */
+  readonly #open = new Map<string, string | undefined>();
+  readonly #pending = new Map<string, PendingWait>();
+  readonly #turns = new Map<string, number>();
+  #known: number;
+  #signals: number;
+  /** The last report that the node had no news for. */
+  #answered = "";
+  #cancelTimer: (() => void) | undefined;
+  #mayAsk = true;
+  /** Set when the handler has returned. */
+  #finished: (() => void) | undefined;
+
+  constructor(stored: StoredWaits | undefined, parts: WaitParts) {
+    this.#parts = parts;
+    for (const outcome of stored?.ended ?? []) this.#ended.set(outcome.id, outcome);
+    for (const { id, check } of stored?.open ?? []) this.#open.set(id, check);
+    this.#known = stored?.ended.length ?? 0;
+    this.#signals = stored?.signals ?? 0;
+    parts.timeline.onQuiet = () => this.#decide();
+    parts.timeline.isInStep = () => parts.steps.current !== undefined;
+    parts.timeline.onTurn = () => this.#passOnSpareSignal();
+  }
+
+  use<Value>(call: WaitCall<Value>): Promise<Value> {
+    const { timeline } = this.#parts;
+    if (timeline.isHalted || timeline.isClosed) return never();
+    const { kind, name, check, backoff } = call;
+    const key = { kind, name, turn: backoff?.turn ?? this.#nextTurn(`${kind}:${name}`) };
+    const id = waitId(key);
+    const stored = this.#ended.get(id);
+    const isNew = stored === undefined && !this.#open.has(id);
+    if (backoff === undefined) this.#announce(key, { isStored: !isNew });
+    if (timeline.isClosed) return never();
+    const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
+    const fits = isNew || storedCheck === check ||
+      storedCheck !== undefined && storedCheck === call.formerCheck?.();
+    if (!fits) this.#parts.fail(failureOf(mismatchOf(key))); // (executor.WT1)
+    const listeners = backoff?.listeners ?? new Listeners(timeline);
+    const stretch = stretchOf(timeline);
+    const signalWait = kind === "signal" && fits
+      ? (timeline.signals ??= new TakenSignals()).begin({ signal: check!, listeners, stretch })
+      : undefined;
+    let settle: PendingWait["settle"] = () => {};
+    const value = new Promise<WaitOutcome>((resolve) => {
+      if (fits) settle = (outcome) => this.#deliver(outcome, signalWait, resolve);
+    }).then(call.valueOf);
+    if (stored !== undefined && fits) settle(stored);
+    else {
+      const isBackoff = backoff !== undefined;
+      const wait = {
+        listeners,
+        isBackoff,
+        signalWait,
+        settle,
+        unsent: undefined,
+        isPreparing: false,
+      };
+      this.#pending.set(id, wait);
+      if (isNew) this.#prepare(wait, { ...key, check }, call.terms(key));
+    }
+    timeline.schedule();
+    return backoff === undefined ? Watched.of(value, listeners) : value;
+  }
+
+  /** Tells whether an earlier attempt has begun the next use of this name. */
+  hasBegun(kind: WaitKey["kind"], name: string): boolean {
+    const id = waitId({ kind, name, turn: (this.#turns.get(`${kind}:${name}`) ?? 0) + 1 });
+    return this.#ended.has(id) || this.#open.has(id);
+  }
+
+  #nextTurn(use: string): number {
+    const turn = (this.#turns.get(use) ?? 0) + 1;
+    this.#turns.set(use, turn);
+    return turn;
+  }
+
+  /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
+  #announce(key: WaitKey, { isStored }: { readonly isStored: boolean }): void {
+    const { timeline, steps, checkpoints, fail } = this.#parts;
+    timeline.signals?.used();
+    steps.errors.waitBegins(key);
+    checkpoints.before({ ...key, isStored })?.catch((error) => fail(failureOf(error)));
+  }
+
+  #deliver(
+    outcome: PlacedOutcome,
+    wait: SignalWait | undefined,
+    to: (outcome: WaitOutcome) => void,
+  ): void {
+    const { timeline } = this.#parts;
+    const { result: body, position } = outcome;
+    if (wait !== undefined && body !== undefined) wait.taken = { body, position };
+    void timeline.turnOf(position).then(() => {
+      if (this.#finished !== undefined && wait !== undefined) return;
+      if (wait?.taken !== undefined) timeline.signals?.deliver(wait);
+      to(outcome);
+    });
+  }
+
+  /** Gives a spare signal to the latest wait for it. */
+  #passOnSpareSignal(): void {
+    const { signals } = this.#parts.timeline;
+    if (signals === undefined || this.#finished !== undefined) return;
+    for (const [id, { signalWait, listeners, settle }] of [...this.#pending].reverse()) {
+      const spare = signalWait && listeners.interest !== "lost" &&
+        signals.takeSpare(signalWait.signal);
+      if (!spare) continue;
+      this.#pending.delete(id);
+      return settle({ id, result: spare.body, position: spare.position });
+    }
+  }
+
+  /** Sends the node a request. If it is refused, the attempt fails, and this resolves with undefined. */
+  async ask(request: WaitRequest): Promise<WaitAnswer | undefined> {
+    if (this.#fate() !== undefined) return undefined; // (executor.WT3)
+    try {
+      const answer = await this.#parts.ask(request);
+      if (answer.refusal === undefined) return answer;
+      this.#parts.fail(refusedWaits(answer.refusal));
+    } catch (error) {
+      this.#parts.fail(failureOf(error));
+    }
+  }
+
+  /** The handler has returned. Resolves when the detached children that it didn't await are created. */
+  async finish(): Promise<void> {
+    const { timeline } = this.#parts;
+    this.#finished = () => {};
+    timeline.signals?.used();
+    // The answer may bring a signal, which is then unread.
+    while (timeline.reporting !== undefined) await timeline.reporting;
+    for (const [id, { unsent }] of this.#pending) {
+      if (!isDetached(unsent)) this.#pending.delete(id);
+    }
+    this.#cancelTimer?.();
+    if (this.#pending.size === 0) return;
+    timeline.schedule();
+    await new Promise<void>((resolve) => this.#finished = resolve);
+  }
+
+  #prepare(
+    wait: PendingWait,
+    key: WaitKey & Pick<NewWait, "check">,
+    terms: ReturnType<WaitCall<unknown>["terms"]>,
+  ): void {
+    if (!("then" in terms)) return void (wait.unsent = { ...key, ...terms });
+    const { timeline, fail } = this.#parts;
+    wait.isPreparing = true;
+    timeline.working++;
+    terms.then((ready) => {
+      if (ready !== null) return void (wait.unsent = { ...key, ...ready });
+      this.#pending.delete(waitId(key));
+      wait.settle({ id: waitId(key), position: -1 });
+    }, (error) => fail(failureOf(error))).then(() => {
+      wait.isPreparing = false;
+      timeline.working--;
+      timeline.schedule();
+    });
+  }
+
+  #fate(): AttemptOutcome | undefined {
+    const { aborted, reason } = this.#parts.signal();
+    return this.#parts.fate() ?? (aborted ? failureOf(reason) : undefined);
+  }
+
+  /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
+  #decide(): void {
+    const { timeline, steps } = this.#parts;
+    if (timeline.reporting !== undefined) return;
+    const waits = [...this.#pending.values()];
+    const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
+    const fate = this.#fate();
+    if (this.#finished !== undefined && (fate !== undefined || unsent.length === 0)) {
+      return this.#finished();
+    }
+    const isIdle = timeline.isIdle && !timeline.isClosed && this.#finished === undefined &&
+      waits.some(({ listeners }) => listeners.interest === "awaited");
+    if (fate !== undefined) { // (executor.WT3)
+      const isStuck = isIdle || waits.some(({ listeners }) => listeners.holdsUpStep);
+      return isStuck ? this.#end(fate) : undefined;
+    }
+    const isOver = timeline.isClosed && this.#finished === undefined;
+    if (isOver && !waits.some(({ listeners }) => listeners.holdsUpStep)) return;
+    if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
+      return this.#exclusively(() => steps.storeErrors());
+    }
+    const report = this.#reportOf(unsent);
+    // A signal in the mailbox, or a fan-out without items, is worth a request, because that saves a replay.
+    const mayHaveSignal = this.#signals > 0 && this.#answered !== textOf(report) &&
+      report.awaited.some((id) => id.startsWith("signal:"));
+    const hasEmptyFanOut = unsent.some((wait) => wait.kind === "each" && wait.total === 0);
+    if (isIdle && report.begin.length === unsent.length && !mayHaveSignal && !hasEmptyFanOut) {
+      return this.#end(suspension(report));
+    }
+    if (isIdle || unsent.length > 0 || this.#mayAsk && report.awaited.length > 0) {
+      this.#exclusively(() => this.#report(report));
+    }
+  }
+
+  #reportOf(unsent: readonly NewWait[]): WaitReport {
+    let chars = 0;
+    const begin = unsent.slice(0, NEW_WAITS_MAX).filter((wait) => {
+      const fits = chars < WAIT_PAYLOAD_CHARS_MAX;
+      if ("payload" in wait) chars += wait.payload.length + wait.request.length;
+      return fits;
+    });
+    const awaited = [...this.#pending].flatMap(
+      ([id, { listeners, isBackoff, unsent, isPreparing }]) => {
+        const isLost = listeners.interest === "lost" && !isBackoff;
+        return isLost || isPreparing || unsent && !begin.includes(unsent) ? [] : id;
+      },
+    );
+    return {
+      known: this.#known,
+      begin,
+      awaited,
+      ...(this.#parts.hasRevision && { revision: REVISION }),
+    };
+  }
+
+  async #report(report: WaitReport): Promise<void> {
+    const { timeline, after } = this.#parts;
+    this.#cancelTimer?.();
+    const answer = await this.ask({ kind: "wait", ...report });
+    if (answer === undefined) return;
+    const { begun, ended = [], signals = 0, askInMs = 0 } = answer;
+    for (const wait of begun ? report.begin : []) {
+      const pending = this.#pending.get(waitId(wait));
+      if (pending !== undefined) pending.unsent = undefined;
+    }
+    for (const outcome of ended) {
+      const placed = { ...outcome, position: timeline.length++ };
+      this.#ended.set(outcome.id, placed);
+      this.#pending.get(outcome.id)?.settle(placed);
+      this.#pending.delete(outcome.id);
+    }
+    this.#known += ended.length;
+    this.#signals = signals;
+    this.#answered = textOf(report);
+    this.#mayAsk = ended.length > 0;
+    if (this.#mayAsk || this.#finished !== undefined) return;
+    this.#cancelTimer = after(askInMs, () => {
+      this.#mayAsk = true;
+      timeline.schedule();
+    });
+  }
+
+  #exclusively(work: () => Promise<void>): void {
+    const { timeline, fail } = this.#parts;
+    void timeline.exclusively(() => work().catch((error) => fail(failureOf(error))));
+  }
+
+  #end(outcome: AttemptOutcome): void {
+    this.#cancelTimer?.();
+    this.#parts.timeline.isHalted = true;
+    this.#parts.end(outcome);
+  }
+}
+
+function isDetached(wait: NewWait | undefined): boolean {
+  return wait?.kind === "call" && wait.detached === true;
+}
+
+function textOf({ known, awaited }: WaitReport): string {
+  return `${known} ${awaited}`;
+}
+
+function mismatchOf({ kind, name, turn }: WaitKey): Error {
+  const what = kind === "signal" ? "another signal" : "another handler or payload";
+  return new ReplayMismatchError(
+    `the replay doesn't fit this job's history: use ${turn} of the ${
+      kind === "each" ? "fan-out" : kind
+    } ` +
+      `${
+        JSON.stringify(name)
+      } was stored for ${what}. Either the code has changed, or a payload differs ` +
+      "from run to run. Give each wait a name of its own with the option `name`, or compute the payload " +
+      "in a step; then retry the job",
+  );
+}

@@ -1,0 +1,103 @@
+/**
+ * The program `orrery dev [DIR] [flags]`: a node for writing handlers.
+ * It differs from `orrery node` in its surroundings: it reads the project's `.env`, has a store of its own, reloads
+ * handlers when a file is saved, and prints for people.
+ * @module
+ */
+import { configure, runNode } from "../../main.ts";
+import type { RunningNode } from "../../node.ts";
+import { devSources, OWN_DIR } from "./dev_sources.ts";
+import { variablesOf } from "./env_file.ts";
+import { reportJobs } from "./job_reporter.ts";
+import { watchProject } from "./project_watch.ts";
+import { COLOURS, logText, type Paint, PLAIN } from "./terminal_text.ts";
+import { TextError } from "../../runtime/files/text.ts";
+import { readTextFileIfAny } from "../../runtime/files/text_file_driver.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
+import { helpText } from "../../config/flags.ts";
+import { log } from "../../runtime/telemetry/log.ts";
+
+/** Prints to the console even after the log has replaced it. */
+const print = console.log.bind(console);
+
+function enter(dir: string): void {
+  try {
+    Deno.chdir(dir);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    console.error(`orrery dev: cannot open the folder ${dir}: ${why}`);
+    Deno.exit(2);
+  }
+}
+
+/** Existing variables win over the project's file. */
+function takeEnvironment(): void {
+  try {
+    for (const [name, value] of Object.entries(variablesOf(readTextFileIfAny(".env") ?? ""))) {
+      if (!Deno.env.has(name)) Deno.env.set(name, value);
+    }
+  } catch (error) {
+    console.error(
+      `orrery dev: .env ${error instanceof TextError ? error.message : `cannot be read: ${error}`}`,
+    );
+    Deno.exit(2);
+  }
+}
+
+/** Creates the folder of the store, which Git ignores. */
+function makeOwnDir(): void {
+  Deno.mkdirSync(OWN_DIR, { recursive: true });
+  Deno.writeTextFileSync(`${OWN_DIR}/.gitignore`, "*\n");
+}
+
+const HELP = `Usage: orrery dev [DIR] [flags]
+
+Starts a development node for the project in DIR (default: the current folder). It reloads
+./handlers when you save a file, loads ./.env, and stores jobs in ./.orrery. It does not read
+cluster.json. It accepts the same flags as a node:
+`;
+
+/** Starts the node with the arguments of `orrery dev`. It runs until it is stopped, which ends the process. */
+export async function runDevNode(args: string[]): Promise<RunningNode> {
+  if (args.includes("--help")) {
+    print(`${HELP}${helpText().slice(helpText().indexOf("\n") + 1)}`);
+    Deno.exit(0);
+  }
+  const [first = "", ...rest] = args;
+  const hasDir = first !== "" && !first.startsWith("-");
+  if (hasDir) enter(first);
+  takeEnvironment();
+  const { sources, hasOwnStore } = devSources({
+    args: hasDir ? rest : args,
+    env: Deno.env.toObject(),
+    readFile: readTextFileIfAny,
+  });
+  const configured = configure(sources);
+  if (configured.config.node.processes !== 1) {
+    console.error("orrery dev runs a single process: remove --processes, or use orrery node");
+    Deno.exit(2);
+  }
+  if (hasOwnStore) makeOwnDir();
+  const paint: Paint = Deno.stdout.isTerminal() && !Deno.env.has("NO_COLOR") ? COLOURS : PLAIN;
+  let last: string | undefined;
+  const node = await runNode(configured, {
+    sources,
+    write: (line) => {
+      const said = JSON.parse(line);
+      const text = logText(said, paint);
+      // A repeated message is printed once.
+      if (text === undefined || text === last && said["log.level"] !== "info") return;
+      print(last = text);
+    },
+  });
+  reportJobs({ jobs: node.jobs, clock: systemClock, paint, print });
+  const watched = watchProject(Deno.cwd(), { clock: systemClock, changed: () => node.reload() });
+  watched.catch((error) => {
+    log("warn", "cannot watch files for changes: run `orrery handlers reload` after saving", {
+      error,
+    });
+  });
+  return node;
+}
+
+if (import.meta.main) await runDevNode(Deno.args);

@@ -1,0 +1,178 @@
+/**
+ * HandlerSubmission: what `ctx.submit` asks for, read by the rules of `POST /job`, and the id that it gets.
+ *
+ * Intuition: an id is made of the submitting job and of the submission's key or place, so the same one gets it in
+ * every attempt. Where users say what the id hangs on, it lies in another shard, and a relay makes the job
+ * (actors/job/submitting/relay.ts).
+ *
+ * Invariants: submit.HS1. Nothing goes where the submitting job's key may not: neither its queue nor its keys are
+ * others'.
+ * submit.HS2. Nor is anything run that the key may not have run, or that there is no room for.
+ * @module
+ */
+import type { DedupRule } from "../../actors/unique/spec.ts";
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
+import {
+  type CallOrigin,
+  type JobRequestCall,
+  type ReadSubmission,
+  SubmissionRefused,
+} from "../../actors/job/submitting/submit_call.ts";
+import { companionId, submittedId } from "../../actors/job/submitting/ids.ts";
+import type { Submission } from "../../actors/job/submitting/submission.ts";
+import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { JsonPart } from "../../runtime/json/part.ts";
+import { scanJson } from "../../runtime/json/scan.ts";
+import { covers } from "../../services/access/permissions.ts";
+import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
+import { sharedKeyHash } from "../../services/jobs/submit/deduplicated_submission.ts";
+import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
+import { JSON_DEPTH_MAX, SHARED_KEY_CHARS_MAX } from "../../gateway/limits.ts";
+import {
+  dedupShape,
+  EITHER_TIME_RULE,
+  type JobDefaults,
+  jobShape,
+  jobTemplate,
+  KEY_RULE,
+} from "../../gateway/jobs/job_request.ts";
+import { checkExpires, duration, instant, jobId } from "../../gateway/schemas/fields.ts";
+import { check, type FieldError } from "../../gateway/schemas/validate.ts";
+import { z } from "../../deps.ts";
+
+const NOT_BY_HANDLERS_RULE =
+  "is only supported by POST /job: ctx.submit accepts single jobs, optionally with a unique key";
+const notByHandlers = z.never(NOT_BY_HANDLERS_RULE).optional();
+
+/** What a handler may give `ctx.submit`, but for the payload. */
+const submissionSchema = z.strictObject({
+  ...jobShape,
+  payload: z.never("is the second argument of ctx.submit").optional(),
+  runAt: instant.optional(),
+  delay: duration().optional(),
+  id: jobId.optional(),
+  key: z.string().min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional(),
+  unique: dedupShape.unique.unwrap().omit({ onConflict: true }).optional(),
+  debounce: notByHandlers,
+  throttle: notByHandlers,
+  schedule: notByHandlers,
+}).superRefine((request, context) => {
+  const { runAt, delay, id, key, unique } = request;
+  const refuse = (path: string, message: string) =>
+    context.addIssue({ code: "custom", path: [path], message });
+  if (runAt !== undefined && delay !== undefined) refuse("delay", EITHER_TIME_RULE);
+  checkExpires({ ...request, schedule: undefined }, refuse);
+  const names = Object.entries({ unique, id, key }).filter(([, given]) => given !== undefined);
+  const [first, second] = names.map(([name]) => name);
+  if (first && second) refuse(second, `${first} and ${second} can't be used together`);
+});
+
+/** Hex digits of a submission's name: two of one shard never have the same. */
+const NAME_CHARS = 20;
+
+type Origin = Parameters<ReadSubmission>[1];
+/** Calls in a step are numbered within it, so that skipping the step changes no other id. */
+type Place = NonNullable<JobRequestCall["step"]> | number;
+type Request = z.output<typeof submissionSchema>;
+
+/** Reads what handlers submit; `defaults` as for requests, `quotas` by their last count. */
+export function readSubmission(
+  defaults: JobDefaults,
+  quotas?: Pick<QuotaCheck, "take">,
+): ReadSubmission {
+  return (call, origin) => {
+    const checked = check(submissionSchema, JSON.parse(call.request));
+    if (!checked.ok) throw refusal(checked.errors);
+    const request = checked.value;
+    const { namespaces, limits, queue: own } = origin.submitter;
+    const queue = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null) ?? own;
+    if (limits?.handlers?.includes(request.name) === false) { // (submit.HS2)
+      const message =
+        `the API key that submitted this job is not allowed to submit ${request.name}`;
+      throw refusal([{ path: "name", message }]);
+    }
+    if (!covers(namespaces ?? null, queue)) { // (submit.HS1)
+      throw refusal([{ path: "queue", message: `${queue} is outside the namespaces of this job` }]);
+    }
+    const payload = payloadOf(call.payload);
+    const made = jobTemplate({ ...request, queue, payload }, defaults);
+    if (!made.ok) throw refusal(made.errors);
+    const full = !origin.unmetered && quotas?.take([{
+      ...made.template,
+      ...(namespaces !== undefined && { namespaces }),
+      ...(limits !== undefined && { limits }),
+    }]);
+    if (full) throw new SubmissionRefused(full.detail, true); // (submit.HS2)
+    const { runAt: runAtMs = null, delay: delayMs = 0 } = request;
+    const trace = traceOf(origin);
+    return {
+      job: made.template,
+      runAtMs,
+      delayMs,
+      ...naming(request, { origin, queue, place: call.step ?? origin.count }),
+      ...(trace && { trace }),
+    };
+  };
+}
+
+/** The text as it came, so that no number in it changes. */
+function payloadOf(text: string): JsonPart {
+  const refuse = (message: string) => refusal([{ path: "payload", message }]);
+  if (scanJson(text).depth > JSON_DEPTH_MAX) {
+    throw refuse(`must be nested at most ${JSON_DEPTH_MAX} levels deep`);
+  }
+  try {
+    JSON.parse(text);
+  } catch {
+    throw refuse("is not JSON");
+  }
+  return new JsonPart(text);
+}
+
+/** The submission's id, and how it comes to it. */
+function naming(
+  { id, key, unique }: Request,
+  { origin, queue, place }: {
+    readonly origin: Origin;
+    readonly queue: string;
+    readonly place: Place;
+  },
+): Pick<Submission, "id" | "relay"> {
+  const name = nameOf(origin, key ?? place);
+  const parent = actorId(origin.jobId);
+  const relayed = (own: string, gate: DedupRule | null = null) => ({
+    id: actorId(own),
+    relay: { id: companionId(parent, name), gate },
+  });
+  if (id !== undefined) {
+    const why = whyReserved(id);
+    if (why !== null) throw refusal([{ path: "id", message: why }]);
+    return relayed(id);
+  }
+  if (unique !== undefined) {
+    const { window: windowMs = null } = unique;
+    const gate: DedupRule = { mode: "unique", key: unique.key, windowMs, onConflict: "keep" };
+    const asked = { kind: "gated", gate } as const;
+    const { namespaces } = origin.submitter;
+    const { gate: own } = namespaces === undefined ? asked : namespaceKey(asked, [queue]); // (submit.HS1)
+    return relayed(`${sharedKeyHash(own)}@${name}`, own);
+  }
+  const made = submittedId(parent, name);
+  return made === undefined ? relayed(`~${name}`) : { id: made };
+}
+
+function nameOf({ jobId, submitter: { series } }: Origin, keyOrPlace: string | Place): string {
+  const text = JSON.stringify([jobId, series, keyOrPlace]);
+  return sha256(text).slice(0, NAME_CHARS);
+}
+
+function traceOf({ traceparent }: CallOrigin): Submission["trace"] {
+  const [, traceId, parentSpanId] = traceparent?.split("-") ?? [];
+  return traceId && parentSpanId ? { traceId, parentSpanId } : undefined;
+}
+
+function refusal(errors: readonly FieldError[]): SubmissionRefused {
+  const texts = errors.map(({ path, message }) => path === "" ? message : `${path}: ${message}`);
+  return new SubmissionRefused(texts.join("; "));
+}

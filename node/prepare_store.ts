@@ -1,0 +1,51 @@
+/**
+ * The program `orrery prepare-store`: creates or migrates a store, as a node does at its start, and runs no job.
+ * Exit code 1: the store can't be opened; 2: wrong usage.
+ * @module
+ */
+import { loadConfig } from "../config/load.ts";
+import { openConfiguredStore } from "./store_retry.ts";
+import { Fault } from "../runtime/fault.ts";
+import { readTextFileIfAny } from "../runtime/files/text_file_driver.ts";
+import { reasonOf } from "../runtime/finding.ts";
+import { redactText } from "../runtime/telemetry/redact.ts";
+
+const HELP = `Usage: orrery prepare-store [flags]      (in a checkout: deno task prepare-store)
+
+Creates the store, or migrates it to this version, without starting a node. It can be repeated.
+Run it in the node's folder, with its flags and variables: the number of shards is fixed here.
+
+  --store URL          the store, unless the configuration names it
+  --config FILE        the node's configuration`;
+const EXIT = { done: 0, failed: 1, usage: 2 } as const;
+
+async function main(args: readonly string[]): Promise<number> {
+  const loaded = loadConfig({ args, env: Deno.env.toObject(), readFile: readTextFileIfAny });
+  if (loaded.kind === "problems") {
+    for (const { path, message } of loaded.problems) complain(`${path}: ${message}`);
+    return EXIT.usage;
+  }
+  if (loaded.kind !== "config") {
+    console.log(HELP);
+    return EXIT.done;
+  }
+  const { config } = loaded;
+  try {
+    const log = (_level: string, message: string) => complain(`warning: ${message}`);
+    await (await openConfiguredStore({ config, log }, undefined)).close();
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    complain(reasonOf(error));
+    return EXIT.failed;
+  }
+  console.log(
+    `The store at ${redactText(config.store.url)} is ready, with ${config.shards} shards.`,
+  );
+  return EXIT.done;
+}
+
+function complain(message: string): void {
+  console.error(`orrery prepare-store: ${redactText(message)}`.replace(/\p{Cc}/gu, " "));
+}
+
+if (import.meta.main) Deno.exit(await main(Deno.args));

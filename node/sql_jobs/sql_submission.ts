@@ -1,0 +1,150 @@
+/**
+ * SqlSubmission: one call of `orrery.submit`, read by the rules of `POST /job`.
+ *
+ * The SQL function has checked much of it, but a role that may call the function may also insert rows itself. So nothing
+ * is trusted but the role's name and namespaces, which the database enforces.
+ * @module
+ */
+import {
+  type JobSpec,
+  PAYLOAD_BYTES_MAX,
+  QUEUE_DEFAULT,
+  SPEC_DEFAULTS,
+} from "../../actors/job/spec.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
+import { type ActorId, actorId, isActorId } from "../../runtime/ids.ts";
+import { inOneLine, JsonPart } from "../../runtime/json/part.ts";
+import { exceedsBytes } from "../../runtime/json/text.ts";
+import type { InboxRow } from "../../runtime/store/inbox.ts";
+import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
+import { covers } from "../../services/access/permissions.ts";
+import type { Naming } from "../../services/jobs/service.ts";
+import { whyOfKeys } from "../../services/jobs/submit/claimed_ids.ts";
+import { sharedKeyHash } from "../../services/jobs/submit/deduplicated_submission.ts";
+import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
+import { idempotentJobId } from "../../services/jobs/submit/submission.ts";
+import { parseJson } from "../../gateway/http/body.ts";
+import { Problem } from "../../gateway/http/problem.ts";
+import { JSON_DEPTH_MAX } from "../../gateway/limits.ts";
+import { jobId, userDefinedName } from "../../gateway/schemas/fields.ts";
+import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
+import { SubmissionParser } from "../../gateway/jobs/submit/submission_parser.ts";
+
+/** What a row asks for. `id` is the one that its caller was given. */
+export type SqlSubmission =
+  & { readonly row: InboxRow; readonly spec: JobSpec }
+  & (
+    | {
+      readonly kind: "job";
+      readonly id: ActorId;
+      readonly naming: Exclude<Naming, { readonly kind: "generated" }>;
+    }
+    | {
+      readonly kind: "unique";
+      readonly id: ActorId;
+      readonly gate: DedupRule;
+      readonly relayId: ActorId;
+    }
+    /** `spec` has as much of the request as a failed job can keep. */
+    | { readonly kind: "refused"; readonly why: string }
+  );
+
+interface Context {
+  readonly defaults: JobDefaults;
+  readonly nowMs: number;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The part after the `@` of the id of a unique job. */
+const UNIQUE_NAME = /@(s[0-9a-f]{27})$/;
+
+/** Never throws. */
+export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
+  const request = parseJson(row.request, JSON_DEPTH_MAX);
+  const fields = request instanceof Problem ? {} : { ...request.value as Fields };
+  const refused = (why: string) => refusal(row, { fields, why, ...context });
+  const payload = parseJson(row.payload, JSON_DEPTH_MAX - 1, (text) => new JsonPart(text));
+  if (payload instanceof Problem) return refused(reasonOf(payload, "payload"));
+  if (payload.value instanceof JsonPart && !isJson(row.payload)) {
+    return refused("payload: not JSON");
+  }
+
+  const { idempotencyKey, namespaces } = row;
+  const isNamedByKey = idempotencyKey !== null || fields["unique"] !== undefined;
+  const sent = { ...fields, payload: payload.value, ...(!isNamedByKey && { id: row.id }) };
+  // A delay counts from the call. A job without one is due now, even if the database's clock is ahead.
+  const fromMs = fields["delay"] === undefined ? Math.min(row.atMs, context.nowMs) : row.atMs;
+  const parsed = new SubmissionParser({ wallMs: () => fromMs }, context.defaults)
+    .parse(sent, { idempotencyKey, traceId: null, caller: { namespaces } });
+  if (parsed instanceof Problem) return refused(reasonOf(parsed, "job"));
+  const { queue } = parsed.spec;
+  if (!covers(namespaces, queue)) { // (sql.Q3)
+    return refused(`queue: ${queue} is outside the namespaces of the role ${row.submitter}`);
+  }
+  const spec = { ...parsed.spec, ...callerOf(row) };
+  const naming = namespaces === null ? parsed.naming : namespaceKey(parsed.naming, [queue]);
+  if (naming.kind === "own") return { kind: "job", row, spec, naming, id: actorId(naming.id) };
+  if (naming.kind === "idempotent") {
+    return { kind: "job", row, spec, naming, id: idempotentJobId(naming.key) };
+  }
+  const name = UNIQUE_NAME.exec(row.id)?.[1];
+  if (naming.kind !== "gated" || naming.gate.mode !== "unique" || name === undefined) {
+    return refused("debounce and throttle are only supported by POST /job");
+  }
+  const gate: DedupRule = { ...naming.gate, onConflict: "keep" };
+  const [id, relayId] = [actorId(`${sharedKeyHash(gate)}@${name}`), actorId(name)];
+  return { kind: "unique", row, spec, gate, id, relayId };
+}
+
+/** The ids that the failed job of a refused row may have: the one that its caller was given, if usable, and another. */
+export function refusalIdsOf(row: InboxRow): readonly ActorId[] {
+  const [own, other] = [usableId(row), actorId(`refused-${row.atMs}-${row.n}`)];
+  return own === null ? [other] : [own, other];
+}
+
+function refusal(
+  row: InboxRow,
+  { fields, why, defaults, nowMs }: Context & { readonly fields: Fields; readonly why: string },
+): SqlSubmission {
+  const { namespaces } = row;
+  const name = userDefinedName.safeParse(fields["name"]).data ?? "unknown";
+  const asked = userDefinedName.safeParse(fields["queue"]).data ??
+    defaults.queueOf?.(name, namespaces) ?? QUEUE_DEFAULT;
+  const spec: JobSpec = {
+    ...SPEC_DEFAULTS,
+    name,
+    queue: covers(namespaces, asked) ? asked : namespaces?.[0] ?? QUEUE_DEFAULT, // (sql.Q3)
+    payload: keptPayload(row.payload),
+    runAtMs: nowMs,
+    retention: defaults.retention,
+    ...callerOf(row),
+  };
+  return { kind: "refused", row, spec, why };
+}
+
+/** Not an id made of a key, so that the corrected request can use the key; nor one that a flow or a job may need. */
+function usableId({ id }: InboxRow): ActorId | null {
+  const isFree = jobId.safeParse(id).success && !id.includes("/") && whyReserved(id) === null &&
+    whyOfKeys(id, []) === null;
+  return isFree && isActorId(id) ? id : null;
+}
+
+/** A payload that no job may have is kept as a string, if that fits. */
+function keptPayload(text: string): string {
+  const isValid = !(parseJson(text, JSON_DEPTH_MAX - 1, JSON.parse) instanceof Problem);
+  const kept = isValid ? inOneLine(text) : JSON.stringify(text);
+  return exceedsBytes(kept, PAYLOAD_BYTES_MAX) ? "null" : kept;
+}
+
+function callerOf({ submitter, namespaces }: InboxRow): Pick<JobSpec, "submitter" | "namespaces"> {
+  return { submitter: `sql:${submitter}`, ...(namespaces !== null && { namespaces }) };
+}
+
+function isJson(text: string): boolean {
+  return !(parseJson(text, Infinity, JSON.parse) instanceof Problem);
+}
+
+function reasonOf({ more: { errors = [] }, detail }: Problem, whole: string): string {
+  return errors.map(({ path, message }) => `${path || whole}: ${message}`).join("; ") || detail;
+}

@@ -1,0 +1,105 @@
+/**
+ * What the job service is asked about lists and commands, and what it answers.
+ * @module
+ */
+import type { OnBehalfOf } from "../../actors/job/messages.ts";
+import type { JobState, JobStateName } from "../../actors/job/state.ts";
+import type { Unanswered } from "../refused.ts";
+
+/** Whose things a list is to have. */
+export interface Within {
+  /**
+   * Only what belongs to queues of these namespaces is wanted. What does not is left out where the store can tell, so
+   * that a page costs what it holds; whoever may not see others' things has to look all the same.
+   */
+  readonly within?: readonly string[];
+}
+
+/** A job and where it lives. */
+export interface JobRecord {
+  readonly id: string;
+  readonly version: number;
+  readonly job: JobState;
+  readonly shard: number;
+  /** Why a due job does not run yet, for people; null when nothing is missing. */
+  readonly waiting: JobWaitReason | null;
+}
+
+/** Why a due job does not run yet. */
+export interface JobWaitReason {
+  readonly reason:
+    | "handler-unknown"
+    | "queue-paused"
+    | "concurrency-limit"
+    | "rate-limit"
+    | "no-free-slot"
+    | "key-order";
+  readonly detail: string;
+  /** With `key-order`: the job that has the key's turn, if it is known. */
+  readonly blockedBy?: string;
+}
+
+/** What became of a command on one job. */
+export type CommandOutcome =
+  | { readonly kind: "done"; readonly record: JobRecord }
+  | { readonly kind: "stopping"; readonly record: JobRecord }
+  | { readonly kind: "refused"; readonly state: JobStateName; readonly why: string }
+  | Unanswered;
+
+/** Who asks for a change. */
+export interface RequestedBy {
+  /** The caller's name; absent: nobody who is known. */
+  readonly by?: string;
+  /** For whom: jobs of others are `missing`; absent: there are no others. */
+  readonly onBehalfOf?: OnBehalfOf;
+}
+
+/** What a retry may say. */
+export interface RetryOptions extends RequestedBy {
+  /** JSON text, from now on. */
+  readonly payload?: string;
+  /** Keep no step and no checkpoint; completed jobs too. */
+  readonly fromStart?: boolean;
+}
+
+/** A command on all jobs of a filter. */
+export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"> {
+  readonly filter: JobFilter;
+  /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
+  readonly ids?: readonly string[];
+  readonly command: "cancel" | "retry" | "purge" | "dismiss" | "restore";
+  readonly limit: number;
+  readonly cursor?: string;
+}
+
+/** Which jobs a list or a bulk action means: all given conditions hold. */
+export interface JobFilter {
+  readonly state?: JobStateName;
+  readonly name?: string;
+  readonly queue?: string;
+  readonly tag?: string;
+  readonly scheduleId?: string;
+  readonly flowId?: string;
+  readonly concurrencyKey?: string;
+  /** The id of a failure group. */
+  readonly failure?: string;
+  /** A term such as `signal:approval` (actors/job/stored/wait_labels.ts), or `nothing`. */
+  readonly waitingFor?: string;
+  /** A part of its payload, error, name or tags, in any case. */
+  readonly search?: string;
+  /** Created at or after, ms. */
+  readonly fromMs?: number;
+  /** Created before, ms. */
+  readonly toMs?: number;
+}
+
+/** Which page of a list. */
+export interface JobListQuery extends Within {
+  readonly filter: JobFilter;
+  readonly order: "newest" | "oldest";
+  readonly limit: number;
+  /** From a page of a list with the same filter and order. */
+  readonly cursor?: string;
+  /** The page that ends at the cursor, not the one that begins there. Needs a cursor. */
+  readonly backwards?: boolean;
+}

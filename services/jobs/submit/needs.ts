@@ -1,0 +1,24 @@
+/**
+ * What submissions need of the node.
+ * @module
+ */
+import type { QuotaAccount } from "../../../actors/job/quota/quota_counter.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
+import type { Clock } from "../../../runtime/clock.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import type { WritableJobFeed } from "../../events/buffered_feed.ts";
+import type { QueueSettingsCache } from "../queue_settings_cache.ts";
+
+/** What submissions need of the node. */
+export interface SubmissionDeps {
+  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf">;
+  readonly clock: Pick<Clock, "wallMs" | "after">;
+  readonly ids: { next(nowMs: number): ActorId };
+  readonly feed: WritableJobFeed;
+  readonly queues: QueueSettingsCache;
+  /** Absent: there is room for whatever comes. */
+  readonly quotas?: QuotaAccount | undefined;
+  /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */
+  readonly isForWorkers?: (spec: JobSpec) => boolean;
+}

@@ -1,0 +1,269 @@
+/**
+ * Features: everything that nodes of an earlier version refuse or misread, with the version that introduced it.
+ *
+ * The version gate refuses these features while older nodes are in the cluster, and `orrery doctor --rollback` finds
+ * them in a store. A row with `job`, `schedule`, `flow` or `queue` is checked on every request without further code.
+ * Code that writes a feature by itself asks the gate first, and gives its row a `stored` test for the doctor.
+ * @module
+ */
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { isAboutBrokers } from "../../actors/alert/rule.ts";
+import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
+import { API_KEY_KIND, decodeApiKey } from "../../actors/api_key/behaviour.ts";
+import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
+import { isDate } from "../../actors/calendar/state.ts";
+import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
+import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
+import type { JobSpec } from "../../actors/job/spec.ts";
+import type { JobWaits } from "../../actors/job/waits/state.ts";
+import { isQueuePattern } from "../../actors/queue/pauses.ts";
+import type { QueueState } from "../../actors/queue/state.ts";
+import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurrence/recurrence.ts";
+import { jobsOf } from "../../actors/schedule/run/run.ts";
+import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import { keyIdOf, keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
+import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
+
+/** One row of the table. Each test tells whether its argument uses the feature. */
+export interface Feature {
+  /** The first version that reads it. */
+  readonly since: string;
+  /** What users call it; messages begin with it. */
+  readonly title: string;
+  /** Also applied to changes of a job, and to the jobs of schedules and flows. */
+  readonly job?: (job: Partial<JobSpec>) => boolean;
+  readonly schedule?: (spec: ScheduleSpec, nowMs: number) => boolean;
+  /** Also applied to the flow of a schedule. For stored flows, the doctor needs a `stored` test. */
+  readonly flow?: (plan: FlowPlan) => boolean;
+  readonly queue?: (settings: QueueState) => boolean;
+  /** By kind of actor, for what the other tests don't see. Only the doctor uses these. */
+  readonly stored?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
+}
+
+const TABLE = {
+  "expiry": {
+    since: "0.2.0",
+    title: "the expiry of jobs",
+    job: ({ expiry }) => expiry !== undefined,
+  },
+  "submit": {
+    since: "0.2.0",
+    title: "ctx.submit",
+    job: ({ submittedBy }) => submittedBy !== undefined,
+    stored: { [JOB_KIND]: (snapshot) => "u" in headOf(snapshot) },
+  },
+  "key-limits": {
+    since: "0.2.0",
+    title: "a key with limits on handlers or waiting jobs",
+    job: ({ limits }) => limits !== undefined,
+  },
+  "purge": {
+    since: "0.2.0",
+    title: "purging a job",
+    stored: { [JOB_KIND]: (snapshot) => "z" in headOf(snapshot) },
+  },
+  "from-start": {
+    since: "0.2.0",
+    title: "retrying a job from the start",
+    stored: { [JOB_KIND]: (snapshot) => "g" in headOf(snapshot) },
+  },
+  "queue-one": {
+    since: "0.2.0",
+    title: "unique.onConflict queue-one",
+    stored: { [JOB_KIND]: (snapshot) => headOf(snapshot).h === 2 },
+  },
+  "job-details": {
+    since: "0.2.0",
+    title: "details of errors or changes that are not stored as annotations",
+    stored: { [JOB_KIND]: hasDetailFields },
+  },
+  "daily-window": {
+    since: "0.2.0",
+    title: "the daily window of a schedule",
+    schedule: ({ daily }) => daily !== undefined,
+  },
+  "scheduled-flow": {
+    since: "0.2.0",
+    title: "a schedule that starts a flow",
+    schedule: ({ flow }) => flow !== undefined,
+  },
+  "exclusions": {
+    since: "0.2.0",
+    title: "exclude.move, or an excluded date with a time of day",
+    schedule: ({ exclude }) =>
+      exclude.move !== undefined || exclude.dates.some((date) => date.includes("T")),
+  },
+  "succeed-by": {
+    since: "0.2.0",
+    title: "succeedBy",
+    schedule: ({ succeedByMinute }) => succeedByMinute !== undefined,
+  },
+  "pause-after-failures": {
+    since: "0.2.0",
+    title: "pauseAfterFailures",
+    schedule: ({ pauseAfterFailures }) => pauseAfterFailures !== undefined,
+  },
+  "reading": {
+    since: "0.2.0",
+    title: 'a rule whose run times differ from those with "reading": 1',
+    schedule: firesDifferentlyIn010,
+    // A node of 0.1.0 that replaced the schedule has stored `auto` as it came.
+    stored: { [SCHEDULE_KIND]: ({ body }) => Object.values(JSON.parse(body).dst).includes("auto") },
+  },
+  "limits-of-single-keys": {
+    since: "0.2.0",
+    title: "a limit for a single concurrency key",
+    queue: ({ keys }) => keys !== undefined,
+  },
+  "alert-rules": {
+    since: "0.2.0",
+    title: "an alert rule that is set through the API",
+    stored: { [SETTINGS_KIND]: (snapshot) => decodeSettings(snapshot).rules.length > 0 },
+  },
+  "api-keys": {
+    since: "0.2.0",
+    title: "an API key that is created through the API",
+    stored: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
+  },
+  "pause-all": {
+    since: "0.3.0",
+    title: "pausing all queues at once",
+    queue: ({ name, paused }) => paused && isQueuePattern(name),
+  },
+  "failing-alert": {
+    since: "0.3.0",
+    title: "alertAfterFailures, or an alert rule for schedule.failing",
+    schedule: ({ alertAfterFailures }) => alertAfterFailures !== undefined,
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).rules.some(({ on }) => on.includes("schedule.failing")),
+    },
+  },
+  "flow-succeed-by": {
+    since: "0.3.0",
+    title: "succeedBy for a flow",
+    schedule: ({ flow, succeedByMinute }) => flow !== undefined && succeedByMinute !== undefined,
+  },
+  "weekends": {
+    since: "0.3.0",
+    title: "exclude.weekends",
+    schedule: ({ exclude }) => exclude.weekends === true,
+  },
+  "skipped-bound": {
+    since: "0.3.0",
+    title: "a startAt or endAt in an hour that daylight saving skips",
+    schedule: ({ startLocalMs, endLocalMs }) => (startLocalMs ?? endLocalMs) !== undefined,
+  },
+  "early-years": {
+    since: "0.3.0",
+    title: "a calendar with a year below 100, which keeps that version from starting",
+    stored: { [CALENDAR_KIND]: (snapshot) => !decodeCalendar(snapshot).dates.every(isDate) },
+  },
+  "workers": {
+    since: "0.3.0",
+    title: "a job that runs on a remote worker",
+    stored: { [JOB_KIND]: ({ head }) => JSON.parse(head).r?.length > 6 },
+  },
+  "end-with-log": { since: "0.3.0", title: "an end of an attempt that carries log lines" },
+  "waits": {
+    since: "0.3.0",
+    title: "a job that waits (ctx.sleep, ctx.waitFor, ctx.call, ctx.callEach) or gets a signal",
+    stored: { [JOB_KIND]: (snapshot) => "y" in headOf(snapshot) },
+  },
+  "declarations": {
+    since: "0.3.0",
+    title: "a schedule that a handler declares",
+    schedule: ({ declared }) => declared !== undefined,
+  },
+  "ordered-keys": {
+    since: "0.3.0",
+    title: "a queue with perKey.ordered",
+    queue: ({ perKey }) => perKey.ordered === true,
+    stored: { [JOB_KIND]: (snapshot) => "o" in headOf(snapshot) },
+  },
+  "broker-alerts": {
+    since: "0.3.0",
+    title: "an alert rule about connections or sources",
+    stored: { [SETTINGS_KIND]: (snapshot) => decodeSettings(snapshot).rules.some(isAboutBrokers) },
+  },
+  "encryption": {
+    since: "0.3.0",
+    title: "encrypted secrets, which security.encryption.decrypt converts back",
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).channels.some(({ url }) => keyIdOf(url) !== null),
+      [WEBHOOK_KIND]: (snapshot) => {
+        const { spec, deletedAtMs } = decodeWebhook(snapshot);
+        return deletedAtMs === null && keyIdsOfWebhook(spec).some((id) => id !== null);
+      },
+    },
+  },
+  "workflows-2": {
+    since: "0.4.0",
+    title: "a job that runs a step again, undoes steps or continues as new",
+    stored: { [JOB_KIND]: usesSecondRevision },
+  },
+  "declared-pause": {
+    since: "0.4.0",
+    title: "a schedule that its handler declares as paused",
+    schedule: ({ declared }) => declared?.paused === true,
+  },
+  "suspects": {
+    since: "0.4.0",
+    title: "a job that waits to be repeated after its worker died",
+    stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
+  },
+} as const satisfies Record<string, Feature>;
+
+export type FeatureName = keyof typeof TABLE;
+
+export const FEATURES: Readonly<Record<FeatureName, Feature>> = TABLE;
+
+/** Tells whether a flow or one of its jobs uses `feature`. */
+export function flowUses(feature: Feature, plan: FlowPlan): boolean {
+  return feature.flow?.(plan) === true || jobsOfPlan(plan).some(({ job }) => feature.job?.(job));
+}
+
+/** Tells whether a schedule, its flow or one of its jobs uses `feature`. */
+export function scheduleUses(feature: Feature, spec: ScheduleSpec, nowMs: number): boolean {
+  return feature.schedule?.(spec, nowMs) === true ||
+    spec.flow !== undefined && feature.flow?.(spec.flow) === true ||
+    jobsOf(spec).some((job) => feature.job?.(job));
+}
+
+/** See `actors/job/stored/head.ts` for the letters. */
+function headOf({ head }: Snapshot): { h?: number; e?: unknown[]; a?: unknown[][][] } {
+  return JSON.parse(head);
+}
+
+function usesSecondRevision({ head, index }: Snapshot): boolean {
+  const waits: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  // A job that has continued as new would try that again.
+  const continues = waits.continuedAtMs !== undefined &&
+    !index.labels.includes(label.state("completed"));
+  return continues || (waits.rerun ?? waits.undos ?? waits.checkpointFinal) !== undefined;
+}
+
+function hasDetailFields(snapshot: Snapshot): boolean {
+  const head = headOf(snapshot);
+  const errors = [head.e, ...(head.a ?? []).map((attempt) => attempt[5])];
+  return "i" in head || "d" in head || errors.some((parts = []) => parts.length > 3);
+}
+
+const FIRES_COMPARED = 20;
+
+function firesDifferentlyIn010(spec: ScheduleSpec, nowMs: number): boolean {
+  const fires = (of: RecurrenceSpec): string => {
+    const times = recurrenceOf(of, { anchorMs: nowMs, excluded: () => false });
+    let atMs = nowMs;
+    return Array.from({ length: FIRES_COMPARED }, () => atMs = times.after(atMs)?.atMs ?? atMs)
+      .join();
+  };
+  const { reading: _, ...asBefore } = spec;
+  try {
+    return fires(spec) !== fires(asBefore);
+  } catch {
+    return true;
+  }
+}
