@@ -1,11 +1,21 @@
 /**
- * The packages that every node uses. A package that only one part needs is in a `deps.ts` in that part's folder, so
- * that it is loaded only with it. Versions are pinned in `deno.json` and `package.json`. Threads and handler workers
- * import nothing from here, because every import slows their start.
+ * The packages that every node uses. One that only a part needs is in a `deps.ts` in that part's folder, so that it is
+ * loaded only with it. Versions are pinned in `deno.json` and `package.json`. Threads and sandboxes import nothing from
+ * here, because every import slows their start.
  *
+ * | library            | for                            | loaded                     | in                                 |
+ * | ------------------ | ------------------------------ | -------------------------- | ---------------------------------- |
+ * | hono               | the HTTP API                   | always                     | `deps.ts`                          |
+ * | ioredis            | the store in Redis             | with Redis, or a cluster   | `runtime/deps.ts`                  |
+ * | zeromq             | messages between nodes         | in a cluster               | `runtime/transport/zmq/library.ts` |
+ * | comlink            | calls to SQLite's thread       | with SQLite                | `runtime/store/sqlite/deps.ts`     |
+ * | comlink            | calls to the reader of files   | when a file is imported    | `gateway/files/deps.ts`            |
+ * | @opentelemetry/api | the interface to traces        | always                     | `deps.ts`                          |
+ * | @opentelemetry/sdk | recording and exporting traces | when tracing is on         | `runtime/telemetry/traces/deps.ts` |
+ *
+ * `@std/async` is only on JSR, so `runtime/async.ts` stands in for it.
  * @module
  */
-export { CronDate, CronPattern } from "croner";
 export { Hono } from "hono";
 export type { Context, MiddlewareHandler } from "hono";
 export { TrieRouter } from "hono/router/trie-router";

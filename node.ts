@@ -7,33 +7,21 @@
  * executor → runtime (writes flushed, session ended) → store → all remaining timers.
  * @module
  */
-import type { HistoryDriver } from "./actors/history/history_driver.ts";
-import type { PermitsDriver } from "./actors/limiter/local/permits_driver.ts";
-import type { RetryPolicy } from "./actors/job/spec.ts";
-import type { Attempts } from "./dispatch/attempts_driver.ts";
 import type { Executor } from "./dispatch/executor.ts";
-import type { Slots } from "./dispatch/slots.ts";
-import { Recurrences } from "./actors/schedule/recurrence/recurrences.ts";
-import type { RemoteWorkers } from "./dispatch/workers/remote_workers_driver.ts";
 import type { GatewayServices } from "./gateway/options.ts";
+import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
 import type { NodeOptions } from "./node/options.ts";
-import { OPEN_GATE } from "./services/versions/version_gate.ts";
 import { hasRole } from "./config/roles.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
 import { decorate } from "./services/decorate.ts";
-import { feeding } from "./services/events/buffered_feed.ts";
 import { createGateway, type Gateway } from "./gateway/gateway.ts";
 import { WORK_PATH } from "./gateway/http/lifecycle.ts";
-import type { QueueSettingsCache } from "./services/jobs/queue_settings_cache.ts";
 import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/service.ts";
 import { submitOne } from "./services/jobs/submit/lists.ts";
 import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
-import { hostActors } from "./node/actors.ts";
-import type { NodeAlerts } from "./node/alerts.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
-import { NodeCalendars } from "./node/calendars.ts";
-import { NodeDeclarations } from "./node/declarations.ts";
+import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import type { NodeCluster, NodeClusterOptions } from "./node/cluster.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
@@ -41,23 +29,15 @@ import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
 import { type NodeSecurity, openSecurity } from "./node/security.ts";
-import { applyQueues, makeSlots, pollSettings, queueCacheOf, quotasOf } from "./node/queues.ts";
 import { watchUpcomingJobs } from "./node/executor/upcoming_jobs.ts";
-import { submissionsOf } from "./node/executor/submissions.ts";
 import { servicesOf } from "./node/services.ts";
 import type { Intake } from "./node/sql_jobs/intake.ts";
 import { sqlJobsOf } from "./node/sql_jobs/node_sql_jobs.ts";
-import { feedOf, notificationsOf } from "./node/notifications.ts";
-import type { NodeWebhooks } from "./node/webhooks.ts";
-import { workerHooks } from "./node/workers.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
-import type { MemoryBudget } from "./runtime/memory/budget.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
-import { type InstanceId, instanceId, type NodeName } from "./runtime/ids.ts";
-import type { Store } from "./runtime/store/port.ts";
+import { instanceId } from "./runtime/ids.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
-import type { NodeSystem } from "./runtime/system/node_system.ts";
 import { VERSION } from "./runtime/version.ts";
 export type { NodeOptions } from "./node/options.ts";
 
@@ -97,7 +77,7 @@ const TELL_MS_MAX = 600;
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { config, log } = options;
-  const calendars = new NodeCalendars({ paths: config.calendars, log });
+  const calendars = readCalendars(config);
   const front = new StartupResponder(config.node.id);
   const served = listen(front, options);
   const undo: (() => unknown)[] = [() => served.stop()];
@@ -113,19 +93,21 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => store.close());
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
-  const others = await orUndo(clusterOf({
+  const cluster = await orUndo(clusterOf({
     config,
     boot,
     log,
     url: served.url,
     running: () => running(),
+    onDrain: () => options.onDrain?.(),
     traces: options.traces,
   }));
-  undo.push(() => others?.close());
+  undo.push(() => cluster?.close());
   const brokers = await orUndo(brokersOf({ ...options, clock: systemClock }));
   const parts = await orUndo(
-    Promise.try(() => assemble({ store, boot, others, calendars, metrics, brokers }, options)),
+    Promise.try(() => partsOf({ store, boot, cluster, metrics, brokers }, options)),
   );
+  parts.features.calendars.cache.setFiles(calendars);
   running = () => parts.slots.running;
   for (const read of readsOf(parts)) await orUndo(untilReachable(options, read));
   // Before the gateway opens: accepted jobs need the retry rules of their handlers.
@@ -133,13 +115,15 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   await reload(parts);
   // Also without a handlers folder: the other nodes wait for it.
   parts.declarations.loaded(parts.executor.handlers());
-  const gateway = gatewayOf({ ...parts, store }, { url: served.url, options });
+  const gateway = gatewayOf(parts, { url: served.url, options });
   const traced = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
   // Polls and heartbeats would drown all other traces. Attempts have their own spans.
   const fetch: Gateway["fetch"] = (request, connection) =>
     (request.url.endsWith(WORK_PATH) ? gateway.fetch : traced)(request, connection);
   front.handOver({ fetch, stop: () => gateway.stop() });
-  for (const part of [parts.system, parts.watch, parts.history, others?.cluster]) part?.start();
+  for (
+    const part of [parts.system, parts.alerts, parts.features.history.driver, cluster?.cluster]
+  ) part?.start();
   parts.intake?.start();
   const ready = becomeReady(parts, { url: served.url, options });
   brokers?.start(ready);
@@ -147,7 +131,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     worked: () => parts.system.work,
     collect: exposedCollector(),
   });
-  const upcoming = watchUpcomingJobs({ ...parts, store });
+  const upcoming = watchUpcomingJobs(parts);
   let stopped: Promise<void> | undefined;
   return {
     url: served.url,
@@ -167,7 +151,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     stop: () => {
       endCollecting();
       upcoming.cancel();
-      return stopped ??= stop({ ...parts, gateway, served, store }, options);
+      return stopped ??= stop({ ...parts, gateway, served }, options);
     },
   };
 }
@@ -191,231 +175,76 @@ async function brokersOf(options: NodeBrokersOptions): Promise<NodeBrokers | und
 }
 
 /** What has to be read from the store before requests are answered. */
-function readsOf(parts: Parts): readonly (() => Promise<void>)[] {
-  const { system, queues, calendars, webhooks, watch, guard, others } = parts;
+function readsOf({ host, alerts, workers, cluster }: Parts): readonly (() => Promise<void>)[] {
   return [
-    () => queues.load(system),
-    ...(others === undefined ? [() => parts.workers.orphans.recover()] : []),
-    () => calendars.keepRead(parts),
-    () => parts.declarations.keepRead(),
-    () => webhooks.keepRead(),
-    () => watch.keepRead(),
-    () => guard.keepRead({ ...parts, alone: others === undefined }),
+    () => alerts.prepare(),
+    ...host.firstReads(),
+    ...(cluster === undefined ? [() => workers.orphans.recover()] : []),
   ];
 }
 
-interface Parts {
-  /** The other nodes; undefined when this one is alone. */
-  readonly others: NodeCluster | undefined;
-  /** Undefined when there are no connections. */
-  readonly brokers: NodeBrokers | undefined;
-  /** Undefined when metrics are off. */
-  readonly metrics: Metrics | undefined;
+/** The assembly, and what only a real node has. */
+interface Parts extends Assembly {
   /** For all parts without a method to close them: their timers end with the node. */
   readonly clock: EndingClock;
-  readonly system: NodeSystem;
-  readonly slots: Slots;
-  readonly memory: MemoryBudget;
-  readonly permits: PermitsDriver;
-  readonly attempts: Attempts;
-  readonly workers: RemoteWorkers;
+  /** Undefined when there are no connections. */
+  readonly brokers: NodeBrokers | undefined;
   readonly executor: Executor;
-  /** Retry rules of the loaded handlers, by name. */
-  readonly retries: Map<string, RetryPolicy>;
-  readonly queues: QueueSettingsCache;
-  readonly calendars: NodeCalendars;
-  readonly declarations: NodeDeclarations;
   /** All services behind the API, except that of the node itself. */
   readonly services: Omit<GatewayServices, "node">;
-  /** Sends alerts. */
-  readonly watch: NodeAlerts;
-  readonly webhooks: NodeWebhooks;
-  readonly history: HistoryDriver;
   readonly guard: NodeSecurity;
   /** Reads jobs from SQL; undefined unless the store has an inbox. */
   readonly intake: Intake | undefined;
 }
 
-function assemble(
-  { store, boot, others, calendars, metrics, brokers }: {
-    readonly store: Store;
-    readonly boot: InstanceId;
-    readonly others: NodeCluster | undefined;
-    readonly calendars: NodeCalendars;
-    readonly metrics: Metrics | undefined;
-    readonly brokers: NodeBrokers | undefined;
-  },
-  { config, log, traces, onDrain, loadKeys }: NodeOptions,
+function partsOf(
+  opened: Pick<Parts, "store" | "boot" | "cluster" | "metrics" | "brokers">,
+  { config, log, traces, loadKeys }: NodeOptions,
 ): Parts {
+  const { store, cluster, metrics, brokers } = opened;
   const clock = new EndingClock(systemClock);
-  const feed = feedOf({ clock, boot, others });
-  const versions = others?.versions ?? OPEN_GATE;
-  const slots = makeSlots(config);
   const memory = memoryBudgetOf(config, clock);
-  const queues = queueCacheOf(config);
-  const recurrences = new Recurrences(calendars.cache.isExcluded);
-  const told: ReturnType<typeof notificationsOf> = notificationsOf({
-    config,
-    clock,
-    store,
-    boot,
-    log,
-    cluster: others,
-    system: () => system,
-  });
-  const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, attempts, permits, workers, events } = hostActors({
-    clock,
-    store,
-    log,
-    slots,
-    memory,
-    recurrences,
-    quotas,
-    queues,
-    traces,
-    cluster: others,
-    claimant: { node: config.node.id as NodeName, boot },
-    shards: config.shards,
-    subscribers: [metrics?.jobs ?? {}, feeding(feed)],
-    alerts: told.watch,
-    webhooks: told.webhooks,
-    history: told.history,
-  });
-  others?.cluster.join(system);
-  const guard = openSecurity({ config, clock, log, loadKeys, gateways: others?.gateways, system });
-  others?.serve({
-    permits,
-    queues,
-    calendars: calendars.cache,
-    keys: guard.keys,
-    drain: () => onDrain?.(),
-  });
-  const retries = new Map();
-  const declarations = new NodeDeclarations({
-    config,
-    clock,
-    log,
-    system,
-    others,
-    registry: workers.registry,
-    calendars: calendars.cache,
-  });
-  const submissions = submissionsOf({
-    config,
-    retries,
-    queueOf: declarations.queueOf,
-    quotas,
-    system,
-    clock,
-    feed,
-    queues,
-    versions,
-  });
+  const node = assemble({ ...opened, config, clock, log, traces, memory, shards: config.shards });
+  const { system, alerts, submissions } = node;
+  const guard = openSecurity({ ...node, loadKeys });
   const sqlJobs = sqlJobsOf({
     system,
     clock,
-    events,
     log,
+    events: node.host.events,
     inbox: store.inbox,
-    submit: (submission) => submitOne(made.jobs, submission),
+    submit: (submission) => submitOne(plain.jobs, submission),
     defaults: submissions.defaults,
   });
   const executor = executorOf({
-    config,
-    boot,
-    clock,
-    log,
-    dispatcher,
-    metrics,
-    traces,
-    submissions,
-    own: new Map([...told.watch.handlers, ...sqlJobs.handlers]),
+    ...node,
+    own: new Map([...alerts.handlers, ...sqlJobs.handlers]),
     replaceable: brokers?.handlers,
-    attempts,
-    retries,
-    declarations,
   });
-  workers.leases.join(workerHooks({ submissions, metrics, traces }));
-  applyQueues(queues, config, { slots, permits, system, alone: others === undefined });
-  if (others !== undefined) pollSettings(queues, { clock, system });
-  const parts = {
-    clock,
-    system,
-    workers,
-    declarations,
-    queues,
-    executor,
-    others,
-    metrics,
-    brokers,
-    keys: guard.keys,
-  };
-  const refusalOf = (lane: string) => permits.refusalOf(lane);
-  const made: ReturnType<typeof servicesOf> = servicesOf({
-    ...parts,
-    ...told,
-    config,
-    feed,
-    recurrences,
-    refusalOf,
-    quotas,
-    calendars: calendars.cache,
-    dispatcher,
-  });
+  const plain: ReturnType<typeof servicesOf> = servicesOf({ ...node, executor });
   metrics?.join({
-    config,
-    store,
-    system,
-    slots,
-    memory,
-    permits,
-    dispatcher,
-    attempts,
+    ...node,
     connections: brokers?.status,
-    listWorkers: () => made.workers.list(),
-    queues,
-    cluster: others?.cluster,
-    alerts: told.watch,
+    listWorkers: () => plain.workers.list(),
+    cluster: cluster?.cluster,
   });
-  const served = { ...made, jobs: sqlJobs.served(made.jobs) };
+  const served = { ...plain, jobs: sqlJobs.served(plain.jobs) };
   const services = traces?.services(served) ?? served;
-  if (brokers !== undefined) told.watch.monitorConnections(brokers.status);
-  brokers?.join({ jobs: services.jobs, retries, queueOf: declarations.queueOf });
-  const { intake } = sqlJobs;
-  return {
-    ...parts,
-    slots,
-    memory,
-    permits,
-    attempts,
-    retries,
-    calendars,
-    services,
-    ...told,
-    guard,
-    intake,
-  };
+  if (brokers !== undefined) alerts.monitorConnections(brokers.status);
+  brokers?.join({ jobs: services.jobs, retries: node.retries, queueOf: node.declarations.queueOf });
+  return { ...node, clock, brokers, executor, services, guard, intake: sqlJobs.intake };
 }
 
 function gatewayOf(
-  parts: Parts & { readonly store: Store },
+  parts: Parts,
   { url, options }: { readonly url: string; readonly options: NodeOptions },
 ): Gateway {
-  const { config, log } = options;
-  const { services, retries, clock } = parts;
-  const { guard: { security, audit } } = parts;
+  const { config, services, guard: { security, audit } } = parts;
   const node = { ...nodeServiceOf(parts, { url, options }), backup: parts.store.backup };
   const { names, publicUrl } = config.node.hosts;
   const hosts = servedHosts(config.node.http.host, names);
   return createGateway({ ...services, node, connections: parts.brokers?.status }, {
-    clock,
-    log,
-    memory: parts.memory,
-    retention: config.retention,
-    retryOf: (name) => retries.get(name),
-    queueOf: parts.declarations.queueOf,
-    declaredRetry: parts.declarations.declaredRetry,
+    ...gatewayOptionsOf(parts),
     version: VERSION,
     traceUrl: config.dashboard.traceUrl,
     webhooks: {
@@ -433,9 +262,9 @@ function gatewayOf(
 }
 
 /** Reloads the calendars' files and the handlers folder. */
-async function reload({ calendars, executor }: Parts): Promise<void> {
-  calendars.reload();
-  await executor.reload();
+async function reload(parts: Parts): Promise<void> {
+  reloadCalendars(parts.features.calendars.cache, parts);
+  await parts.executor.reload();
 }
 
 /** Prints the ready line as soon as the node is ready to work. */
@@ -455,18 +284,18 @@ async function becomeReady(
 
 /** Stops the node, in the order that the header gives. */
 async function stop(
-  parts: Parts & { served: ServedGateway; store: Store; gateway: Gateway },
+  parts: Parts & { served: ServedGateway; gateway: Gateway },
   { config, log, traces }: NodeOptions,
 ): Promise<void> {
-  const { clock, system, slots, permits, attempts, executor, served, store, gateway, others } =
+  const { clock, system, slots, permits, attempts, executor, served, store, gateway, cluster } =
     parts;
   log("info", "node is draining", { event: "node.draining", running: slots.running });
-  parts.watch.close();
+  parts.alerts.close();
   parts.declarations.stop();
   gateway.refuseWork();
   await Promise.all([parts.brokers?.stopSources(), parts.intake?.stop()]);
   system.drain();
-  others?.cluster.drain();
+  cluster?.cluster.drain();
   const rest = async (withinMs: number): Promise<void> => {
     const deadlineMs = clock.monotonicMs() + withinMs;
     // The job's next owner would count an end that was not handled as a loss.
@@ -483,9 +312,9 @@ async function stop(
   await parts.brokers?.close();
   await rest(TELL_MS_MAX);
   permits.close();
-  await Promise.all([parts.history.close(), system.close()]);
-  await others?.cluster.leave();
-  await others?.close();
+  await Promise.all([parts.features.history.driver.close(), system.close()]);
+  await cluster?.cluster.leave();
+  await cluster?.close();
   parts.metrics?.close();
   await store.close();
   // What could not be reported any more is found by the next start: the store has it.

@@ -4,19 +4,12 @@
  * An encrypted address is no address that anything is sent to, also for a version that knows nothing of encryption.
  * @module
  */
+import { keyIdOf } from "../runtime/secrets/sealed_text.ts";
 import type { StoredChannel } from "./alert/settings/stored_channel.ts";
 import type { WebhookTerms } from "./webhook/messages.ts";
 
-/** The beginning of every encrypted text. No valid address begins so. */
-export const SEALED_PREFIX = "encrypted:";
-
 /** Encrypts or decrypts a text of `owner`. */
 export type Convert = (text: string, owner: string) => string;
-
-/** The id of the key that `text` is encrypted with; null: it is not encrypted. */
-export function keyIdOf(text: string): string | null {
-  return text.startsWith(SEALED_PREFIX) ? text.split(":")[1] ?? "" : null;
-}
 
 /** The address and the secret of a channel are encrypted together, or not at all. */
 export function sealChannel(channel: StoredChannel, seal: Convert): StoredChannel {

@@ -9,7 +9,17 @@
  */
 import { readTextFileSync } from "../runtime/files/text_file_driver.ts";
 import { commandHint, didYouMean } from "./arguments/suggestions.ts";
-import { type Command, type Commands, EXIT, operandRange, outlineOf, parseCommand, type ProgramCommand, type ProgramPlan, type RequestPlan } from "./command.ts";
+import {
+  type Command,
+  type Commands,
+  EXIT,
+  operandRange,
+  outlineOf,
+  parseCommand,
+  type ProgramCommand,
+  type ProgramPlan,
+  type RequestPlan,
+} from "./command.ts";
 import { BACKUP_COMMANDS } from "./requests/backup_commands.ts";
 import { helpOf, overview, type Section } from "./help.ts";
 import { HISTORY_COMMAND } from "./requests/history_command.ts";

@@ -23,18 +23,15 @@ import type { JobEvent, JobEvents } from "../actors/job/events.ts";
 import type { ExecutorPlace, JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
 import type { RemoteWorkers } from "./workers/remote_workers_driver.ts";
 import { NodeRunner, type NodeRunnerOptions } from "./node_runner_driver.ts";
-import type { PeerLink } from "./peer_handlers_driver.ts";
 import { PeerRunner, type PeerRunnerOptions } from "./peer_runner_driver.ts";
 import type { Reservation, Runner } from "./runner.ts";
 
 export interface DispatcherOptions
-  extends Omit<NodeRunnerOptions, "open">, Omit<PeerRunnerOptions, "link" | "here" | "attempts"> {
+  extends Omit<NodeRunnerOptions, "open">, Omit<PeerRunnerOptions, "here" | "attempts"> {
   /** This instance. */
   readonly boot: InstanceId;
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
-  /** Absent: this node is alone. */
-  readonly link?: PeerLink | undefined;
   /** Absent: there are none. */
   readonly remoteWorkers?:
     | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans">
@@ -53,11 +50,11 @@ export class Dispatcher implements WakeAdmission {
   #changedAtMs = 0;
 
   constructor(options: DispatcherOptions) {
-    const { link, system } = options;
+    const { nodes, system } = options;
     this.#options = options;
-    const here = new NodeRunner({ ...options, open: (lane) => system().capacityFreed(lane) });
+    const here = new NodeRunner({ ...options, open: (lane) => system.capacityFreed(lane) });
     this.here = here;
-    this.#peers = link && new PeerRunner({ ...options, link, here });
+    this.#peers = nodes.isAlone ? undefined : new PeerRunner({ ...options, here });
   }
 
   /** This node has these handlers now. */
@@ -65,7 +62,7 @@ export class Dispatcher implements WakeAdmission {
     const { slots, system } = this.#options;
     if (slots.total === 0) return;
     this.#peers?.handlers.announce(names);
-    if (system().mayWork) system().rescan();
+    if (system.mayWork) system.rescan();
   }
 
   /** Tells whether `executor`, by default this node, has the handler. A node that hasn't said is tried. */

@@ -8,7 +8,13 @@
 import { Fault } from "../runtime/fault.ts";
 import { JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
-import { type StepTry, type StoredWaits, waitId, type WaitOutcome, type WaitSummary } from "../actors/job/attempt/waits.ts";
+import {
+  type StepTry,
+  type StoredWaits,
+  waitId,
+  type WaitOutcome,
+  type WaitSummary,
+} from "../actors/job/attempt/waits.ts";
 import type { KeptStep } from "../actors/job/attempt/attempt.ts";
 import type { EndedWait } from "../actors/job/waits/state.ts";
 import { decodeLine, type HistoryLine } from "../actors/job/attempt/step_journal.ts";

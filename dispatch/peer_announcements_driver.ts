@@ -6,8 +6,8 @@
  * @module
  */
 import type { Clock } from "../runtime/clock.ts";
+import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../runtime/ids.ts";
-import type { PeerLink } from "./peer_handlers_driver.ts";
 
 /** How often a node looks for others that lack its value, ms. */
 const CHECK_EVERY_MS = 500;
@@ -21,7 +21,7 @@ interface Announcement<Value> {
 }
 
 export interface PeerAnnouncementsOptions {
-  readonly link: PeerLink;
+  readonly nodes: Nodes;
   readonly channel: string;
   /** Called when the result of `all` may have changed. */
   readonly changed?: () => void;
@@ -32,12 +32,14 @@ export class PeerAnnouncements<Value> {
   readonly #heard = new Map<InstanceId, Announcement<Value> & { readonly atMs: number }>();
   /** When each node was sent the present value, ms; a node that didn't answer is left out. */
   readonly #sentAtMs = new Map<InstanceId, number>();
+  readonly #nodes: Nodes;
+  readonly #channel: Channel<Announcement<Value>, void>;
   #present: ReadonlySet<InstanceId> = new Set();
   #own: Announcement<Value> | undefined;
 
   constructor(private readonly clock: Clock, private readonly options: PeerAnnouncementsOptions) {
-    options.link.calls.serve(options.channel, (message, { boot }) => {
-      const { version, value } = message as Announcement<Value>;
+    this.#nodes = options.nodes.since("0.3.0");
+    this.#channel = this.#nodes.channel(options.channel, ({ version, value }, boot): void => {
       const known = this.#heard.get(boot);
       if (version < (known?.version ?? 0)) return;
       const isNew = version !== known?.version;
@@ -70,7 +72,7 @@ export class PeerAnnouncements<Value> {
   }
 
   #others(): InstanceId[] {
-    return this.options.link.others().map(({ boot }) => boot);
+    return this.#nodes.others().map(({ boot }) => boot);
   }
 
   #check(): void {
@@ -93,11 +95,10 @@ export class PeerAnnouncements<Value> {
 
   #send(others: Iterable<InstanceId>): void {
     if (this.#own === undefined) return;
-    const { link, channel } = this.options;
     for (const boot of others) {
       if (this.#sentAtMs.has(boot)) continue;
       this.#sentAtMs.set(boot, this.clock.monotonicMs());
-      link.calls.ask(boot, channel, this.#own).catch(() => this.#sentAtMs.delete(boot));
+      this.#channel.ask(boot, this.#own).catch(() => this.#sentAtMs.delete(boot));
     }
   }
 }

@@ -16,6 +16,7 @@
  */
 import { delay } from "../runtime/async.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
+import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { Fault } from "../runtime/fault.ts";
 import type { ActorId } from "../runtime/ids.ts";
 import { PEER_FULL_MS } from "../runtime/limits.ts";
@@ -26,15 +27,9 @@ import { handlerOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, ExecutorPlace } from "../actors/job/messages.ts";
 import type { Attempts } from "./attempts_driver.ts";
 import type { NodeRunner } from "./node_runner_driver.ts";
-import { PeerHandlers, type PeerLink } from "./peer_handlers_driver.ts";
+import { PeerHandlers } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
 import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
-
-const OFFER = "attempt/offer";
-const RELEASE = "attempt/release";
-const RUN = "attempt/run";
-const ABORT = "attempt/abort";
-const CONFIRM = "attempt/confirm";
 
 /** How long an offered job waits for its turn before its owner chooses again, ms: less than an ask's deadline. */
 const OFFER_WAIT_MS = 3_000;
@@ -80,10 +75,10 @@ export interface PeerRunnerOptions {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly chance: () => number;
-  readonly link: PeerLink;
+  readonly nodes: Nodes;
   readonly here: Pick<NodeRunner, "knows" | "reserve" | "runIfFree">;
   readonly attempts: Pick<Attempts, "knows" | "abort" | "confirm" | "giveBack">;
-  readonly system: () => Wakeups;
+  readonly system: Wakeups;
   /** Begins that span, for the node `to`; absent: tracing is off. */
   readonly traceDispatch?:
     | ((order: AttemptOrder, trace: AttemptTrace & { readonly to: string }) => DispatchSpan)
@@ -95,31 +90,37 @@ export class PeerRunner implements Runner {
   readonly handlers: PeerHandlers;
   readonly #options: PeerRunnerOptions;
   readonly #selector: PeerSelector;
+  readonly #calls: {
+    readonly offer: Channel<DueEntry, OfferAnswer>;
+    readonly release: Channel<ActorId, void>;
+    readonly run: Channel<AttemptDispatch, boolean>;
+    readonly confirm: Channel<AttemptKey, void>;
+    readonly abort: Channel<AttemptAbort, void>;
+  };
   /** The jobs that are being offered, and their number by lane. */
   readonly #offers = new Set<ActorId>();
   readonly #offersIn = new Map<string, number>();
   readonly #guests = new Map<ActorId, Guest>();
 
   constructor(options: PeerRunnerOptions) {
-    const { clock, chance, link, attempts } = options;
+    const { clock, chance, nodes, attempts } = options;
     this.#options = options;
     this.#selector = new PeerSelector(clock, chance);
-    this.handlers = new PeerHandlers(clock, link);
-    link.calls.serve(OFFER, (entry) => this.#receive(entry as DueEntry));
-    link.calls.serve(RELEASE, (id) => this.#dismiss(id as ActorId));
-    link.calls.serve(RUN, (dispatch) => this.#accept(dispatch as AttemptDispatch));
-    link.calls.serve(CONFIRM, (key) => attempts.confirm(key as AttemptKey));
-    link.calls.serve(ABORT, (body) => {
-      const { token, reason } = body as AttemptAbort;
-      attempts.abort(token, reason);
-    });
+    this.handlers = new PeerHandlers(clock, nodes);
+    this.#calls = {
+      offer: nodes.channel("attempt/offer", (entry) => this.#receive(entry)),
+      release: nodes.channel("attempt/release", (id) => this.#dismiss(id)),
+      run: nodes.channel("attempt/run", (dispatch) => this.#accept(dispatch)),
+      confirm: nodes.channel("attempt/confirm", (key) => attempts.confirm(key)),
+      abort: nodes.channel("attempt/abort", ({ token, reason }) => attempts.abort(token, reason)),
+    };
   }
 
   /** For a job that this node has no slot or no handler for. Only in the latter case does it wait at a full node. */
   reserve([{ id, lane }]: Run, handler: string | undefined): Reservation | NoRoom {
-    const { chance, here, link } = this.#options;
+    const { chance, here } = this.#options;
     if (handler === undefined) {
-      const place = this.#selector.pick(link.working());
+      const place = this.#selector.pick(this.#options.nodes.working());
       return place === undefined ? "no-slot" : this.#reservation(lane, place);
     }
     const offered = this.#offersIn.get(lane) ?? 0;
@@ -164,11 +165,11 @@ export class PeerRunner implements Runner {
   }
 
   abort({ boot, key, reason }: AbortEffect): void {
-    this.#options.link.calls.tell(boot, ABORT, { ...key, reason });
+    this.#calls.abort.tell(boot, { ...key, reason });
   }
 
   confirm({ boot, key }: Pick<ConfirmEffect, "boot" | "key">): void {
-    void this.#options.link.calls.askUntilHandled(boot, CONFIRM, key);
+    this.#calls.confirm.deliver(boot, key);
   }
 
   #reservation(lane: string, place: ExecutorPlace): Reservation {
@@ -185,8 +186,8 @@ export class PeerRunner implements Runner {
     { id, wakeAtMs, lane, rank }: DueEntry,
     { boot }: ExecutorPlace,
   ): Promise<WakeDecision> {
-    const { clock, link } = this.#options;
-    const answer = await link.calls.ask(boot, OFFER, { id, wakeAtMs, lane, rank })
+    const { clock } = this.#options;
+    const answer = await this.#calls.offer.ask(boot, { id, wakeAtMs, lane, rank })
       .catch((): OfferAnswer => "refused");
     if (answer === "reserved") return "wake";
     this.#selector.markFull(boot);
@@ -197,13 +198,13 @@ export class PeerRunner implements Runner {
 
   /** The release follows the attempt, if there is one, which has taken over the slot by then. */
   #endOffer({ id, lane }: Pick<DueEntry, "id" | "lane">, { boot }: ExecutorPlace): void {
-    const { link, system } = this.#options;
-    link.calls.tell(boot, RELEASE, id);
+    const { system } = this.#options;
+    this.#calls.release.tell(boot, id);
     this.#offers.delete(id);
     const left = (this.#offersIn.get(lane) ?? 0) - 1;
     if (left > 0) this.#offersIn.set(lane, left);
     else this.#offersIn.delete(lane);
-    system().capacityFreed(lane);
+    system.capacityFreed(lane);
   }
 
   /** An order without an answer is settled by asking whether the attempt runs there. */
@@ -221,15 +222,15 @@ export class PeerRunner implements Runner {
 
   /** False: that node has no slot. The attempt's span is a child of the dispatch's. */
   async #send({ node, boot }: ExecutorPlace, dispatch: AttemptDispatch): Promise<boolean> {
-    const { link: { calls }, traceDispatch } = this.#options;
+    const { traceDispatch } = this.#options;
     const { order } = dispatch;
     const span = order.trace && traceDispatch?.(order, { ...order.trace, to: node });
-    if (span === undefined) return await calls.ask(boot, RUN, dispatch) === true;
+    if (!order.trace || !span) return await this.#calls.run.ask(boot, dispatch);
     const { traceparent } = span;
     const trace = { ...order.trace, parent: traceparent };
     try {
       const traced = { ...dispatch, order: { ...order, trace } };
-      const taken = await calls.ask(boot, RUN, traced, { traceparent }) === true;
+      const taken = await this.#calls.run.ask(boot, traced, { traceparent });
       span.end(taken ? undefined : NO_ROOM);
       return taken;
     } catch (error) {
@@ -242,11 +243,11 @@ export class PeerRunner implements Runner {
   #receive(entry: DueEntry): OfferAnswer | Promise<OfferAnswer> {
     const { clock, here, system } = this.#options;
     const { id, lane } = entry;
-    const isWelcome = system().mayWork && here.knows(handlerOfLane(lane) ?? "");
+    const isWelcome = system.mayWork && here.knows(handlerOfLane(lane) ?? "");
     if (!isWelcome || this.#guests.has(id) || this.#offers.has(id)) return "refused";
     return new Promise((answer) => {
       this.#guests.set(id, { answer, timer: clock.after(OFFER_WAIT_MS, () => this.#dismiss(id)) });
-      system().enqueue(entry);
+      system.enqueue(entry);
     });
   }
 
@@ -264,7 +265,7 @@ export class PeerRunner implements Runner {
     const { attempts, here, system } = this.#options;
     const { token, jobId } = dispatch.order.key;
     if (attempts.knows(token)) return true;
-    if (!system().mayWork) return false;
+    if (!system.mayWork) return false;
     const room = this.#guests.get(jobId as ActorId)?.held?.room;
     const isHeld = room !== undefined && baseLane(room.start.lane ?? "") === dispatch.lane;
     if (!isHeld) return here.runIfFree(dispatch);
@@ -279,7 +280,7 @@ export class PeerRunner implements Runner {
     this.#guests.delete(id);
     guest.timer.cancel();
     if (guest.held !== undefined) return guest.held.end();
-    this.#options.system().dequeue(id);
+    this.#options.system.dequeue(id);
     guest.answer("busy");
   }
 }

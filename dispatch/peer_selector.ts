@@ -11,18 +11,10 @@
  * @module
  */
 import type { Clock } from "../runtime/clock.ts";
-import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import type { Peer } from "../runtime/cluster/peer.ts";
+import type { InstanceId } from "../runtime/ids.ts";
 import { LOAD_KNOWN_MS, PEER_FULL_MS } from "../runtime/limits.ts";
 import type { ExecutorPlace } from "../actors/job/messages.ts";
-
-/** A node, as known from gossip. */
-export interface Peer {
-  readonly name: NodeName;
-  readonly boot: InstanceId;
-  readonly state: string;
-  readonly meta: { readonly slots: number; readonly roles: readonly string[] };
-  readonly load: { readonly running: number } | null;
-}
 
 /** One per node: it remembers the attempts that this node sent to others. */
 export class PeerSelector {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import type { Peer } from "../runtime/cluster/peer.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
 import { LOAD_KNOWN_MS, PEER_FULL_MS } from "../runtime/limits.ts";
 import { VirtualClock } from "../runtime/testing/virtual_clock.ts";
-import { type Peer, PeerSelector } from "./peer_selector.ts";
+import { PeerSelector } from "./peer_selector.ts";
 
 function peer(
   name: string,
@@ -14,7 +15,7 @@ function peer(
     name: name as NodeName,
     boot: `${name}1` as InstanceId,
     state: "alive",
-    meta: { slots, roles: ["worker"] },
+    meta: { slots, roles: ["worker"], draining: false },
     load: running === null ? null : { running },
     ...more,
   };
@@ -46,7 +47,7 @@ Deno.test("pick() counts what it sent until the node can have reported it (dispa
 
 Deno.test("pick() leaves out nodes that are full, gone, or run nothing (dispatch.PC1)", () => {
   const { choice } = setup();
-  const gateway = { slots: 10, roles: ["gateway"] };
+  const gateway = { slots: 10, roles: ["gateway"], draining: false };
   assert.equal(choice.pick([]), undefined);
   assert.equal(choice.pick([peer("a", 10)]), undefined);
   assert.equal(choice.pick([peer("a", 0, { state: "draining" })]), undefined);

@@ -6,7 +6,12 @@ import { invariant } from "../runtime/fault.ts";
 import { utf8Bytes } from "../runtime/json/text.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import { itemsStream, outcomesStream } from "../actors/job/submitting/child_ids.ts";
-import type { WaitAnswer, WaitOutcome, WaitReport, WaitRequest } from "../actors/job/attempt/waits.ts";
+import type {
+  WaitAnswer,
+  WaitOutcome,
+  WaitReport,
+  WaitRequest,
+} from "../actors/job/attempt/waits.ts";
 import type { JobMessage, JobReply } from "../actors/job/messages.ts";
 import type { FanOutQuotas } from "../actors/job/quota/quota_counter.ts";
 import { outcomeOf } from "./history.ts";

@@ -11,7 +11,12 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
-import type { Executor, HandlerInfo, HandlersStatus, SandboxWorkers } from "../dispatch/executor.ts";
+import type {
+  Executor,
+  HandlerInfo,
+  HandlersStatus,
+  SandboxWorkers,
+} from "../dispatch/executor.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Timer } from "../runtime/clock.ts";
 import { Submissions } from "./submissions/submissions.ts";
@@ -27,7 +32,12 @@ import type { PlacedOrder } from "./pool/events.ts";
 import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
 import { withEnds } from "./reports.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../actors/job/attempt/attempt.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../actors/job/attempt/attempt.ts";
 
 /** Attempts that an executor holds; the owner's slots are fewer. Beyond it an order ends as `interrupted`. */
 const ATTEMPTS_MAX = 8_192;

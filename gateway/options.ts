@@ -2,13 +2,13 @@
  * What a gateway is made of.
  * @module
  */
+import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
 import type { ConnectionStatus } from "../services/brokers/status.ts";
-import type { CalendarService } from "../services/calendars/service.ts";
 import type { DeclaredRetry } from "../services/declarations/declarations.ts";
 import type { FlowService } from "../services/flows/service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
@@ -68,11 +68,10 @@ export interface GatewayOptions {
 }
 
 /** The services that a gateway stands before. */
-export interface GatewayServices {
+export interface GatewayServices extends FeatureServices {
   readonly jobs: JobService;
   readonly node: NodeService;
   readonly schedules: ScheduleService;
-  readonly calendars: CalendarService;
   readonly flows: FlowService;
   readonly history: HistoryService;
   readonly alerts: AlertService;

@@ -7,11 +7,7 @@
  * Not here: importing (worker/describe.ts), comparing files with one another (catalog.ts).
  * @module
  */
-import type {
-  HandlerPermissions,
-  HandlerRetry,
-  HandlerSchedule,
-} from "./define.ts";
+import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
 import { parseDuration, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
 

@@ -21,7 +21,13 @@ import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import type { HandlerContext } from "./define.ts";
 import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
-import { type AttemptKey, type AttemptOrder, type AttemptOutcome, type AttemptReports, idempotencyKeyOf } from "../actors/job/attempt/attempt.ts";
+import {
+  type AttemptKey,
+  type AttemptOrder,
+  type AttemptOutcome,
+  type AttemptReports,
+  idempotencyKeyOf,
+} from "../actors/job/attempt/attempt.ts";
 
 /** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
 export interface InlineJob {

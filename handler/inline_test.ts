@@ -4,7 +4,11 @@ import type { Clock } from "../runtime/clock.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { Submissions } from "../executor/submissions/submissions.ts";
 import { type InlineRun, InlineRunner } from "./inline.ts";
-import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../actors/job/attempt/attempt.ts";
 
 /** A clock whose timers fire when the test says so. */
 function fakeClock() {

@@ -8,6 +8,7 @@ import { deliveryHandler } from "../actors/alert/delivery/delivery_driver.ts";
 import { DELIVERY_HANDLER, DELIVERY_QUEUE } from "../actors/alert/delivery/job.ts";
 import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
 import { RoutingKeys } from "../actors/alert/delivery/routing_keys.ts";
+import type { ActorHost } from "../actors/host_driver.ts";
 import { SECRET_STORE, SecretMissingError, Secrets } from "../runtime/secrets/secrets_driver.ts";
 import type { AlertEvent, ReportEvents } from "../actors/alert/event.ts";
 import { incidentBehaviour } from "../actors/alert/incident/behaviour.ts";
@@ -15,7 +16,7 @@ import { INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
 import { IncidentDriver } from "../actors/alert/incident/incident_driver.ts";
 import { installationOf } from "../actors/alert/installation_driver.ts";
 import { alertEventsOf } from "../actors/alert/job_alert_events.ts";
-import { ALERT_OUTBOX, draftOfAlertEvents } from "../actors/alert/outbox.ts";
+import { draftOfAlertEvents } from "../actors/alert/outbox.ts";
 import { type AlertRule, concerns, isAboutBrokers } from "../actors/alert/rule.ts";
 import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
@@ -25,22 +26,16 @@ import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
 import type { InlineRun } from "../handler/inline.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
-import { type DueReader, oldestDue } from "../actors/job/oldest_due_driver.ts";
+import { oldestDue } from "../actors/job/oldest_due_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
-import { outboxBehaviour } from "../actors/outbox/outbox.ts";
 import type { BeginTrace } from "../actors/job/job_trace.ts";
 import type { ObservedConnection } from "../actors/alert/monitor/connection_monitor.ts";
 import type { ObservedMember } from "../actors/alert/monitor/node_monitor.ts";
 import { OPEN_GATE } from "../services/versions/version_gate.ts";
 import { requireFeature } from "../services/versions/gated_services.ts";
 import { Alerts, type AlertService } from "../services/alerts/alert_service.ts";
-import type { Clock } from "../runtime/clock.ts";
 import type { Fault } from "../runtime/fault.ts";
-import type { ActorId, InstanceId, ShardId } from "../runtime/ids.ts";
-import type { NodeSystem } from "../runtime/system/node_system.ts";
-import type { Log } from "../runtime/telemetry/log.ts";
-import type { WakeAdmission } from "../runtime/wakeups/wake_admission.ts";
-import { BoundedAdmission, WorkAdmission } from "../runtime/wakeups/admission_by_kind.ts";
+import type { ActorId, ShardId } from "../runtime/ids.ts";
 import type { NodeCluster } from "./cluster.ts";
 
 /** Outbox entries and incidents that are processed at once. */
@@ -64,15 +59,11 @@ export interface NodeAlertsOptions {
   readonly egress: EgressSettings;
   /** The dashboard's address for users; null: none. */
   readonly publicUrl: string | null;
-  readonly clock: Clock;
-  readonly store: DueReader;
+  readonly host: ActorHost;
   readonly node: string;
-  readonly boot: InstanceId;
   readonly cluster: NodeCluster | undefined;
-  readonly log: Log;
   readonly sealing: Pick<Encryption, "sealer" | "open" | "start">;
-  /** The runtime, which is created with parts of this object. */
-  readonly system: () => NodeSystem;
+  readonly beginTrace: BeginTrace | undefined;
 }
 
 export class NodeAlerts {
@@ -84,16 +75,18 @@ export class NodeAlerts {
   readonly #routingKeys = new RoutingKeys();
   #installation: string | undefined;
   #connections: (() => readonly ObservedConnection[]) | undefined;
-  /** Admission controls of the kinds of actors that alerts consist of. */
-  readonly admissions: Readonly<Record<string, WakeAdmission>>;
   /** The handler of deliveries. */
   readonly handlers: ReadonlyMap<string, InlineRun>;
 
+  /** Adds its actors to the host. */
   constructor(options: NodeAlertsOptions) {
-    const { clock, log, system, publicUrl } = options;
+    const { host, publicUrl } = options;
+    const { clock, log, system } = host;
     const { rules, channels } = this.#settings = new AlertSettingsService({
       ...options,
-      clustered: options.cluster !== undefined,
+      clock,
+      log,
+      system,
       checkRule: async (rule) => {
         const versions = options.cluster?.versions ?? OPEN_GATE;
         await requireFeature({ versions, clock }, "alert-rules");
@@ -109,12 +102,14 @@ export class NodeAlerts {
       },
     });
     this.#options = options;
-    const admission = new WorkAdmission(REPORTS_AWAKE_MAX, () => system().capacityFreed());
-    this.admissions = {
-      [ALERT_OUTBOX.kind]: admission,
-      [INCIDENT_KIND]: new BoundedAdmission(INCIDENTS_AWAKE_MAX),
-    };
-    this.#driver = new AlertDriver({ clock, rules, admission, log, system });
+    this.#driver = new AlertDriver({
+      clock,
+      rules,
+      log,
+      system,
+      outbox: (route) => host.outbox(route, REPORTS_AWAKE_MAX),
+    });
+    this.#register();
     this.#watch = this.#makeWatch();
     this.#resend = new ResendDriver({
       clock,
@@ -138,7 +133,7 @@ export class NodeAlerts {
   }
 
   /** What alerts take of jobs' changes; where there is no rule, jobs cost nothing more. */
-  get jobs(): JobSubscriber {
+  #jobs(): JobSubscriber {
     const messages: JobSubscriber["messages"] = (event) => {
       if (this.#settings.rules().length === 0) return undefined;
       const { id, version: nextVersion, atMs: nowMs } = event;
@@ -165,37 +160,34 @@ export class NodeAlerts {
   /** The rules of the configuration and those that were set through the API. */
   readonly rules = (): readonly AlertRule[] => this.#settings.rules();
 
-  /** Registers the kinds of actors. Before the system's start. */
-  register(
-    system: Pick<NodeSystem, "register" | "readAll" | "signal">,
-    beginTrace?: BeginTrace,
-  ): void {
-    const { rules } = this.#settings;
-    system.register(settingsBehaviour, (_, snapshot) => this.#settings.apply(snapshot));
+  #register(): void {
+    const { host, beginTrace } = this.#options;
+    const { clock, system } = host;
     const incidents = new IncidentDriver({
-      clock: this.#options.clock,
+      clock,
       members: () => this.#members(),
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: INCIDENT_KIND, id }, message),
     });
-    system.register(
-      outboxBehaviour<readonly AlertEvent[]>(ALERT_OUTBOX),
-      (effect, snapshot) => this.#driver.perform(effect, snapshot),
-    );
-    system.register(
-      incidentBehaviour(rules, {
-        beginTrace,
-        installation: () => this.#installation,
-      }),
-      (effect, snapshot) => incidents.perform(effect, snapshot),
-    );
+    const installation = () => this.#installation;
+    host.register({
+      behaviour: incidentBehaviour(this.#settings.rules, { beginTrace, installation }),
+      perform: (effect, snapshot) => incidents.perform(effect, snapshot),
+      admission: INCIDENTS_AWAKE_MAX,
+    });
+    host.register({
+      behaviour: settingsBehaviour,
+      perform: (_, snapshot) => this.#settings.apply(snapshot),
+    });
+    host.keep(this.#settings.stored);
+    host.events.subscribe(this.#jobs());
   }
 
   /** The service behind the API; `ids` generates ids of jobs. */
   service(ids: { next(nowMs: number): ActorId }): AlertService {
-    const { clock, node, system } = this.#options;
+    const { node, host: { clock, system } } = this.#options;
     return new Alerts({
-      system: system(),
+      system,
       clock,
       ids,
       node,
@@ -205,17 +197,16 @@ export class NodeAlerts {
     });
   }
 
-  /** Reads the stored rules and channels, and the name of this installation if any alert needs it. Before the start. */
-  async keepRead(): Promise<void> {
+  /** Reads the name of this installation if a channel of the file needs it. Before the start. */
+  async prepare(): Promise<void> {
     if (Object.keys(this.#options.channels).length > 0) await this.#readInstallation();
-    await this.#settings.keepRead();
   }
 
   async #readInstallation(): Promise<void> {
     if (this.#installation !== undefined) return;
-    const { clock, system } = this.#options;
+    const { clock, system } = this.#options.host;
     const fresh = crypto.randomUUID().replaceAll("-", "").slice(0, INSTALLATION_CHARS);
-    this.#installation = await installationOf(system(), { fresh, nowMs: clock.wallMs() });
+    this.#installation = await installationOf(system, { fresh, nowMs: clock.wallMs() });
   }
 
   /** Starts the monitors, and logs channels that can't be used at present. */
@@ -245,7 +236,7 @@ export class NodeAlerts {
 
   /** Supervision has given an actor up for a while. */
   actorQuarantined(id: ActorId, error: unknown): void {
-    const shard = this.#options.system().shardOf(id);
+    const shard = this.#options.host.system.shardOf(id);
     this.#watch.quarantined({ actor: id, shard, error: String(error) });
   }
 
@@ -255,27 +246,27 @@ export class NodeAlerts {
   }
 
   #members(): readonly ObservedMember[] {
-    const { node, boot, cluster } = this.#options;
+    const { node, host: { nodes: { self: boot } }, cluster } = this.#options;
     return cluster?.cluster.members() ?? [{ name: node, boot, state: "alive" }];
   }
 
   /** True for the one node that monitors for the whole cluster. */
   get #watchesForAll(): boolean {
-    const { system } = this.#options;
-    return system().mayWork && system().owned().includes(WATCH_SHARD);
+    const { system } = this.#options.host;
+    return system.mayWork && system.owned().includes(WATCH_SHARD);
   }
 
   #makeWatch(): MonitorDriver {
-    const { clock, rules, node, boot, store, system } = this.#options;
+    const { rules, node, host: { clock, store, system, nodes } } = this.#options;
     return new MonitorDriver({
       clock,
       rules,
-      boot,
+      boot: nodes.self,
       node,
       members: () => this.#members(),
       connections: () => this.#connections?.() ?? [],
       monitorsQueues: () => this.#watchesForAll,
-      tallies: () => system().tallies(JOB_KIND),
+      tallies: () => system.tallies(JOB_KIND),
       oldestDue: (query) => oldestDue(store, query),
       raise: (event, only) => this.#driver.raise(event, only),
       countEnds: (counts) => this.#driver.countEnds(counts),
@@ -284,7 +275,7 @@ export class NodeAlerts {
 
   /** Logs missing secrets of channels now instead of with the first alert. */
   async #checkSecrets(): Promise<void> {
-    const { channels, log } = this.#options;
+    const { channels, host: { log } } = this.#options;
     for (const [name, channel] of Object.entries(channels)) {
       const secrets = new Secrets(SECRET_STORE);
       try {

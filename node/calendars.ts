@@ -1,88 +1,37 @@
 /**
- * Calendars of a node: those that its schedules use, from its files and from the store.
- *
- * Intuition: other nodes broadcast every change; one that did not reach this node is found when the store is read
- * again.
+ * The calendars that a node's configuration names as files.
  * @module
  */
+import type { CalendarCache } from "../actors/calendar/cache.ts";
 import { readCalendarFiles } from "../config/calendar_files.ts";
 import type { Config } from "../config/schema.ts";
-import { CalendarCache } from "../services/calendars/calendar_cache.ts";
-import { CALENDARS_REREAD_MS } from "../services/limits.ts";
-import type { Clock } from "../runtime/clock.ts";
 import { Fault } from "../runtime/fault.ts";
-import type { ActorSystem } from "../runtime/system/actor_system.ts";
-import type { Log } from "../runtime/telemetry/log.ts";
 import { readTextFileIfAny } from "../runtime/files/text_file_driver.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
 
-export interface NodeCalendarsOptions {
-  readonly paths: Config["calendars"];
-  readonly log: Log;
+/** The dates in the files, by calendar. Throws a `mismatch` fault when one of them can't be read. */
+export function readCalendars(config: Config): ReadonlyMap<string, readonly string[]> {
+  const { calendars, problems: [problem] } = readCalendarFiles(config.calendars, readTextFileIfAny);
+  if (problem === undefined) return calendars;
+  throw new Fault("calendars.read", "mismatch", { message: `${problem.path}: ${problem.message}` });
 }
 
-/** One per node. */
-export class NodeCalendars {
-  readonly cache: CalendarCache;
-
-  /** Reads the files. Throws a `mismatch` fault when one of them can't be read. */
-  constructor(private readonly options: NodeCalendarsOptions) {
-    this.cache = new CalendarCache((name) =>
-      options.log(
-        "warn",
-        "schedules refer to a calendar that does not exist, so it excludes nothing",
-        {
-          event: "calendar.missing",
-          calendar: name,
-        },
-      )
+/** Reads the files again; if one of them can't be read, all calendars stay as they were. */
+export function reloadCalendars(
+  cache: CalendarCache,
+  { config, log }: { readonly config: Config; readonly log: Log },
+): void {
+  const { calendars, problems } = readCalendarFiles(config.calendars, readTextFileIfAny);
+  for (const { path, message } of problems) {
+    log(
+      "error",
+      "a calendar file can't be read; keeping the previous dates of all calendar files",
+      {
+        event: "calendar.unreadable",
+        calendar: path,
+        error: message,
+      },
     );
-    const { calendars, problems: [problem] } = this.#read();
-    if (problem !== undefined) {
-      const message = `${problem.path}: ${problem.message}`;
-      throw new Fault("calendars.read", "mismatch", { message });
-    }
-    this.cache.setFiles(calendars);
   }
-
-  /** Reads the files again; if one of them can't be read, all calendars stay as they were. */
-  reload(): void {
-    const { calendars, problems } = this.#read();
-    for (const { path, message } of problems) {
-      const fields = { event: "calendar.unreadable", calendar: path, error: message };
-      this.options.log(
-        "error",
-        "a calendar file can't be read; keeping the previous dates of all calendar files",
-        fields,
-      );
-    }
-    if (problems.length === 0) this.cache.setFiles(calendars);
-  }
-
-  /** Reads the store now, and again every {@link CALENDARS_REREAD_MS}. Rejects with a `Fault` if the first read fails. */
-  async keepRead(
-    { system, clock }: { readonly system: Pick<ActorSystem, "find">; readonly clock: Clock },
-  ): Promise<void> {
-    await this.cache.load(system);
-    const again = () => clock.after(CALENDARS_REREAD_MS, reread);
-    const reread = () => {
-      this.#logRunOut(clock.wallMs());
-      void this.cache.load(system).catch(() => {}).then(again);
-    };
-    again();
-  }
-
-  #logRunOut(nowMs: number): void {
-    const today = new Date(nowMs).toISOString().slice(0, "yyyy-mm-dd".length);
-    for (const { name, lastDate } of this.cache.newlyRunOut(today)) {
-      this.options.log("warn", "all dates of a calendar that schedules exclude have passed", {
-        event: "calendar.expired",
-        calendar: name,
-        lastDate,
-      });
-    }
-  }
-
-  #read() {
-    return readCalendarFiles(this.options.paths, readTextFileIfAny);
-  }
+  if (problems.length === 0) cache.setFiles(calendars);
 }

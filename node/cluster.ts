@@ -1,22 +1,15 @@
 /**
- * The node's part in a cluster: transport, membership and shards, and the messages between nodes about permits,
- * queues, calendars, keys and drains.
+ * The node's part in a cluster: transport, membership and shards.
  * @module
  */
-import { linkOf, type PeerLink } from "../dispatch/peer_handlers_driver.ts";
-import { laneOf } from "../actors/job/codec.ts";
-import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
+import { type Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
 import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
-import type { KeyCache, KeyUpdate } from "../services/keys/key_cache.ts";
-import type { CalendarCache, CalendarUpdate } from "../services/calendars/calendar_cache.ts";
-import type { Peers } from "../services/events/peers.ts";
-import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
-import type { NodeView, QueueSettings } from "../services/jobs/service.ts";
+import type { NodeView } from "../services/jobs/service.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
-import { type InstanceId, type NodeName, versionOfInstance } from "../runtime/ids.ts";
+import type { InstanceId, NodeName } from "../runtime/ids.ts";
 import type { MemberView } from "../runtime/membership/swim_events.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
@@ -35,38 +28,18 @@ export interface NodeClusterOptions {
   readonly url: string;
   /** Number of attempts running here. */
   readonly running: () => number;
+  /** Another node asks this one to drain. */
+  readonly onDrain: () => void;
   /** Absent: tracing is off. */
   readonly traces?: NodeTraces | undefined;
 }
 
-const QUEUE = "queue/settings";
-const CALENDAR = "calendar/news";
-const KEY = "key/news";
-const DRAIN = "node/drain";
-const CLAIM = "limiter/claim";
-
-/** A limiter's request that a node claims from it. */
-export interface ClaimCall {
-  readonly queue: string;
-  readonly gates: readonly string[];
-}
-
-/** The message about a queue's settings. */
-interface SettingsMessage {
-  readonly settings: QueueSettings;
-  readonly version: number;
-}
-
 export class NodeCluster {
   readonly cluster: Cluster;
-  /** For the dispatcher, and for remote workers. */
-  readonly link: PeerLink;
-  /** Event feeds of other nodes. */
-  readonly peers: Peers;
-  /** The same for those of them that answer the API. */
-  readonly gateways: Peers;
+  readonly nodes: Nodes;
   /** Which features all nodes can read. */
   readonly versions: VersionGate = new VersionGate(() => this.cluster.versions());
+  readonly #drains: Channel<null, void>;
   readonly #transport: Transport;
   readonly #options: NodeClusterOptions;
 
@@ -101,18 +74,8 @@ export class NodeCluster {
       load: () => ({ running: running(), waiting: 0 }),
       log,
     });
-    const link = linkOf(this.cluster);
-    // Nodes before 0.3.0 would log a warning about messages that they don't know.
-    const others = () => link.others().filter(({ boot }) => versionOfInstance(boot) !== null);
-    this.link = { ...link, others };
-    const { calls } = this.cluster;
-    this.peers = {
-      others: () => this.#others(),
-      ask: (to, channel, body) => calls.ask(to, channel, body),
-      serve: (channel, answer) => calls.serve(channel, (body, from) => answer(body, from.boot)),
-    };
-    const answersApi = ({ meta }: MemberView) => meta.roles.includes("gateway");
-    this.gateways = { ...this.peers, others: () => this.#others().filter(answersApi) };
+    this.nodes = new Nodes(boot, this.cluster);
+    this.#drains = this.nodes.channel("node/drain", (_: null) => options.onDrain());
   }
 
   /** Opens the node's transport at `peer`. */
@@ -133,53 +96,6 @@ export class NodeCluster {
     return new NodeCluster(transport, options);
   }
 
-  /** Answers other nodes' requests about this node's permits, queues, calendars, keys and drain. */
-  serve(
-    { permits, queues, calendars, keys, drain }: {
-      readonly permits: PermitsDriver;
-      readonly queues: QueueSettingsCache;
-      readonly calendars: CalendarCache;
-      readonly keys: KeyCache;
-      readonly drain: () => void;
-    },
-  ): void {
-    const { calls } = this.cluster;
-    calls.serve(CALENDAR, (update) => calendars.apply(update as CalendarUpdate));
-    calls.serve(KEY, (update) => keys.apply(update as KeyUpdate));
-    calls.serve(QUEUE, (word) => {
-      const { settings, version } = word as SettingsMessage;
-      queues.apply(settings, version);
-    });
-    calls.serve(CLAIM, (call) => {
-      const { queue, gates } = call as ClaimCall;
-      permits.called(laneOf(queue), gates);
-    });
-    calls.serve(DRAIN, drain);
-    queues.onChange((settings, version) => {
-      const word: SettingsMessage = { settings, version };
-      for (const { boot } of this.#others()) void calls.askUntilHandled(boot, QUEUE, word);
-    });
-  }
-
-  /** Asks another node to claim again from a limiter of this node. It may be lost: the node claims periodically anyway. */
-  callForClaims(to: InstanceId, call: ClaimCall): void {
-    this.cluster.calls.tell(to, CLAIM, call);
-  }
-
-  /** Broadcasts a committed change of a calendar to the other nodes. */
-  broadcastCalendar(update: CalendarUpdate): void {
-    for (const { boot } of this.#others()) {
-      void this.cluster.calls.askUntilHandled(boot, CALENDAR, update);
-    }
-  }
-
-  /** Broadcasts a committed change of a key to the other nodes. */
-  broadcastKey(update: KeyUpdate): void {
-    for (const { boot } of this.#others()) {
-      void this.cluster.calls.askUntilHandled(boot, KEY, update);
-    }
-  }
-
   /** Every node as users see it, this one first. `fences`: how many shards each owns. */
   views(): NodeView[] {
     const shards = new Map<string, number>();
@@ -197,21 +113,15 @@ export class NodeCluster {
 
   /** Starts draining another node; false when there is none of that name. Rejects with a `Fault`. */
   async drain(name: string): Promise<boolean> {
-    const member = this.#others().find((other) => other.name === name);
+    const member = this.nodes.others().find((other) => other.name === name);
     if (member === undefined) return false;
-    await this.cluster.calls.ask(member.boot, DRAIN, null);
+    await this.#drains.ask(member.boot, null);
     return true;
   }
 
   /** Closes the node's transport. */
   close(): Promise<void> {
     return this.#transport.close();
-  }
-
-  #others(): MemberView[] {
-    return this.cluster.members().slice(1).filter(({ state }) =>
-      state !== "dead" && state !== "left"
-    );
   }
 }
 

@@ -5,51 +5,44 @@
  */
 import type { Declarer, LiveVersion } from "../actors/declaration/live.ts";
 import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
+import type { ActorHost } from "../actors/host_driver.ts";
 import type { HandlerInfo } from "../dispatch/executor.ts";
 import { PeerAnnouncements } from "../dispatch/peer_announcements_driver.ts";
-import type { PeerLink } from "../dispatch/peer_handlers_driver.ts";
-import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
+import type { VersionGate } from "../services/versions/version_gate.ts";
 import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
 import type { QueueOf } from "../gateway/jobs/job_request.ts";
 import { readDeclaredSchedule } from "../gateway/schedules/declared_schedule.ts";
-import type { Clock } from "../runtime/clock.ts";
-import type { ActorSystem } from "../runtime/system/actor_system.ts";
-import type { Log } from "../runtime/telemetry/log.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
 import { withDeclarations } from "../services/declarations/declared_schedules.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 
-/** How often a node of a cluster reads the stored declarations, in case it never saw their handlers, ms. */
-const READ_AGAIN_MS = 30_000;
-
 export interface NodeDeclarationsOptions {
   readonly config: Pick<Config, "retention">;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly system: ActorSystem;
+  readonly host: ActorHost;
   readonly registry: WorkerRegistry;
   readonly calendars: { has(name: string): boolean };
-  /** Undefined: this node is alone. */
-  readonly others: { readonly link: PeerLink; readonly versions: VersionGate } | undefined;
+  readonly versions: VersionGate;
 }
 
 /** One per node. */
 export class NodeDeclarations {
   readonly #options: NodeDeclarationsOptions;
-  readonly #declarations = new Declarations(() => this.#declarers());
+  readonly #declarations = new Declarations(() => this.#declarers(), () => this.#changed());
   readonly #writer: DeclarationWriter;
   readonly #peers: PeerAnnouncements<Declarer> | undefined;
   #own: Declarer = { handlers: [], sinceMs: 0 };
   #isRunning = false;
 
   constructor(options: NodeDeclarationsOptions) {
-    const { clock, log, system, registry, others } = this.#options = options;
+    const { host, registry, versions } = this.#options = options;
+    const { clock, log, system, nodes } = host;
     const changed = () => this.#changed();
-    this.#peers = others &&
-      new PeerAnnouncements(clock, { link: others.link, channel: "handlers/declared", changed });
+    this.#peers = nodes.isAlone
+      ? undefined
+      : new PeerAnnouncements(clock, { nodes, channel: "handlers/declared", changed });
     this.#writer = new DeclarationWriter({
       clock,
       log,
@@ -57,10 +50,11 @@ export class NodeDeclarations {
       declarations: this.#declarations,
       scheduleOf: (declared) => this.#scheduleOf(declared),
       mayWrite: () =>
-        this.#isRunning && (others?.versions ?? OPEN_GATE).allows("declarations") &&
+        this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
-      alone: others === undefined,
+      alone: nodes.isAlone,
     });
+    host.keep(this.#declarations.cache);
     registry.onChange(changed);
   }
 
@@ -74,20 +68,6 @@ export class NodeDeclarations {
     return this.#writer.isBusy;
   }
 
-  /** Reads the store now, and in a cluster again and again. Rejects with a `Fault` if the first read fails. */
-  async keepRead(): Promise<void> {
-    const { system, clock, others } = this.#options;
-    await this.#declarations.load(system);
-    const again = () =>
-      clock.after(READ_AGAIN_MS, async () => {
-        // The session reports an unreachable store.
-        await this.#declarations.load(system).catch(() => {});
-        this.#changed();
-        again();
-      });
-    if (others !== undefined) again();
-  }
-
   /** The node has these handlers now. */
   loaded(all: readonly HandlerInfo[]): void {
     const handlers = all.map(({ name, queue, schedule, retry }) => ({
@@ -96,7 +76,7 @@ export class NodeDeclarations {
       ...(queue !== undefined && { queue }),
       ...(schedule !== undefined && { schedule }),
     }));
-    this.#own = { handlers, sinceMs: this.#options.clock.wallMs() };
+    this.#own = { handlers, sinceMs: this.#options.host.clock.wallMs() };
     this.#peers?.announce(this.#own);
     this.#changed();
   }
@@ -133,12 +113,12 @@ export class NodeDeclarations {
   }
 
   #scheduleOf({ handler, key }: LiveVersion) {
-    const { config, calendars, others } = this.#options;
+    const { config, calendars, versions } = this.#options;
     const queue = scheduleQueueOf(handler, key);
     const read = readDeclaredSchedule({ ...handler, queue }, config.retention);
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`).join("; ");
     const { id, spec, paused } = read.value;
-    const refusal = paused && others?.versions.refusal("declared-pause");
+    const refusal = paused && versions.refusal("declared-pause");
     if (refusal) return refusal.message;
     const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
     if (missing !== undefined) {

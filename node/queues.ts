@@ -27,9 +27,6 @@ import type { NodeSystem } from "../runtime/system/node_system.ts";
 import { DELIVERY_CAPACITY } from "./alerts.ts";
 import { RELAY_CAPACITY } from "./executor/submissions.ts";
 
-/** How often settings are read again, in case another node's broadcast was lost, ms. */
-const READ_AGAIN_MS = 5_000;
-
 /** Queues whose namespaces are cached; those beyond it are computed each time. */
 const GROUPS_KEPT_MAX = 10_000;
 
@@ -76,18 +73,6 @@ export function applyQueues(
     if (!isQueuePattern(settings.name)) return applyQueueSettings(parts, settings, version);
     parts.slots.pauseWhere((line) => queues.pausedBy(queueOfLane(line) ?? "") !== undefined);
     parts.system.capacityFreed();
-  });
-}
-
-/** Reads the settings periodically, for as long as the clock runs. */
-export function pollSettings(
-  queues: QueueSettingsCache,
-  { clock, system }: { readonly clock: Clock; readonly system: NodeSystem },
-): void {
-  clock.after(READ_AGAIN_MS, async () => {
-    // The session reports an unreachable store.
-    await queues.load(system).catch(() => {});
-    pollSettings(queues, { clock, system });
   });
 }
 

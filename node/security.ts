@@ -3,93 +3,56 @@
  * @module
  */
 import { describeProblems, type loadKeys } from "../config/load.ts";
-import { requiresAuthentication } from "../config/relations.ts";
 import type { Config } from "../config/schema.ts";
 import { Audit, type AuditSink } from "../gateway/audit/audit.ts";
 import { AuditFile } from "../gateway/audit/audit_file_driver.ts";
 import type { Security } from "../gateway/auth/guard.ts";
-import { signInOf } from "./sign_in.ts";
+import { signInOf, type SignInOptions } from "./sign_in.ts";
 import type { KeyEntry } from "../services/keys/key_ring.ts";
-import { KeyCache } from "../services/keys/key_cache.ts";
-import { loadKeyCache } from "../services/keys/key_service.ts";
+import type { KeyCache } from "../services/keys/key_cache.ts";
 import { keyReader } from "../gateway/auth/jwt/key_reader_driver.ts";
 import { KeySource } from "../gateway/auth/jwt/key_source_driver.ts";
 import { JwtVerifier } from "../gateway/auth/jwt/verifier_driver.ts";
-import type { Peers } from "../services/events/peers.ts";
-import { KEYS_REREAD_MS } from "../services/limits.ts";
 import { RateLimiter } from "../services/rates/rate_limiter_driver.ts";
 import type { Clock } from "../runtime/clock.ts";
-import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 
 type AuditLine = Parameters<AuditSink>[0];
 
-/** Where keys are stored, and whether other nodes change them, too. */
-interface KeyStore {
-  readonly system: Pick<ActorSystem, "find">;
-  readonly clock: Clock;
-  readonly alone: boolean;
-}
-
 export interface NodeSecurity {
   readonly security: Security;
-  /** The accepted keys. */
-  readonly keys: KeyCache;
   /** Undefined: there is no audit log. */
   readonly audit: Audit | undefined;
   /** Continues in a new audit file of the same name: for rotation. */
   readonly reopen: () => void;
   /** Reads the configuration's keys again; if they can't be read, they stay as they are. */
   readonly readKeys: () => void;
-  /**
-   * Reads the stored keys now, and periodically if there are other nodes. Rejects with a `Fault` if the first read
-   * fails.
-   */
-  readonly keepRead: (store: KeyStore) => Promise<void>;
   /** Writes pending audit lines. */
   readonly close: () => Promise<void>;
 }
 
-/** `gateways`: the other nodes that answer the API; undefined: this one is alone. */
-export interface NodeSecurityOptions {
-  readonly config: Config;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly gateways: Peers | undefined;
-  /** Where sessions are stored. */
-  readonly system: ActorSystem;
+export interface NodeSecurityOptions extends SignInOptions {
+  /** The accepted keys. */
+  readonly keys: KeyCache;
   /** Reads the configuration's keys again, or returns what is wrong with them; absent: they never change. */
   readonly loadKeys?: (() => ReturnType<typeof loadKeys>) | undefined;
 }
 
 /** Throws when the audit file cannot be opened. */
 export function openSecurity(options: NodeSecurityOptions): NodeSecurity {
-  const { config: { security }, clock, log, gateways } = options;
+  const { config: { security }, clock, log, gateways, keys } = options;
   const { jwt } = security;
-  const keys = new KeyCache({ clock, asked: requiresAuthentication(security) });
   keys.setFileKeys(entriesOf(security.keys));
   return {
     security: {
       keys,
       jwt: jwt === null ? undefined : verifierOf(jwt, { clock, log }),
       signIn: signInOf(options),
-      limiter: new RateLimiter({ clock, peers: gateways }),
+      limiter: new RateLimiter({ clock, gateways }),
     },
-    keys,
     readKeys: () => readKeys(keys, options),
-    keepRead: (store) => keepRead(keys, store),
     ...openAudit(options, keys),
   };
-}
-
-/** Other nodes broadcast every change; one that did not arrive is found here. */
-async function keepRead(cache: KeyCache, { system, clock, alone }: KeyStore): Promise<void> {
-  await loadKeyCache(cache, system);
-  if (alone) return;
-  const again = () => clock.after(KEYS_REREAD_MS, reread);
-  // The session reports an unreachable store.
-  const reread = () => void loadKeyCache(cache, system).catch(() => {}).then(again);
-  again();
 }
 
 function entriesOf(keys: Config["security"]["keys"]): readonly KeyEntry[] {

@@ -2,17 +2,31 @@
  * Users' sign-in on this node, as configured.
  * @module
  */
+import type { Config } from "../config/schema.ts";
+import type { Clock } from "../runtime/clock.ts";
+import type { Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { SECRET_STORE, Secrets } from "../runtime/secrets/secrets_driver.ts";
 import { hasRole } from "../config/roles.ts";
 import { Cookies } from "../gateway/auth/oidc/cookies.ts";
 import { OidcClient } from "../gateway/auth/oidc/oidc_client_driver.ts";
 import { Sessions } from "../gateway/auth/oidc/sessions_driver.ts";
 import { SignIn } from "../gateway/auth/oidc/sign_in_driver.ts";
-import type { NodeSecurityOptions } from "./security.ts";
+import type { ActorSystem } from "../runtime/system/actor_system.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
+
+export interface SignInOptions {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** The nodes that answer the API; undefined: this one is alone. */
+  readonly gateways: Nodes | undefined;
+  /** Where sessions are stored. */
+  readonly system: ActorSystem;
+}
 
 /** Undefined: there are only keys. The provider is contacted now, so that a mistake is reported at once. */
 export function signInOf(
-  { config, clock, log, gateways: peers, system }: NodeSecurityOptions,
+  { config, clock, log, gateways, system }: SignInOptions,
 ): SignIn | undefined {
   const { oidc } = config.security;
   if (oidc === null || !hasRole(config, "gateway")) return undefined;
@@ -28,7 +42,7 @@ export function signInOf(
     provider,
     cookies,
     log,
-    peers,
+    gateways,
     randomBytes,
   });
   const signIn = new SignIn({ provider, sessions, cookies, log, contact });

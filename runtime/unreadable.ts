@@ -80,6 +80,8 @@ export interface StoredKind {
   readonly disposable?: true;
   /** What takes the place of an unreadable record that is deleted; absent: nothing. */
   readonly deleted?: (snapshot: Snapshot, nowMs: number) => Content;
+  /** The journals that a record may have, because stores don't list them; absent: none. */
+  readonly journals?: (snapshot: Snapshot) => readonly string[];
 }
 
 /** By `Snapshot.kind`. */

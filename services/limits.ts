@@ -40,20 +40,11 @@ export const LIST_STEP = 50;
 /** Coming occurrences of a new schedule that are looked at to see whether it ever fires. */
 export const FIRES_CHECKED_MAX = 100;
 
-/** Stored calendars, about: every node holds them all, at most 30 MB. */
-export const CALENDARS_MAX = 500;
-/** How often a node reads the calendars again that it should have been told of, ms. */
-export const CALENDARS_REREAD_MS = 15_000;
-
 /** API keys: a request costs a look at each, some 5 ns. */
 export const KEYS_MAX = 2_000;
-/** How often a node among others reads the keys again that it should have been told of, ms: a revoked one is refused by then. */
-export const KEYS_REREAD_MS = 1_000;
 
 /** Webhooks: each costs every transition of a job a look, and every node holds them all. */
 export const WEBHOOKS_MAX = 100;
-/** How often a node reads the webhooks again that were changed through others, ms. */
-export const WEBHOOKS_REREAD_MS = 2_000;
 
 /** Callers whose rate is kept: ~2 MB. Beyond it the longest unused bucket goes. */
 export const RATE_BUCKETS_MAX = 10_000;

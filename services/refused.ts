@@ -4,7 +4,6 @@
  * Not here: what it is in HTTP (gateway/http/refusals.ts).
  * @module
  */
-import type { AskOutcome } from "../runtime/actor/behaviour.ts";
 
 /** Why a request is refused. */
 export type RefusalReason =
@@ -35,23 +34,4 @@ export class Refused extends Error {
   ) {
     super(message);
   }
-}
-
-/** What became of a request that its actor did not answer. */
-export type Unanswered =
-  | { readonly kind: "missing" }
-  /** Full or draining: nothing happened. */
-  | { readonly kind: "busy" }
-  /** Its record can't be read: nothing happened. */
-  | { readonly kind: "unreadable-record"; readonly actor: string }
-  /** No answer in time: it may still happen. */
-  | { readonly kind: "unknown" };
-
-/** The outcome of an `ask` without a reply. A crashed actor is restarted, and may get the message again. */
-export function unanswered(outcome: AskOutcome<unknown>): Unanswered {
-  const { kind } = outcome;
-  if (kind === "crashed" && outcome.unreadable !== undefined) {
-    return { kind: "unreadable-record", actor: outcome.unreadable };
-  }
-  return { kind: kind === "missing" || kind === "busy" ? kind : "unknown" };
 }

@@ -11,9 +11,8 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { OutboxEffect, OutboxItem } from "../outbox/outbox.ts";
-import { OutboxDriver, type OutboxDriverOptions, tellOrMake } from "../outbox/outbox_driver.ts";
+import type { OutboxItem, OutboxRoute } from "../outbox/outbox.ts";
+import { type OutboxDriver, type OutboxSystem, tellOrMake } from "../outbox/outbox_driver.ts";
 import type { AlertEvent, AlertKind, EndCounts } from "./event.ts";
 import { incidentId, type IncidentSubject, subjectOf } from "./ids.ts";
 import { draftOfIncident, INCIDENT_KIND } from "./incident/codec.ts";
@@ -28,7 +27,12 @@ const RETRY_EVERY_MS = 1_000;
 const TRIES_MAX = 600;
 
 /** What the driver needs of its node. */
-export interface AlertDriverOptions extends OutboxDriverOptions {
+export interface AlertDriverOptions {
+  readonly system: OutboxSystem;
+  /** Registers the outbox of reports. */
+  readonly outbox: <Content, Item>(
+    route: OutboxRoute<Content, Item>,
+  ) => OutboxDriver<Content, Item>;
   readonly clock: Clock;
   readonly rules: () => readonly AlertRule[];
   readonly log: (
@@ -59,7 +63,7 @@ export class AlertDriver {
   #noticedCount = 0;
 
   constructor(private readonly options: AlertDriverOptions) {
-    this.#outbox = new OutboxDriver({
+    this.#outbox = options.outbox<readonly AlertEvent[], IncidentEvent>({
       outbox: ALERT_OUTBOX,
       recipient: INCIDENT_KIND,
       items: (events) => {
@@ -75,17 +79,12 @@ export class AlertDriver {
         const first = items.find(({ event }) => event.status !== "resolved");
         return first === undefined ? null : draftOfIncident(first.subject, options.clock.wallMs());
       },
-    }, options);
+    });
   }
 
   /** Events of each kind that this node took on since its start. */
   get raised(): ReadonlyMap<AlertKind, number> {
     return this.#raised;
-  }
-
-  /** Performs what a report asked for (actor.B2, alert.AD1). */
-  perform(effect: OutboxEffect<readonly AlertEvent[]>, report: Pick<Snapshot, "id">): void {
-    this.#outbox.perform(effect, report);
   }
 
   /** This node noticed it by itself (alert.AD3); `only`: it is for the incidents of that rule alone. */
@@ -112,7 +111,7 @@ export class AlertDriver {
       const message: IncidentMessage = { kind: "ends", ok, failed };
       const to = { kind: INCIDENT_KIND, id: incidentId(subject) };
       const make = () => draftOfIncident(subject, clock.wallMs());
-      tellOrMake(system(), { to, message }, make, () => {});
+      tellOrMake(system, { to, message }, make, () => {});
     }
   }
 

@@ -3,6 +3,7 @@ import { actorId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { WorkAdmission } from "../../runtime/wakeups/admission_by_kind.ts";
 import type { OutboxMessage } from "../outbox/outbox.ts";
+import { OutboxDriver, type OutboxSystem } from "../outbox/outbox_driver.ts";
 import { AlertDriver, PENDING_LOCAL_EVENTS_MAX } from "./alert_driver.ts";
 import type { AlertEvent } from "./event.ts";
 import type { IncidentMessage } from "./incident/messages.ts";
@@ -16,35 +17,42 @@ function setup({ rules = [ruleOf()], ends = () => "handled" as End } = {}) {
   const heard: string[] = [];
   const batches: (readonly AlertEvent[])[] = [];
   const existing = new Set<string>();
+  const system: OutboxSystem = {
+    router: {
+      send: ({ id }, { lane, message: sent }, onOutcome) => {
+        if (lane === "system") {
+          heard.push(`${id} ${(sent as OutboxMessage).kind}`);
+          return onOutcome({ kind: "handled" });
+        }
+        const message = sent as IncidentMessage;
+        const what = message.kind === "events" ? String(message.events.length) : "";
+        heard.push(`${message.kind} ${what}`.trim());
+        if (message.kind === "events") batches.push(message.events);
+        onOutcome({ kind: existing.has(id) ? ends() : "missing" });
+      },
+    },
+    create: (draft) => {
+      heard.push(`create ${draft.kind}`);
+      existing.add(draft.id);
+      return Promise.resolve();
+    },
+    read: () => assert.fail("reports have no order"),
+  };
+  const admission = new WorkAdmission(512, () => heard.push("room"));
+  let reports: Pick<OutboxDriver<unknown, unknown>, "perform">;
   const driver = new AlertDriver({
     clock,
     rules: () => rules,
-    admission: new WorkAdmission(512, () => heard.push("room")),
-    system: () => ({
-      router: {
-        send: ({ id }, { lane, message: sent }, onOutcome) => {
-          if (lane === "system") {
-            heard.push(`${id} ${(sent as OutboxMessage).kind}`);
-            return onOutcome({ kind: "handled" });
-          }
-          const message = sent as IncidentMessage;
-          const what = message.kind === "events" ? String(message.events.length) : "";
-          heard.push(`${message.kind} ${what}`.trim());
-          if (message.kind === "events") batches.push(message.events);
-          onOutcome({ kind: existing.has(id) ? ends() : "missing" });
-        },
-      },
-      create: (draft) => {
-        heard.push(`create ${draft.kind}`);
-        existing.add(draft.id);
-        return Promise.resolve();
-      },
-      read: () => assert.fail("reports have no order"),
-    }),
+    outbox: (route) => {
+      const outbox = new OutboxDriver(route, { clock, admission, system });
+      reports = outbox;
+      return outbox;
+    },
+    system,
     log: (_, message) => heard.push(message),
   });
   const tell = (...events: AlertEvent[]) =>
-    driver.perform({ kind: "tell", content: events, atMs: 0 }, { id: report });
+    reports.perform({ kind: "tell", content: events, atMs: 0 }, { id: report });
   return { clock, driver, heard, batches, tell, existing };
 }
 

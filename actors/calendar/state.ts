@@ -41,3 +41,6 @@ export function existsInAnyYear(text: unknown): boolean {
 export function inOrder(dates: Iterable<string>): readonly string[] {
   return [...new Set(dates)].sort();
 }
+
+/** Stored calendars, about: every node holds them all, at most 30 MB. */
+export const CALENDARS_MAX = 500;

@@ -38,7 +38,7 @@ export interface HistoryDriverOptions {
   readonly boot: string;
   readonly clock: Clock;
   readonly store: Pick<Store, "apply" | "load">;
-  readonly system: () => Pick<ActorSystem, "ref" | "shardOf" | "find"> & {
+  readonly system: Pick<ActorSystem, "ref" | "shardOf" | "find"> & {
     ownsShardOf(id: ActorId): boolean;
   };
 }
@@ -84,8 +84,8 @@ export class HistoryDriver {
   /** Adds the deltas that wait to their records and deletes them, if this node owns them. */
   async compact(): Promise<void> {
     const { system } = this.options;
-    while (system().ownsShardOf(recordId("hour", 0))) {
-      const { snapshots, cursor } = await system().find(DELTAS);
+    while (system.ownsShardOf(recordId("hour", 0))) {
+      const { snapshots, cursor } = await system.find(DELTAS);
       await this.#addToRecords(snapshots.map(decodeDelta));
       await Promise.all(snapshots.map(({ id }) => this.#ask(id, { kind: "delete" })));
       if (cursor === null || snapshots.length === 0) return;
@@ -112,12 +112,12 @@ export class HistoryDriver {
 
   async #insert(draft: Omit<Draft, "shard">): Promise<void> {
     const { store, system } = this.options;
-    await store.apply([{ kind: "insert", draft: { ...draft, shard: system().shardOf(draft.id) } }]);
+    await store.apply([{ kind: "insert", draft: { ...draft, shard: system.shardOf(draft.id) } }]);
   }
 
   /** Only ever on this node: the next owner may be of a version without history. What crashes is logged, and left out. */
   async #ask(id: ActorId, message: HistoryMessage): Promise<void> {
-    const system = this.options.system();
+    const { system } = this.options;
     const outcome = system.ownsShardOf(id) && await system.ref(HISTORY_KIND, id).ask(message);
     if (outcome && outcome.kind !== "busy" && outcome.kind !== "deadline") return;
     throw new Fault("history.compact", "unavailable", { message: `${id} did not answer` });

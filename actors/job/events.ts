@@ -43,14 +43,19 @@ export interface JobSubscriber {
 
 /** All who hear of the changes of a node's jobs. */
 export class JobEvents {
-  readonly #messages;
-  readonly #changed;
-  readonly #ended;
+  readonly #messages: NonNullable<JobSubscriber["messages"]>[] = [];
+  readonly #changed: NonNullable<JobSubscriber["changed"]>[] = [];
+  readonly #ended: NonNullable<JobSubscriber["ended"]>[] = [];
 
-  constructor(subscribers: readonly JobSubscriber[]) {
-    this.#messages = subscribers.flatMap((one) => one.messages?.bind(one) ?? []);
-    this.#changed = subscribers.flatMap((one) => one.changed?.bind(one) ?? []);
-    this.#ended = subscribers.flatMap((one) => one.ended?.bind(one) ?? []);
+  constructor(subscribers: readonly JobSubscriber[] = []) {
+    for (const one of subscribers) this.subscribe(one);
+  }
+
+  /** Before the first job changes. */
+  subscribe(one: JobSubscriber): void {
+    if (one.messages) this.#messages.push(one.messages.bind(one));
+    if (one.changed) this.#changed.push(one.changed.bind(one));
+    if (one.ended) this.#ended.push(one.ended.bind(one));
   }
 
   /** `step`, and with it what is to be told of it. Cost for what concerns nobody: a look of each subscriber. */

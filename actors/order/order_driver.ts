@@ -55,12 +55,12 @@ export function performOrderTasks(
 }
 
 /** Tells a key at once that its job has left, so that it needn't wait for the outbox while that waits for other keys. */
-export function turnEndsOn(system: () => OrderSystem): JobSubscriber {
+export function turnEndsOn(system: OrderSystem): JobSubscriber {
   return {
     changed: (events) => {
       for (const { id, before: { turn, spec }, after } of events) {
         if (turn === undefined || turn.isHeld || after.turn?.ticket === turn.ticket) continue;
-        tellKey(system(), keyIdOf(spec), { kind: "news", news: [{ leave: [id, turn.ticket] }] });
+        tellKey(system, keyIdOf(spec), { kind: "news", news: [{ leave: [id, turn.ticket] }] });
       }
     },
   };

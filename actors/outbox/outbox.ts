@@ -21,7 +21,7 @@ import type { Behaviour, Stored } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import { decoded, withFields } from "../../runtime/unreadable.ts";
+import { decoded, type StoredKinds, withFields } from "../../runtime/unreadable.ts";
 import type { OutboxTimes, OutboxTiming } from "./timing.ts";
 
 /** How long after a moment, and after the entry's creation, its recipient may still come, ms: longer than any insert. */
@@ -68,20 +68,30 @@ export interface OutboxItem<Item> {
 }
 
 /** Who is told what, and after whom: all that differs between outboxes on the way. */
-export interface OutboxRoute<Content, Item> {
+export type OutboxRoute<Content, Item> = (MessageDelivery<Item> | OwnDelivery<Item>) & {
   readonly outbox: Outbox;
-  /** The kind of actor that recipients are. */
-  readonly recipient: string;
   readonly items: (
     content: Content,
     told: { readonly id: ActorId; readonly atMs: number },
   ) => readonly OutboxItem<Item>[];
-  /** The message that tells a recipient these, of which there is one at least. */
-  readonly messageOf: (items: readonly Item[]) => unknown;
   /** The entry that must be over before this one; absent: there is no order. */
   readonly after?: (content: Content) => ActorId | null;
+};
+
+/** A recipient gets its items in one message. */
+interface MessageDelivery<Item> {
+  /** The kind of actor that recipients are. */
+  readonly recipient: string;
+  /** The message that tells a recipient these, of which there is one at least. */
+  readonly messageOf: (items: readonly Item[]) => unknown;
   /** What a recipient that is missing is made of; null: it need not be told. Absent: it may still come (outbox.OB4). */
   readonly whenMissing?: (items: readonly Item[]) => Omit<Draft, "shard"> | null;
+}
+
+/** A recipient's items take several steps. */
+interface OwnDelivery<Item> {
+  /** Resolves when all is committed, and rejects if it has to be repeated. */
+  readonly deliver: (to: ActorId, items: readonly Item[]) => Promise<void>;
 }
 
 /** Entries as a kind of actor. */
@@ -184,4 +194,9 @@ function decode<Content>(
     check?.(content);
     return { ...times, createdAtMs, content };
   });
+}
+
+/** How the entries of `outbox` are stored. */
+export function storedEntries(outbox: Outbox): StoredKinds {
+  return { [outbox.kind]: { read: outboxBehaviour(outbox).decode, busy: true } };
 }

@@ -55,7 +55,7 @@ export interface OutboxDriverOptions {
   readonly clock: Pick<Clock, "after">;
   /** Holds an entry back from its next wake-up while it is being told. */
   readonly admission: { begin(id: ActorId): boolean; end(id: ActorId): void };
-  readonly system: () => OutboxSystem;
+  readonly system: OutboxSystem;
 }
 
 /** What became of telling somebody. */
@@ -116,7 +116,7 @@ export class OutboxDriver<Content, Item> {
     if (id === null) return next(true);
     const waiting = this.#active.get(id);
     if (waiting !== undefined) return void waiting.push(next);
-    this.options.system().read(id).then((found) => {
+    this.options.system.read(id).then((found) => {
       if (isTold(this.route.outbox, found)) return next(true);
       if (looks <= 1) return next(false);
       // It may be due and find no room, since those that wait for it have it.
@@ -127,7 +127,7 @@ export class OutboxDriver<Content, Item> {
 
   #signal(id: ActorId, message: OutboxMessage, settle: OnOutcome = () => {}): void {
     const { kind } = this.route.outbox;
-    this.options.system().router.send({ kind, id }, { lane: "system", message }, settle);
+    this.options.system.router.send({ kind, id }, { lane: "system", message }, settle);
   }
 
   #enqueue(to: ActorId, item: Item, onTold: OnTold): void {
@@ -141,19 +141,19 @@ export class OutboxDriver<Content, Item> {
     const batch = mail.pending.splice(0, ITEMS_PER_MESSAGE_MAX);
     if (batch.length === 0) return void this.#mail.delete(to);
     mail.inFlight = true;
-    const { recipient, messageOf, whenMissing } = this.route;
+    const { route } = this;
     const items = batch.map(({ item }) => item);
+    const told: OnTold = (outcome) => {
+      for (const { onTold } of batch) onTold(outcome);
+      mail.inFlight = false;
+      this.#send(to, mail);
+    };
+    if ("deliver" in route) {
+      return void route.deliver(to, items).then(() => told("committed"), () => told("failed"));
+    }
+    const { recipient, messageOf, whenMissing } = route;
     const tell = { to: { kind: recipient, id: to }, message: messageOf(items) };
-    tellOrMake(
-      this.options.system(),
-      tell,
-      whenMissing && (() => whenMissing(items)),
-      (outcome) => {
-        for (const { onTold } of batch) onTold(outcome);
-        mail.inFlight = false;
-        this.#send(to, mail);
-      },
-    );
+    tellOrMake(this.options.system, tell, whenMissing && (() => whenMissing(items)), told);
   }
 }
 

@@ -28,13 +28,13 @@ interface Letter {
 type End = MessageOutcome<unknown>["kind"];
 
 const LETTERS: Outbox = { kind: "letter", title: "a letter", timing: AT_ONCE };
-const ROUTE: OutboxRoute<Letter, string> = {
+const ROUTE = {
   outbox: LETTERS,
   recipient: "reader",
   items: ({ text, to }) => to.map((name) => ({ to: actorId(name), item: text })),
   messageOf: (texts) => texts.join(),
   after: ({ after }) => after === undefined ? null : actorId(after),
-};
+} satisfies OutboxRoute<Letter, string>;
 
 /** A driver by `route`, and what it does, line by line. */
 function setup<Content, Item>(route: OutboxRoute<Content, Item>) {
@@ -46,7 +46,7 @@ function setup<Content, Item>(route: OutboxRoute<Content, Item>) {
   const driver = new OutboxDriver(route, {
     clock,
     admission: new WorkAdmission(512, () => {}),
-    system: () => ({
+    system: {
       router: {
         send: ({ kind, id }, { lane, message }, settle) => {
           if (lane === "system") {
@@ -62,7 +62,7 @@ function setup<Content, Item>(route: OutboxRoute<Content, Item>) {
       },
       create: ({ id }) => Promise.resolve(heard.push(`create ${id}`)),
       read: (id) => Promise.resolve(known.get(id)),
-    }),
+    },
   });
   const tell = (id: string, content: Content) =>
     driver.perform({ kind: "tell", content, atMs: NOW_MS }, { id: actorId(id) });
@@ -106,7 +106,7 @@ Deno.test("messages that come for a recipient meanwhile travel together, so many
 
 Deno.test("a missing recipient may still come, is made, or need not hear, as its route says", async () => {
   const made = draftOfJob(specOf(), { id: actorId("a"), nowMs: NOW_MS });
-  const cases: [Partial<typeof ROUTE>, string[]][] = [
+  const cases: [{ whenMissing?: () => typeof made | null }, string[]][] = [
     [{}, ["told 1, gone"]],
     [{ whenMissing: () => null }, ["told 1"]],
     [{ whenMissing: () => made }, ["create a", 'reader a: "x"', "told 1"]],
@@ -118,6 +118,19 @@ Deno.test("a missing recipient may still come, is made, or need not hear, as its
     await settled();
     assert.deepEqual(heard, ['reader a: "x"', ...then]);
   }
+});
+
+Deno.test("a route may deliver by a function, and its entry is told only when that has succeeded", async () => {
+  const calls: string[] = [];
+  const deliver = (to: ActorId, texts: readonly string[]) =>
+    calls.push(`${to}: ${texts}`) === 1 ? Promise.reject(new Error("busy")) : Promise.resolve();
+  const { tell, heard } = setup({ outbox: LETTERS, items: ROUTE.items, deliver });
+  for (const expected of [[], ["told 1"]]) {
+    tell("1", { text: "x", to: ["a"] });
+    await settled();
+    assert.deepEqual(heard, expected);
+  }
+  assert.deepEqual(calls, ["a: x", "a: x"]);
 });
 
 Deno.test("an entry waits for the one before it that is at work here, and fails with it (outbox.OD3)", () => {

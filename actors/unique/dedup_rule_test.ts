@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { jobIn, NOW_MS } from "../job/testing/samples.ts";
-import { decide, type DedupDecision, type HolderJob, type KeyHolder, THROTTLE_START_WAIT_MS } from "./dedup_rule.ts";
+import {
+  decide,
+  type DedupDecision,
+  type HolderJob,
+  type KeyHolder,
+  THROTTLE_START_WAIT_MS,
+} from "./dedup_rule.ts";
 import type { DedupRule } from "./spec.ts";
 
 const HOUR_MS = 3_600_000;

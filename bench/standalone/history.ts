@@ -49,7 +49,7 @@ export async function measureHistory(options: BenchOptions): Promise<string[]> {
   await insertWeek(system);
   system.start();
   while (!system.readiness().ready) await new Promise((resume) => setTimeout(resume, 5));
-  const driver = new HistoryDriver({ boot: "a", clock, store, system: () => system });
+  const driver = new HistoryDriver({ boot: "a", clock, store, system });
   const rows = [...await keep(driver, system), await read(system)];
   await system.close();
   await store.close();

@@ -6,7 +6,14 @@ import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import { EVENT_FIELDS, type EventFilter } from "../../actors/calendar/ics_filter.ts";
 import { CALENDAR_DATES_MAX, isDate } from "../../actors/calendar/state.ts";
 import { plainly } from "../../runtime/files/text.ts";
-import { type Answer, type Commands, EXIT, jsonBody, type RunProgram, type Values } from "../command.ts";
+import {
+  type Answer,
+  type Commands,
+  EXIT,
+  jsonBody,
+  type RunProgram,
+  type Values,
+} from "../command.ts";
 import { table } from "../table.ts";
 import type { ReadText } from "../world.ts";
 

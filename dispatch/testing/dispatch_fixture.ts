@@ -3,6 +3,9 @@
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
+import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { Peer } from "../../runtime/cluster/peer.ts";
+import { fakeNodes } from "../../runtime/cluster/testing/fake_nodes.ts";
 import { actorId, type InstanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
@@ -12,8 +15,6 @@ import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.
 import { jobIn } from "../../actors/job/testing/samples.ts";
 import { Attempts } from "../attempts_driver.ts";
 import { Dispatcher } from "../dispatcher_driver.ts";
-import type { PeerLink } from "../peer_handlers_driver.ts";
-import type { Peer } from "../peer_selector.ts";
 import { Slots } from "../slots.ts";
 
 type Outcome = MessageOutcome<JobReply>;
@@ -27,7 +28,7 @@ export const PEER: Peer = {
   name: "b" as NodeName,
   boot: "b1" as InstanceId,
   state: "alive",
-  meta: { slots: 1, roles: ["worker"] },
+  meta: { slots: 1, roles: ["worker"], draining: false },
   load: { running: 0 },
 };
 
@@ -75,18 +76,15 @@ export function setup(
     log: (_level, message) => void events.push(message),
   });
   const peers: Peer[] = [];
-  const served = new Map<string, (body: unknown, from: { boot: InstanceId }) => unknown>();
-  const tell = (to: InstanceId, channel: string) => void events.push(`${channel} at ${to}`);
-  const link: PeerLink = {
-    calls: {
-      tell,
-      ask: (to, channel) => Promise.resolve(tell(to, channel) ?? false),
-      askUntilHandled: (to, channel) => Promise.resolve(tell(to, channel)),
-      serve: (channel, handle) => void served.set(channel, handle),
-    },
+  const served = new Map<string, (body: unknown, from: InstanceId) => unknown>();
+  const nodes = fakeNodes(HERE, {
     others: () => peers,
-    working: () => peers,
-  };
+    ask: (to, channel) => {
+      events.push(`${channel} at ${to}`);
+      return Promise.resolve(false);
+    },
+    serve: (channel, handle) => void served.set(channel, handle),
+  });
   const wakeups = { mayWork: true, capacityFreed, rescan() {}, enqueue() {}, dequeue() {} };
   const dispatcher = new Dispatcher({
     clock,
@@ -95,8 +93,8 @@ export function setup(
     capacityFreed,
     boot: HERE,
     chance: () => 0,
-    link: isInCluster ? link : undefined,
-    system: () => wakeups,
+    nodes: isInCluster ? nodes : new Nodes(HERE),
+    system: wakeups,
     events: {
       publish: (changes) => void events.push(changes.map((one) => one.after.state).join()),
     },
@@ -126,7 +124,7 @@ export function setup(
     settle({ ...more, ...settled } as Outcome);
     return message;
   };
-  const fromPeer = (channel: string, body: unknown) => served.get(channel)!(body, PEER);
+  const fromPeer = (channel: string, body: unknown) => served.get(channel)!(body, PEER.boot);
   const parts = { clock, slots, store, attempts, dispatcher };
   return { ...parts, sent, events, steps, job, peers, perform, run, answer, fromPeer };
 }

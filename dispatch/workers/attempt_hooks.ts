@@ -5,7 +5,11 @@
 import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
-import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 
 export interface AttemptHooks {
   /** Called when an attempt begins here; returns its order, with the trace context of its span. */

@@ -10,7 +10,7 @@
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
-import type { Channel, Nodes } from "./nodes_driver.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { type DueJobs, processOf, type WorkerInfo } from "./protocol.ts";
 
 const TRY_EVERY_MS = 5_000;

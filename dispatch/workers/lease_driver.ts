@@ -34,7 +34,14 @@ import type { AssignedWorker } from "../../actors/job/state.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
 import { GRACE_MS, heartbeatMsOf } from "./limits.ts";
 import type { Neighbours } from "./neighbours_driver.ts";
-import { type EndAnswer, type HandedAttempt, handlerOf, type Report, type Verdict, workerToken } from "./protocol.ts";
+import {
+  type EndAnswer,
+  type HandedAttempt,
+  handlerOf,
+  type Report,
+  type Verdict,
+  workerToken,
+} from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 
 const OK: Verdict = { verdict: "ok" };

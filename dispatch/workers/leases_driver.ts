@@ -20,7 +20,13 @@ import type { SignalJob } from "../attempt_writer_driver.ts";
 import type { Attempts } from "../attempts_driver.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
-import type { ExecutorPlace, JobEffect, JobMessage, JobReply, RunEffect } from "../../actors/job/messages.ts";
+import type {
+  ExecutorPlace,
+  JobEffect,
+  JobMessage,
+  JobReply,
+  RunEffect,
+} from "../../actors/job/messages.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
 import {
   type Handout,
@@ -34,7 +40,16 @@ import {
 } from "./lease_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
 import type { LostAttempt } from "./neighbours_driver.ts";
-import { type EndAnswer, type HandedAttempt, type Heartbeat, processOf, type Report, type StopOrder, type Verdict, workerToken } from "./protocol.ts";
+import {
+  type EndAnswer,
+  type HandedAttempt,
+  type Heartbeat,
+  processOf,
+  type Report,
+  type StopOrder,
+  type Verdict,
+  workerToken,
+} from "./protocol.ts";
 import { earliest, type Occupancy } from "./reservations_driver.ts";
 import { StoredEnds } from "./stored_ends.ts";
 

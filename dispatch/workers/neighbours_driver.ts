@@ -10,7 +10,7 @@
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { PEER_WAIT } from "./limits.ts";
-import type { Channel, Nodes } from "./nodes_driver.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { processOf } from "./protocol.ts";
 
 /** How long an unreported end is remembered beyond the lease, for nodes whose leases stood still, ms. */

@@ -25,7 +25,7 @@ const NODES_MAX = 1_000;
 export interface OrphansOptions {
   readonly clock: Clock;
   readonly self: InstanceId;
-  readonly system: () => Pick<ActorSystem, "labelCounts"> & {
+  readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
     capacityFreed(): void;
   };
@@ -55,7 +55,7 @@ export class Orphans {
     if (!this.#holdsBack) return;
     void this.#untilNone(isOrphan).then(() => {
       this.#holdsBack = false;
-      this.#options.system().capacityFreed();
+      this.#options.system.capacityFreed();
     });
   }
 
@@ -88,13 +88,13 @@ export class Orphans {
     for (let waitedMs = 0; waitedMs < PATIENCE_MS;) {
       const labels = await this.#labels().catch(() => undefined);
       if (labels?.some(isOrphan) === false) return;
-      if (labels !== undefined && system().mayWork) waitedMs += READ_EVERY_MS;
+      if (labels !== undefined && system.mayWork) waitedMs += READ_EVERY_MS;
       await delay(READ_EVERY_MS, { clock });
     }
   }
 
   async #labels(): Promise<string[]> {
     const query = { kind: JOB_KIND, prefix: SUPERVISOR_LABELS, limit: NODES_MAX } as const;
-    return [...(await this.#options.system().labelCounts(query)).keys()];
+    return [...(await this.#options.system.labelCounts(query)).keys()];
   }
 }

@@ -10,7 +10,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { KeyShares } from "./key_shares.ts";
 import { DECLARATIONS_CHARS_MAX, POLL_WAIT_MS_MAX, WORKERS_MAX } from "./limits.ts";
-import type { Channel, Nodes } from "./nodes_driver.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import {
   type Heartbeat,
   type JobKind,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { POLLS_MAX, WORKERS_MAX } from "./limits.ts";
-import type { Nodes } from "./nodes_driver.ts";
+import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import type { WorkerInfo } from "./protocol.ts";
 import { WorkerRegistry } from "./registry_driver.ts";

@@ -12,7 +12,6 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
-import type { PeerLink } from "../peer_handlers_driver.ts";
 import type { AbortEffect, ConfirmEffect, Reservation, Runner } from "../runner.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
@@ -21,7 +20,7 @@ import type { LimiterState } from "../../actors/limiter/state.ts";
 import type { LocalVerdict } from "./lease_driver.ts";
 import { type LeasedJob, Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
-import { type Channel, Nodes } from "./nodes_driver.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import {
@@ -43,13 +42,12 @@ export interface RemoteWorkersOptions
   extends
     Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls">,
     Pick<AttemptsOptions, "capacityFreed" | "log"> {
-  readonly system: () => Pick<ActorSystem, "labelCounts"> & {
+  readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
     capacityFreed(lane?: string): void;
     rescan(): void;
   };
-  /** Absent: this node is alone. */
-  readonly link?: PeerLink | undefined;
+  readonly nodes: Nodes;
 }
 
 /** What one node supervises for one worker. */
@@ -85,7 +83,7 @@ export class RemoteWorkers implements Runner {
   constructor(options: RemoteWorkersOptions) {
     const { clock, slots, self, system, attempts } = options;
     this.#options = options;
-    const nodes = this.nodes = new Nodes(self.boot, options.link);
+    const nodes = this.nodes = options.nodes.since("0.3.0");
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
     const silences = nodes.channel(
@@ -101,7 +99,7 @@ export class RemoteWorkers implements Runner {
       registry,
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
       onEnd: (jobId) => trials.end(jobId),
-      mayWork: () => system().mayWork,
+      mayWork: () => system.mayWork,
       endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
     });
     const announcements = nodes.channel(
@@ -114,7 +112,7 @@ export class RemoteWorkers implements Runner {
       registry,
       trials,
       reservations,
-      capacityFreed: (lane) => system().capacityFreed(lane),
+      capacityFreed: (lane) => system.capacityFreed(lane),
       slotFreed: options.capacityFreed,
       started: (effect, terms) => leases.start(effect, terms),
       announce: (jobs) => nodes.all().forEach((node) => announcements.tell(node, jobs)),
@@ -160,7 +158,7 @@ export class RemoteWorkers implements Runner {
       (key: AttemptKey) => attempts.confirm(key, self.boot),
     );
     // Lanes that no worker served are shut.
-    registry.onChange(({ state }) => state === "working" && system().mayWork && system().rescan());
+    registry.onChange(({ state }) => state === "working" && system.mayWork && system.rescan());
   }
 
   reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {

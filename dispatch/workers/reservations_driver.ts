@@ -18,7 +18,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { Exemptions, type ExemptionsOptions, logFields } from "./exemptions_driver.ts";
 import { PEER_WAIT } from "./limits.ts";
-import type { Channel } from "./nodes_driver.ts";
+import type { Channel } from "../../runtime/cluster/nodes_driver.ts";
 import { type DueJobs, isAtMostOnce, processOf, takes, type WorkerInfo } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 

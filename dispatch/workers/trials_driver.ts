@@ -10,7 +10,7 @@
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { ALONE_LEVEL, groupSizeOf } from "../../actors/job/suspicion.ts";
-import type { Nodes } from "./nodes_driver.ts";
+import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { type DueJobs, processOf } from "./protocol.ts";
 import type { Reservations } from "./reservations_driver.ts";
 

@@ -9,7 +9,11 @@
  * @module
  */
 import { covers } from "../../actors/queue/namespaces.ts";
-import { SecretMissingError, Secrets, type SecretStore } from "../../runtime/secrets/secrets_driver.ts";
+import {
+  SecretMissingError,
+  Secrets,
+  type SecretStore,
+} from "../../runtime/secrets/secrets_driver.ts";
 import type { NamedSecret, SecretRef } from "../../runtime/secrets/source.ts";
 
 /** The target of a secret: the origin of a URL, or a program. */

@@ -19,12 +19,28 @@
  */
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { unreachable } from "../../runtime/fault.ts";
-import type { AttemptReport, Profile, WireOrder, WorkerCommand, WorkerEvent } from "../pool/protocol.ts";
+import type {
+  AttemptReport,
+  Profile,
+  WireOrder,
+  WorkerCommand,
+  WorkerEvent,
+} from "../pool/protocol.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { WorkerGroup } from "./worker_group.ts";
 import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { type HostedAttempt, WorkerRecord } from "./worker_record.ts";
-import { broke, endOf, interrupted, lost, neverBegan, NO_WORKER, stopped, stoppedBefore, type StopReason } from "../../handler/attempt/outcomes.ts";
+import {
+  broke,
+  endOf,
+  interrupted,
+  lost,
+  neverBegan,
+  NO_WORKER,
+  stopped,
+  stoppedBefore,
+  type StopReason,
+} from "../../handler/attempt/outcomes.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**

@@ -18,9 +18,11 @@
  * Not here: the consequences of a suspicion (pool/isolation_policy.ts).
  * @module
  */
+import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { BEAT_EVERY_MS, SLOTS_PER_WORKER } from "../pool/claims.ts";
 import type { Suspicion } from "../pool/protocol.ts";
-import type { HostScheduler } from "./scheduler.ts";
+import type { HostLimits, SchedulerEffect } from "./events.ts";
+import type { WorkerGroup } from "./worker_group.ts";
 import { BLOCKED_MS, type HostedAttempt, STALL_MS, type WorkerRecord } from "./worker_record.ts";
 
 /** Time between checks while an attempt is about to begin or to be stopped, or a worker may be blocked, ms. */
@@ -58,13 +60,39 @@ const SURPLUS_IDLE_MS = 10_000;
 /** The last worker of a solo host is kept longer, because the host ends with it. */
 const LAST_IDLE_MS = 60_000;
 
+/** The host's scheduler, as far as its watchdog reads and commands it. */
+export interface WatchedHost {
+  readonly limits: HostLimits;
+  readonly groups: ReadonlyMap<string, WorkerGroup>;
+  readonly workers: ReadonlyMap<number, WorkerRecord>;
+  readonly load: number;
+  attempts(): readonly HostedAttempt[];
+  emit(effect: SchedulerEffect): void;
+  stop(attempt: HostedAttempt, reason: StopReason): void;
+  sendBack(attempt: HostedAttempt): void;
+  abandon(attempt: HostedAttempt): void;
+  takeBack(worker: WorkerRecord): number;
+  kill(
+    worker: WorkerRecord,
+    { to, why attempt in its worker had to be terminated" }: {
+      to: HostedAttempt | null;
+      why?: string;
+    },
+  ): void;
+  terminate(worker: WorkerRecord): void;
+  retire(worker: WorkerRecord): void;
+  refill(worker: WorkerRecord): void;
+  fill(group: WorkerGroup): void;
+  workerFailed(worker: WorkerRecord | undefined, problem: string): void;
+}
+
 /** The time-driven part of a host's scheduler. */
 export class Watchdog {
-  readonly #host: HostScheduler;
+  readonly #host: WatchedHost;
   #nowMs = 0;
   #starved = false;
 
-  constructor(host: HostScheduler) {
+  constructor(host: WatchedHost) {
     this.#host = host;
   }
 
@@ -236,7 +264,7 @@ export class Watchdog {
  * The time from the check at `nowMs` to the next, if nothing happens meanwhile. Most attempts spend their time
  * waiting, and each check wakes the process: so checks are frequent only while the watchdog may soon have to act.
  */
-export function checkInterval(host: HostScheduler, nowMs: number): number {
+export function checkInterval(host: WatchedHost, nowMs: number): number {
   const workers = [...host.workers.values()];
   if (host.load === 0) return workers.every(({ up }) => up) ? CHECK_IDLE_MS : CHECK_CALM_MS;
   const calm = workers.every((worker) => isTurning(worker, nowMs)) &&

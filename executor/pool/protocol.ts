@@ -14,7 +14,13 @@ import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import { SIGNAL_NAME, type StoredWaits, WAIT_NAME_CHARS_MAX, type WaitAnswer, type WaitRequest } from "../../actors/job/attempt/waits.ts";
+import {
+  SIGNAL_NAME,
+  type StoredWaits,
+  WAIT_NAME_CHARS_MAX,
+  type WaitAnswer,
+  type WaitRequest,
+} from "../../actors/job/attempt/waits.ts";
 import { isWaitReport, isWaitRequest } from "./wait_reports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { RawHandler } from "../catalog/catalog.ts";
@@ -28,7 +34,14 @@ import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
-import { type AttemptOrder, type AttemptOutcome, CHECKPOINT_CHARS_MAX, type KeptStep, RESULT_CHARS_MAX, type StepEffects } from "../../actors/job/attempt/attempt.ts";
+import {
+  type AttemptOrder,
+  type AttemptOutcome,
+  CHECKPOINT_CHARS_MAX,
+  type KeptStep,
+  RESULT_CHARS_MAX,
+  type StepEffects,
+} from "../../actors/job/attempt/attempt.ts";
 
 /** A host's exit code when memory outside of V8's bound ran out; V8's own abort is a signal. */
 export const EXIT_MEMORY = 86;

@@ -10,7 +10,15 @@
  * workers, and as many others; but each site may have one. executor.VA3. Ordinary requests wait only for workers that are starting.
  * @module
  */
-import { type Generation, type HostRecord, type HostSet, leastLoaded, type Shortage, type WantedWorkers, type WorkerRequest } from "./host_record.ts";
+import {
+  type Generation,
+  type HostRecord,
+  type HostSet,
+  leastLoaded,
+  type Shortage,
+  type WantedWorkers,
+  type WorkerRequest,
+} from "./host_record.ts";
 import { type Home, isSameSite, wholeOf } from "./site.ts";
 
 /** What the pool has at present. */

@@ -5,12 +5,7 @@
 import { batchOf, childId } from "../../actors/job/submitting/child_ids.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import { type JobRequestCall, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
-import type {
-  NewWait,
-  WaitKind,
-  WaitReport,
-  WaitRequest,
-} from "../../actors/job/attempt/waits.ts";
+import type { NewWait, WaitKind, WaitReport, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { ID_CHARS_MAX } from "../../runtime/ids.ts";
 
 /** Reads a call with the attempt's permissions; `unmetered`: without taking anything of a quota. Throws its refusal. */

@@ -6,9 +6,16 @@ import {
   SubmissionRefused,
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
-import { SUBMITTED_ACTORS_MAX, SUBMITTED_CHARS_MAX } from "../../actors/job/submitting/submission.ts";
+import {
+  SUBMITTED_ACTORS_MAX,
+  SUBMITTED_CHARS_MAX,
+} from "../../actors/job/submitting/submission.ts";
 import { NO_PERMISSIONS } from "../catalog/permissions.ts";
-import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import { Submissions } from "./submissions.ts";
 
 const OK: AttemptOutcome = { kind: "ok", result: "1" };

@@ -8,8 +8,8 @@
 import { type AlertChannel, secretOfChannel } from "../../actors/alert/channel.ts";
 import type { StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { mailbox, PAGERDUTY_URL } from "../../config/alerts/channels.ts";
-import { keyIdOf } from "../../actors/sealed_secrets.ts";
 import { z } from "../../deps.ts";
+import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { FailedDelivery } from "../../services/alerts/delivery_errors.ts";
 import { iso } from "../schemas/moment.ts";
 import { moment } from "../schemas/responses.ts";

@@ -2,8 +2,8 @@
  * Calendar: `GET /calendars`, `GET|PUT|DELETE /calendar/{name}`.
  * @module
  */
+import type { CalendarOutcome, CalendarService } from "../../actors/calendar/service.ts";
 import { z } from "../../deps.ts";
-import type { CalendarOutcome, CalendarService } from "../../services/calendars/service.ts";
 import type { Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";

@@ -4,7 +4,8 @@
  * No such thing 404, not in this state 409, nothing happened 503, nobody knows 504.
  * @module
  */
-import { type RefusalReason, Refused, type Unanswered } from "../../services/refused.ts";
+import type { Unanswered } from "../../runtime/actor/unanswered.ts";
+import { type RefusalReason, Refused } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { UnreadableRecord } from "../../runtime/unreadable.ts";

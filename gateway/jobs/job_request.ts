@@ -4,7 +4,13 @@
  * Not here: reading bodies (http/), what happens with the spec (service.ts).
  * @module
  */
-import { type JobSpec, type JobTemplate, PAYLOAD_BYTES_MAX, QUEUE_DEFAULT, TAGS_MAX } from "../../actors/job/spec.ts";
+import {
+  type JobSpec,
+  type JobTemplate,
+  PAYLOAD_BYTES_MAX,
+  QUEUE_DEFAULT,
+  TAGS_MAX,
+} from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
 import { jobPolicy } from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";

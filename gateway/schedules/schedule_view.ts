@@ -21,7 +21,11 @@ import {
 } from "../../actors/schedule/recurrence/zone.ts";
 import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { namedRun } from "../../actors/schedule/run/run.ts";
-import { countsFailures, type ScheduleRule, type ScheduleSpec } from "../../actors/schedule/spec.ts";
+import {
+  countsFailures,
+  type ScheduleRule,
+  type ScheduleSpec,
+} from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
 import { termsView } from "../jobs/job_view.ts";

@@ -2,11 +2,8 @@
  * FakeCalendars: the gateway's calendars in memory, for its tests.
  * @module
  */
-import type {
-  CalendarOutcome,
-  CalendarService,
-  CalendarView,
-} from "../../services/calendars/service.ts";
+import type { CalendarView } from "../../actors/calendar/cache.ts";
+import type { CalendarOutcome, CalendarService } from "../../actors/calendar/service.ts";
 
 /** An in-memory {@link CalendarService}. */
 export class FakeCalendarService implements CalendarService {

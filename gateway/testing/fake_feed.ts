@@ -4,7 +4,13 @@
  */
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
-import type { EventSubscription, EventSubscriptionOptions, JobFeed, RemoteSubscription, StreamedEvent } from "../../services/jobs/service.ts";
+import type {
+  EventSubscription,
+  EventSubscriptionOptions,
+  JobFeed,
+  RemoteSubscription,
+  StreamedEvent,
+} from "../../services/jobs/service.ts";
 
 /** Events that are held: few, so that tests can make gaps. */
 export const FAKE_EVENTS_HELD_MAX = 100;

@@ -14,12 +14,29 @@ import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { BulkResult } from "../../services/jobs/bulk.ts";
 import type { PurgeOutcome } from "../../services/jobs/purge.ts";
-import type { BulkRequest, CommandOutcome, JobFilter, JobListQuery, JobRecord, RetryOptions } from "../../services/jobs/requests.ts";
+import type {
+  BulkRequest,
+  CommandOutcome,
+  JobFilter,
+  JobListQuery,
+  JobRecord,
+  RetryOptions,
+} from "../../services/jobs/requests.ts";
 import { TAKEN_BY_OTHERS } from "../../services/jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../../services/jobs/submit/fingerprint.ts";
 import { answerWith } from "../../services/jobs/submit/lists.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
-import type { JobNaming, JobPage, JobService, JobStep, QueueSettings, QueueUse, Submission, SubmitAnswer, SubmitOutcome } from "../../services/jobs/service.ts";
+import type {
+  JobNaming,
+  JobPage,
+  JobService,
+  JobStep,
+  QueueSettings,
+  QueueUse,
+  Submission,
+  SubmitAnswer,
+  SubmitOutcome,
+} from "../../services/jobs/service.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { type FailureQuery, Failures } from "../../services/jobs/find/failures.ts";
 import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.ts";

@@ -15,7 +15,6 @@ export function keyServiceFor(security: Security | undefined, clock: Clock): Key
   return new Keys({
     system: new FakeSystem(clock.wallMs()).host(apiKeyBehaviour),
     clock,
-    broadcast: () => {},
     cache: known instanceof KeyCache ? known : new KeyCache({ clock, asked: false }),
     randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
   });

@@ -81,7 +81,7 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
     allowPrivate: false,
   } as const;
   const settings = new AlertSettingsService({
-    system: () => alertSystem,
+    system: alertSystem,
     clock,
     rules: [],
     channels: { ops },

@@ -119,22 +119,22 @@ Deno.test("a webhook that is busy, or does not answer, is told as such", async (
   assert.equal((await ask("POST /webhook/in/pause")).status, 504);
 });
 
-Deno.test("the book knows what is stored, takes no older news, and forgets what was deleted and swept (webhooks.WB1)", async () => {
+Deno.test("the book knows what is stored, takes no older news, and forgets what was deleted and swept (settings.SE1)", async () => {
   const { ask, webhookSystem: system } = setup();
   await ask("POST /webhook", { body: { ...BODY, queues: ["mail*"] } });
   const cache = new WebhookCache();
   assert.ok(cache.isEmpty);
-  await cache.load(system);
+  await cache.stored.load(system);
   assert.deepEqual(cache.matching(webhookEventSample()), ["in"]);
   const news = webhookEventSample();
   assert.deepEqual(cache.matching({ ...news, job: { ...news.job, queue: "web" } }), []);
   const old = await system.read(webhookActorId("in"));
   await ask("DELETE /webhook/in");
-  await cache.load(system);
+  await cache.stored.load(system);
   assert.ok(cache.isEmpty);
-  cache.apply(old!);
+  cache.publish(old!);
   assert.ok(cache.isEmpty);
   system.remove(webhookActorId("in"));
-  await cache.load(system);
+  await cache.stored.load(system);
   assert.deepEqual(cache.list(), []);
 });

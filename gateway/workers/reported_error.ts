@@ -2,7 +2,11 @@
  * ReportedError: the error of a remote worker's attempt, cut to the bounds that errors of local handlers have.
  * @module
  */
-import { ERROR_BASES_MAX, ERROR_CHARS_MAX, type ErrorReport } from "../../actors/job/attempt/error.ts";
+import {
+  ERROR_BASES_MAX,
+  ERROR_CHARS_MAX,
+  type ErrorReport,
+} from "../../actors/job/attempt/error.ts";
 import { z } from "../../deps.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 

@@ -18,7 +18,19 @@ import {
   RESULT_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
-import { FAN_OUT_CONCURRENCY, FAN_OUT_ITEMS_MAX, FAN_OUT_PAGES_MAX, ITEMS_PER_PAGE_MAX, NEW_WAITS_MAX, REPORTED_NAME_CHARS_MAX, REVISION, SIGNAL_NAME, SIGNAL_NAME_RULE, WAIT_NAME_CHARS_MAX, WAIT_PAYLOAD_CHARS_MAX } from "../../actors/job/attempt/waits.ts";
+import {
+  FAN_OUT_CONCURRENCY,
+  FAN_OUT_ITEMS_MAX,
+  FAN_OUT_PAGES_MAX,
+  ITEMS_PER_PAGE_MAX,
+  NEW_WAITS_MAX,
+  REPORTED_NAME_CHARS_MAX,
+  REVISION,
+  SIGNAL_NAME,
+  SIGNAL_NAME_RULE,
+  WAIT_NAME_CHARS_MAX,
+  WAIT_PAYLOAD_CHARS_MAX,
+} from "../../actors/job/attempt/waits.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../dispatch/workers/limits.ts";
 import { type Report, scheduleQueueOf, type WorkerInfo } from "../../dispatch/workers/protocol.ts";

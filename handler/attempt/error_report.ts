@@ -6,7 +6,11 @@
  * HTTP clients contain the whole request with its keys, so fields are selected by name and nothing is dumped.
  * @module
  */
-import { ERROR_BASES_MAX, ERROR_CHARS_MAX, type ErrorReport } from "../../actors/job/attempt/error.ts";
+import {
+  ERROR_BASES_MAX,
+  ERROR_CHARS_MAX,
+  type ErrorReport,
+} from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { PLUMBING, publicFieldsOf } from "./plain_value.ts";
 import { JSON, Object } from "./primordials.ts";

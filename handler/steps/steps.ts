@@ -19,7 +19,11 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { StepOptions } from "../define.ts";
-import { type KeptStep, RESULT_CHARS_MAX, type StepEffects } from "../../actors/job/attempt/attempt.ts";
+import {
+  type KeptStep,
+  RESULT_CHARS_MAX,
+  type StepEffects,
+} from "../../actors/job/attempt/attempt.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
 import { PAYLOAD_BYTES_MAX, type RetryPolicy } from "../../actors/job/spec.ts";
 import { AsyncStorage } from "../attempt/async_storage.ts";

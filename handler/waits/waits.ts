@@ -11,7 +11,20 @@
  * @module
  */
 import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
-import { NEW_WAITS_MAX, type NewWait, REVISION, type StoredWaits, WAIT_PAYLOAD_CHARS_MAX, type WaitAnswer, waitId, type WaitKey, type WaitOutcome, type WaitReport, type WaitRequest, type WaitTerms } from "../../actors/job/attempt/waits.ts";
+import {
+  NEW_WAITS_MAX,
+  type NewWait,
+  REVISION,
+  type StoredWaits,
+  WAIT_PAYLOAD_CHARS_MAX,
+  type WaitAnswer,
+  waitId,
+  type WaitKey,
+  type WaitOutcome,
+  type WaitReport,
+  type WaitRequest,
+  type WaitTerms,
+} from "../../actors/job/attempt/waits.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";

@@ -1,6 +1,6 @@
 /** A copy of a node that was killed in the middle of its work, and a node that finishes that work on the copy. */
 import assert from "node:assert/strict";
-import { journalsOf } from "../../actors/stored_journals.ts";
+import { journalsOf } from "../../actors/features.ts";
 import { defineJob } from "../../mod.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";

@@ -10,7 +10,7 @@
  * Not copied: sessions and owners of shards, which the nodes make anew.
  * @module
  */
-import { journalsOf } from "../../actors/stored_journals.ts";
+import { journalsOf } from "../../actors/features.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { instanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_WRITES_MAX } from "../../runtime/limits.ts";

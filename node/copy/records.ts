@@ -2,7 +2,7 @@
  * Records: reads everything in a store in the order of its creation, a page of each kind at a time.
  * @module
  */
-import { STORED_KINDS } from "../../actors/stored_kinds.ts";
+import { STORED_KINDS } from "../../actors/features.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { bytesOfDraft } from "../../runtime/store/batch.ts";

@@ -4,10 +4,11 @@
  */
 import { decodeSettings, SETTINGS_ID } from "../../actors/alert/settings/behaviour.ts";
 import { Keyring } from "../../runtime/secrets/keyring_driver.ts";
-import { keyIdOf, keyIdsOfWebhook, openChannel, openWebhook } from "../../actors/sealed_secrets.ts";
+import { keyIdsOfWebhook, openChannel, openWebhook } from "../../actors/sealed_secrets.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { ConfigSources } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
+import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { everyActor } from "./every_actor.ts";

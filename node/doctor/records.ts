@@ -2,11 +2,11 @@
  * Records: finds the stored records and journal lines that can't be read.
  * @module
  */
+import { STORED_KINDS } from "../../actors/features.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { decodeEntry, LEDGER_STREAM } from "../../actors/schedule/ledger.ts";
-import { STORED_KINDS } from "../../actors/stored_kinds.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";

@@ -4,14 +4,14 @@
  */
 import { SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
 import { API_KEY_KIND } from "../../actors/api_key/behaviour.ts";
+import { STORED_KINDS } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
-import { STORED_KINDS } from "../../actors/stored_kinds.ts";
+import { isOlder } from "../../runtime/version_order.ts";
 import { type Feature, FEATURES, scheduleUses } from "../../services/versions/features.ts";
-import { isOlder } from "../../services/versions/version_gate.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { faultOf } from "../../runtime/unreadable.ts";

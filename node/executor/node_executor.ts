@@ -30,8 +30,8 @@ export interface NodeExecutorOptions {
   readonly log: Log;
   readonly dispatcher: Dispatcher;
   /** Undefined: metrics are off. */
-  readonly metrics: Metrics | undefined;
-  readonly traces: NodeTraces | undefined;
+  readonly metrics?: Metrics | undefined;
+  readonly traces?: NodeTraces | undefined;
   readonly submissions: ReturnType<typeof submissionsOf>;
   /** The program's own handlers, besides that of submissions. */
   readonly own: ReadonlyMap<string, InlineRun>;

@@ -11,7 +11,7 @@ import type { RetryPolicy } from "../../actors/job/spec.ts";
 import { type ReadSubmission, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import { FEATURES } from "../../services/versions/features.ts";
-import { OPEN_GATE, type VersionGate } from "../../services/versions/version_gate.ts";
+import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
@@ -26,8 +26,7 @@ export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 export interface SubmissionsOptions extends RelayDeps {
   readonly config: Pick<Config, "retention">;
   readonly quotas: Quotas;
-  /** Absent: the node is alone. */
-  readonly versions?: VersionGate;
+  readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
@@ -35,7 +34,7 @@ export interface SubmissionsOptions extends RelayDeps {
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, queueOf, quotas, versions = OPEN_GATE, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, quotas, versions, ...deps }: SubmissionsOptions,
 ): {
   readonly defaults: JobDefaults;
   readonly read: ReadSubmission;

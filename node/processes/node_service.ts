@@ -14,12 +14,12 @@ import { forSharedPort } from "./shared_port.ts";
 
 /** The service of the node that listens at `url`. */
 export function nodeServiceOf(
-  { system, slots, executor, others, metrics }: {
+  { system, slots, executor, cluster, metrics }: {
     readonly system: NodeSystem;
     readonly slots: Slots;
     readonly executor: Executor;
-    readonly others: NodeCluster | undefined;
-    readonly metrics: Metrics | undefined;
+    readonly cluster?: NodeCluster | undefined;
+    readonly metrics?: Metrics | undefined;
   },
   { url, options }: { readonly url: string; readonly options: NodeOptions },
 ): NodeService {
@@ -41,17 +41,17 @@ export function nodeServiceOf(
     readiness: () => system.readiness(),
     shards: () => system.shards(),
     load,
-    nodes: () => Promise.resolve(others?.views() ?? [alone()]),
+    nodes: () => Promise.resolve(cluster?.views() ?? [alone()]),
     metrics: metrics && (() => metrics.render()),
     handlers: () => executor.status(),
     reloadHandlers: () => executor.reload(),
     drain: (name) => {
-      if (name !== id) return others?.drain(name) ?? Promise.resolve(false);
+      if (name !== id) return cluster?.drain(name) ?? Promise.resolve(false);
       options.onDrain?.();
       return Promise.resolve(true);
     },
   };
-  return siblings && others
-    ? forSharedPort(node, { ids: siblings, cluster: others.cluster })
+  return siblings && cluster
+    ? forSharedPort(node, { ids: siblings, cluster: cluster.cluster })
     : node;
 }

@@ -17,11 +17,7 @@ import type { JobState } from "../../actors/job/state.ts";
 import { unchanged } from "../../actors/job/step.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
-import {
-  readSqlRow,
-  refusalIdsOf,
-  type SqlSubmission,
-} from "./sql_submission.ts";
+import { readSqlRow, refusalIdsOf, type SqlSubmission } from "./sql_submission.ts";
 import { submissionProblem } from "../../gateway/jobs/submit/submission_parser.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";

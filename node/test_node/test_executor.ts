@@ -15,7 +15,12 @@ import type { HandlerRetry, JobDefinition } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
 import { type InlineRun, InlineRunner, type ReportsWithSubmit } from "../../handler/inline.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";

@@ -9,29 +9,19 @@
 import type { Slots } from "../../dispatch/slots.ts";
 import type { JobDefinition } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
-import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
-import { KeyCache } from "../../services/keys/key_cache.ts";
-import { CalendarCache } from "../../services/calendars/calendar_cache.ts";
-import { BufferedFeed, feeding } from "../../services/events/buffered_feed.ts";
 import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
-import type { InstanceId, NodeName } from "../../runtime/ids.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { VERSION } from "../../runtime/version.ts";
-import { hostActors } from "../actors.ts";
-import { NodeDeclarations } from "../declarations.ts";
+import { assemble, gatewayOptionsOf } from "../assembly.ts";
 import { useHandlers } from "../executor/handlers.ts";
-import { submissionsOf } from "../executor/submissions.ts";
-import { applyQueues, makeSlots, queueCacheOf, quotasOf } from "../queues.ts";
 import { servicesOf } from "../services.ts";
-import { notificationsOf } from "../notifications.ts";
-import { workerHooks } from "../workers.ts";
 import { TestClock } from "./test_clock.ts";
 import { TestExecutor } from "./test_executor.ts";
 
@@ -79,105 +69,28 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   // Sessions use the monotonic clock: no jump of the wall clock ends one.
   const store = parts.store ??
     new MemoryStore({ wallMs: () => clock.monotonicMs() }, { shards: SHARDS });
-  const feed = new BufferedFeed({ boot: BOOT });
   const memory = new MemoryBudget(clock, config.node.memoryBudgetMiB * 2 ** 20);
-  const slots = makeSlots(config);
-  const queues = queueCacheOf(config);
-  const calendars = new CalendarCache();
-  const recurrences = new Recurrences(calendars.isExcluded);
-  const told: ReturnType<typeof notificationsOf> = notificationsOf({
-    config,
-    clock,
-    store,
-    boot: BOOT,
-    log,
-    cluster: undefined,
-    system: () => system,
-  });
-  const quotas = quotasOf(config, { clock, store });
-  const { system, dispatcher, attempts, permits, workers } = hostActors({
-    clock,
-    store,
-    shards: SHARDS,
-    log,
-    slots,
-    memory,
-    cluster: undefined,
-    recurrences,
-    quotas,
-    queues,
-    claimant: { node: config.node.id as NodeName, boot: BOOT },
-    subscribers: [feeding(feed)],
-    alerts: told.watch,
-    webhooks: told.webhooks,
-    history: told.history,
-  });
-  const retries = new Map<string, RetryPolicy>();
-  const { registry } = workers;
-  const declarations = new NodeDeclarations({
-    config,
-    clock,
-    log,
-    system,
-    registry,
-    calendars,
-    others: undefined,
-  });
-  const { queueOf } = declarations;
-  const submissions = submissionsOf({
-    config,
-    retries,
-    queueOf,
-    quotas,
-    system,
-    clock,
-    feed,
-    queues,
-  });
+  const node = assemble({ config, clock, log, store, memory, shards: SHARDS, boot: BOOT });
+  const { system, slots, attempts, alerts, submissions, declarations } = node;
   const executor = new TestExecutor({
     clock,
     handlers,
     middleware: parts.middleware ?? [],
     readSubmission: submissions.read,
     began: submissions.began,
-    own: new Map([...told.watch.handlers, ...submissions.handlers]),
+    own: new Map([...alerts.handlers, ...submissions.handlers]),
   }, attempts);
-  dispatcher.here.join(executor);
-  workers.leases.join(workerHooks({ submissions }));
-  applyQueues(queues, config, { slots, permits, system, alone: true });
-  useHandlers(executor.handlers(), { retries, dispatcher, declarations });
-  const services = servicesOf({
-    system,
-    clock,
-    feed,
-    queues,
-    recurrences,
-    calendars,
-    executor,
-    config,
-    quotas,
-    ...told,
-    dispatcher,
-    workers,
-    declarations,
-    keys: new KeyCache({ clock, asked: false }),
-    refusalOf: (lane) => permits.refusalOf(lane),
-    others: undefined,
-    metrics: undefined,
-  });
-  const node = nodeService(config, { system, slots, executor });
-  const gateway = createGateway({ ...services, node }, {
-    clock,
-    log,
-    memory,
-    retention: config.retention,
-    retryOf: (name) => retries.get(name),
-    queueOf,
-    declaredRetry: declarations.declaredRetry,
-    pages: false,
-  });
+  node.dispatcher.here.join(executor);
+  useHandlers(executor.handlers(), node);
+  const gateway = createGateway(
+    {
+      ...servicesOf({ ...node, executor }),
+      node: nodeService(config, { system, slots, executor }),
+    },
+    { ...gatewayOptionsOf(node), pages: false },
+  );
   system.start();
-  told.history.start();
+  node.features.history.driver.start();
   const declaring = declarations.start();
   const hasSchedules = executor.handlers().some(({ schedule }) => schedule !== undefined);
   // A test's first request finds the declared schedules.
@@ -188,7 +101,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     system,
     memory,
     gateway: hasSchedules ? { ...gateway, fetch } : gateway,
-    startMonitors: () => told.watch.start(),
+    startMonitors: () => alerts.start(),
     working: () => executor.running,
     endless: () => executor.endless,
     atRest: () => {

@@ -9,7 +9,11 @@
  * @module
  */
 import { isPostponed } from "../../actors/job/attempt/postponement.ts";
-import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import { withEnds } from "../../executor/reports.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";

@@ -16,7 +16,11 @@
  */
 import type { Executor } from "../../dispatch/executor.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
-import type { AttemptOrder, AttemptReports, AttemptTrace } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptReports,
+  AttemptTrace,
+} from "../../actors/job/attempt/attempt.ts";
 import { codeSpans } from "../../handler/attempt/otel_spans.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { type BeginTrace, type JobTrace, traceparentOf } from "../../actors/job/job_trace.ts";

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { orderOf } from "../../executor/testing/orders.ts";
-import type { AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { jobEventOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import type { Submission, SubmitOutcome } from "../../services/jobs/service.ts";

@@ -8,7 +8,7 @@
  */
 import { builtinModule } from "../builtin_module_driver.ts";
 import { readCredential } from "../files/credentials_driver.ts";
-import { keyIdOf, SEALED_PREFIX } from "../../actors/sealed_secrets.ts";
+import { keyIdOf, SEALED_PREFIX } from "./sealed_text.ts";
 import { SECRET_STORE, SecretMissingError } from "./secrets_driver.ts";
 import type { SecretSource } from "./source.ts";
 

@@ -4,13 +4,12 @@
  * `kinds.ts` lists the URLs. Besides them, `memory:` is a store of plain data structures, for tests.
  * @module
  */
-import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import type { Findings } from "../finding.ts";
 import { redactText } from "../telemetry/redact.ts";
-import type { CredentialFiles, StoreSettings } from "./kind.ts";
 import { settingProblems, STORE_FORMS, type StoreName, storeNameOf } from "./kinds.ts";
 import { MemoryStore } from "./memory.ts";
+import type { ExamineRequest, OpenRequest, OpenStoreOptions } from "./open_request.ts";
 import type { Store, StoreParameters } from "./port.ts";
 
 /** The two modules through which a driver is reached. */
@@ -28,40 +27,6 @@ const DRIVERS: Readonly<Record<StoreName, Driver>> = {
   },
   mongodb: { open: () => import("./mongodb/open.ts"), doctor: () => import("./mongodb/doctor.ts") },
 };
-
-export interface OpenStoreOptions {
-  /** The clock of the `memory:` store; the others have their own. */
-  readonly clock: Pick<Clock, "wallMs">;
-  /** `full` (default): acknowledged writes survive a power failure; `normal`: only the end of the process. */
-  readonly synchronous?: "full" | "normal";
-  /** `replicated`: a write is acknowledged when a replica has it, too. Default `local`. */
-  readonly durability?: "local" | "replicated";
-  /** Passwords and certificates for the server. */
-  readonly credentials?: CredentialFiles;
-  /** Storage groups of a Redis. Default 1. */
-  readonly groups?: number;
-  /** Called with problems that don't keep the store from working. */
-  readonly warn?: (message: string) => void;
-  /** Largest size of a SQLite file in pages of 4 KiB; at the bound writes fail as `full`. */
-  readonly pagesMax?: number;
-  /** How long a call to MongoDB may take, ms. Nodes keep the default, on which the handover of shards relies. */
-  readonly callMs?: number | undefined;
-}
-
-/** What a driver's `open` gets. It has no settings that the driver's kind refuses. */
-export interface OpenRequest extends OpenStoreOptions, StoreParameters {
-  readonly url: string;
-  readonly durability: "local" | "replicated";
-  readonly credentials: CredentialFiles;
-  readonly groups: number;
-  readonly warn: (message: string) => void;
-}
-
-/** What a driver's `examine` gets. */
-export interface ExamineRequest extends StoreParameters {
-  readonly store: StoreSettings;
-  readonly wallMs: () => number;
-}
 
 /** Opens or creates the store at `url`; rejects with a `Fault` (`store.open`). */
 export async function openStore(

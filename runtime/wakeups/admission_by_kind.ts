@@ -15,7 +15,12 @@ export class AdmissionByKind implements WakeAdmission {
   #lane = "";
   #gate: WakeAdmission | undefined;
 
-  constructor(private readonly gates: Readonly<Record<string, WakeAdmission>>) {}
+  constructor(private readonly gates: Record<string, WakeAdmission> = {}) {}
+
+  /** Before the first wake-up. */
+  set(kind: string, gate: WakeAdmission): void {
+    this.gates[kind] = gate;
+  }
 
   reserve(run: Run): number | NoRoom {
     return this.#gateOf(run[0])?.reserve(run) ?? run.length;

@@ -20,12 +20,12 @@ import type { AlertNotification } from "../../actors/alert/notification.ts";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
+import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { type Unanswered, unanswered } from "../refused.ts";
 import { errorsOf, type FailedDelivery, lastErrorOf } from "./delivery_errors.ts";
 import type { AlertSettingsService } from "./settings_service.ts";
 

@@ -1,17 +1,17 @@
 /**
  * AlertSettingsService: the rules and channels that this node goes by: those of its file, and those set through the API.
  *
- * Intuition: transitions of jobs cannot wait for the store, so the settings are in memory. Nodes of a cluster read them
- * again every second, and a change is answered only after that time: what a client does next meets it on every node.
+ * Intuition: transitions of jobs cannot wait for the store, so the settings are in memory. A change is answered only
+ * when every node has it: what a client does next meets it everywhere.
  *
- * Invariants: alert.AS3. The file comes first: its names can't be set or deleted, and hide stored ones.
- * alert.AS4. A version older than the known one changes nothing.
+ * Invariant: alert.AS3. The file comes first: its names can't be set or deleted, and hide stored ones.
  * @module
  */
 import type { AlertChannel } from "../../actors/alert/channel.ts";
 import { INCIDENT_KIND, statusLabel } from "../../actors/alert/incident/codec.ts";
 import type { AlertRule } from "../../actors/alert/rule.ts";
 import {
+  type AlertSettings,
   decodeSettings,
   draftOfSettings,
   type FailureSilence,
@@ -23,32 +23,44 @@ import {
 } from "../../actors/alert/settings/behaviour.ts";
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
-import { delay } from "../../runtime/async.ts";
+import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
+import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
 import { openChannel, sealChannel } from "../../actors/sealed_secrets.ts";
 import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import { isNewer, type Snapshot } from "../../runtime/snapshot.ts";
+import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import { ifReadable } from "../../runtime/unreadable.ts";
-import { type Unanswered, unanswered } from "../refused.ts";
 import type { Sealing } from "../secrets/encryption.ts";
 
-/** How often a node of a cluster reads the settings, and how long all take to know of a change, ms. */
-const REREAD_MS = 1_000;
-const SPREAD_MS = 1_200;
+/** The settings as of one commit. */
+interface Known extends Revision {
+  readonly settings: AlertSettings;
+}
+
+const ALERT_SETTINGS: SettingKind<Known> = {
+  stored: { id: SETTINGS_ID },
+  read: knownOf,
+  revisionOf: (known) => ({ ...known, id: SETTINGS_ID }),
+  broadcast: { channel: "alerts/settings", since: "0.4.0" },
+  rereadMs: { cluster: 1_000 },
+};
+
+function knownOf(snapshot: Snapshot): Known {
+  const { createdAtMs, version } = snapshot;
+  return { settings: decodeSettings(snapshot), createdAtMs, version };
+}
 
 /** What the service needs of the node. */
 export interface AlertSettingsDeps {
-  readonly system: () => Pick<ActorSystem, "create" | "ref" | "read" | "find">;
-  readonly clock: Pick<Clock, "wallMs" | "after">;
+  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find">;
+  readonly clock: Pick<Clock, "wallMs">;
   /** Those of the configuration file. */
   readonly rules: readonly AlertRule[];
   readonly channels: Readonly<Record<string, AlertChannel>>;
   /** Whether stored channels may reach private addresses. */
   readonly allowPrivate?: boolean;
-  readonly clustered?: boolean;
   /** Reads what notifications need, before stored settings are used. */
   readonly prepare?: () => Promise<void>;
   /** Absent: secrets are stored as they are. */
@@ -69,8 +81,7 @@ const IN_THE_FILE = {
 
 /** Methods that reach the store reject with `Fault`. */
 export class AlertSettingsService {
-  #stored = NO_SETTINGS;
-  #known = { createdAtMs: 0, version: 0 };
+  readonly stored: SettingsCache<Known>;
   #unreadableVersion = 0;
   #rules: readonly AlertRule[];
   #channels: Readonly<Record<string, AlertChannel>>;
@@ -78,6 +89,11 @@ export class AlertSettingsService {
   constructor(private readonly deps: AlertSettingsDeps) {
     this.#rules = deps.rules;
     this.#channels = deps.channels;
+    this.stored = new SettingsCache(ALERT_SETTINGS, {
+      changed: () => this.#changed(),
+      unreadable: (snapshot) => this.#unreadable(snapshot),
+      prepare: deps.prepare,
+    });
   }
 
   /** All rules, those of the file first; the same list until something changes. */
@@ -95,54 +111,55 @@ export class AlertSettingsService {
 
   /** A channel as it was set, with its secrets. They are still encrypted if their key is missing. */
   storedChannel(name: string): StoredChannel | undefined {
-    const stored = this.#stored.channels.find((channel) => channel.name === name);
+    const stored = this.#settings.channels.find((channel) => channel.name === name);
     return stored && this.#opened(stored).channel;
   }
 
   /** The silence of a failure group, while it lasts. */
   silenceOf(failure: string, nowMs = this.deps.clock.wallMs()): FailureSilence | undefined {
     const group = openGroupOf(failure);
-    return this.#stored.silences.find(({ name, untilMs }) => name === group && untilMs > nowMs);
+    return this.#settings.silences.find(({ name, untilMs }) => name === group && untilMs > nowMs);
   }
 
   /** Reads the stored settings. */
-  async read(): Promise<void> {
-    const snapshot = await this.deps.system().read(SETTINGS_ID);
-    if (snapshot === undefined) return;
-    await this.deps.prepare?.();
-    if (ifReadable(() => decodeSettings(snapshot))) return this.apply(snapshot);
-    // The rules and channels of the file, and those that were read before, stay in use.
-    if (this.#unreadableVersion === snapshot.version) return;
-    this.#unreadableVersion = snapshot.version;
-    const message = "the stored alert rules and channels can't be read; delete them with " +
-      "orrery delete-unreadable, and set them again";
-    this.deps.log?.("error", message, {
-      event: "record.unreadable",
-      actor: SETTINGS_ID,
-      kind: SETTINGS_KIND,
-    });
+  read(): Promise<void> {
+    return this.stored.load(this.deps.system);
   }
 
-  /** The same, and in a cluster again and again. */
-  async keepRead(): Promise<void> {
-    await this.read();
-    const again = () => this.deps.clock.after(REREAD_MS, () => void this.read().then(again, again));
-    if (this.deps.clustered) again();
-  }
-
-  /** Takes in what was committed (alert.AS3, alert.AS4). */
+  /** Takes in what was committed, through whichever node. */
   apply(snapshot: Snapshot): void {
-    const { createdAtMs, version } = snapshot;
-    if (!isNewer(snapshot, this.#known)) return;
-    const { rules } = this.#stored = decodeSettings(snapshot);
-    this.#known = { createdAtMs, version };
+    this.stored.apply(knownOf(snapshot));
+  }
+
+  /** (alert.AS3) */
+  #changed(): void {
+    const { rules } = this.#settings;
     this.#rules = [...this.deps.rules, ...rules.filter(({ name }) => !this.isInFile("rule", name))];
     this.openChannels();
   }
 
+  /** The rules and channels of the file, and those that were read before, stay in use. */
+  #unreadable({ createdAtMs, version }: Snapshot): Known {
+    if (this.#unreadableVersion !== version) {
+      const message = "the stored alert rules and channels can't be read; delete them with " +
+        "orrery delete-unreadable, and set them again";
+      this.deps.log?.("error", message, {
+        event: "record.unreadable",
+        actor: SETTINGS_ID,
+        kind: SETTINGS_KIND,
+      });
+    }
+    this.#unreadableVersion = version;
+    return { settings: this.#settings, createdAtMs, version };
+  }
+
+  get #settings(): AlertSettings {
+    return this.stored.get(SETTINGS_ID)?.settings ?? NO_SETTINGS;
+  }
+
   /** Decrypts the stored channels again, as after a change of the keys. */
   openChannels(): void {
-    const usable = this.#stored.channels.map((stored) => {
+    const usable = this.#settings.channels.map((stored) => {
       const { channel, problem } = this.#opened(stored);
       const usable = channelOfStored(channel, this.deps.allowPrivate ?? false);
       return [stored.name, problem ? { ...usable, url: { kind: "locked", problem } } : usable];
@@ -192,21 +209,19 @@ export class AlertSettingsService {
   }
 
   async #ask(message: SettingsMessage): Promise<SettingsOutcome> {
-    const { system, clock, prepare, clustered } = this.deps;
+    const { system, clock, prepare } = this.deps;
     await prepare?.();
-    const ref = system().ref<SettingsMessage, SettingsReply>(SETTINGS_KIND, SETTINGS_ID);
+    const ref = system.ref<SettingsMessage, SettingsReply>(SETTINGS_KIND, SETTINGS_ID);
     let outcome = await ref.ask(message);
     if (outcome.kind === "missing") {
-      await system().create(draftOfSettings(clock.wallMs()));
+      await system.create(draftOfSettings(clock.wallMs()));
       outcome = await ref.ask(message);
     }
     if (outcome.kind !== "replied") {
       return outcome.kind === "missing" ? { kind: "unknown" } : unanswered(outcome);
     }
-    this.apply(outcome.snapshot);
-    if (clustered && outcome.reply.kind === "done") {
-      await delay(SPREAD_MS, { clock });
-    }
+    const { everywhere } = this.stored.publish(knownOf(outcome.snapshot));
+    if (outcome.reply.kind === "done") await everywhere();
     if (message.kind === "put-rule") await this.#wakeIncidents(message.rule.name);
     if (message.kind === "delete-rule") await this.#wakeIncidents(message.name);
     return outcome.reply;
@@ -214,7 +229,7 @@ export class AlertSettingsService {
 
   /** Open incidents go by a changed rule now. Those that are not reached do so within the hour. */
   async #wakeIncidents(rule: string): Promise<void> {
-    const system = this.deps.system();
+    const { system } = this.deps;
     const labels = [statusLabel("firing"), `rule=${rule}`];
     const query = { kind: INCIDENT_KIND, labels, order: "newest", limit: FIND_LIMIT_MAX } as const;
     const { snapshots } = await system.find(query).catch(() => ({ snapshots: [] }));

@@ -8,7 +8,12 @@
  * Invariant: broker.B5. Every message becomes a job, whatever its bytes are.
  * @module
  */
-import { type JobSpec, type JobTemplate, PAYLOAD_BYTES_MAX, RETRY_DEFAULT } from "../../actors/job/spec.ts";
+import {
+  type JobSpec,
+  type JobTemplate,
+  PAYLOAD_BYTES_MAX,
+  RETRY_DEFAULT,
+} from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";

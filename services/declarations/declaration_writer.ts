@@ -13,7 +13,6 @@ import {
   CONFIRM_EVERY_MS,
   DECLARATION_KIND,
   declarationId,
-  decodeDeclaration,
   draftOfDeclaration,
 } from "../../actors/declaration/behaviour.ts";
 import {
@@ -137,8 +136,7 @@ export class DeclarationWriter {
       outcome = await ref.ask(sighting);
     }
     if (outcome.kind !== "replied") return void this.#writeIn(RETRY_AFTER_MS);
-    const stored = decodeDeclaration(outcome.snapshot);
-    declarations.apply(stored);
+    const stored = declarations.apply(outcome.snapshot);
     // Another node has seen a version that this one hasn't: the wait for a rollback begins.
     if (live.versions.every(({ version }) => version !== stored.version)) {
       this.#writeIn(RETRY_AFTER_MS);

@@ -10,6 +10,7 @@
 import {
   DECLARATION_KEPT_MS,
   DECLARATION_KIND,
+  declarationId,
   decodeDeclaration,
   LABEL_DECLARATION,
 } from "../../actors/declaration/behaviour.ts";
@@ -31,8 +32,12 @@ import {
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
-import { findPages } from "../../runtime/actor/find_driver.ts";
-import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import {
+  type SettingChange,
+  type SettingKind,
+  SettingsCache,
+} from "../../runtime/actor/settings_cache_driver.ts";
+import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
 
 /** The retry rules of a handler that a node or a connected worker has, for a caller with these namespaces. */
 export type DeclaredRetry = (
@@ -52,13 +57,42 @@ export function ownerOfSchedule({ declared, job }: ScheduleSpec): Owner | undefi
   return declared && { handler: declared.handler, namespaces: job.namespaces?.toSorted() ?? null };
 }
 
+/** A declaration as of one commit. */
+interface Known extends Revision {
+  readonly declaration: Declaration;
+}
+
+const DECLARATIONS: SettingKind<Known> = {
+  stored: { kind: DECLARATION_KIND, label: LABEL_DECLARATION },
+  read: knownOf,
+  revisionOf: (known) => ({ ...known, id: declarationId(known.declaration) }),
+  // For those whose handlers this node never saw.
+  rereadMs: { cluster: 30_000 },
+};
+
+function knownOf(snapshot: Snapshot): Known {
+  const { createdAtMs, version } = snapshot;
+  return { declaration: decodeDeclaration(snapshot), createdAtMs, version };
+}
+
 /** One per node. */
 export class Declarations {
+  readonly cache: SettingsCache<Known>;
+  /** By `ownerKey`. */
   readonly #stored = new Map<string, Declaration>();
   /** Made when it is needed: a deploy changes hundreds of workers. */
   #view: View | undefined;
 
-  constructor(private readonly declarers: () => readonly Declarer[]) {}
+  /** `reread` is called when the stored declarations were read again. */
+  constructor(private readonly declarers: () => readonly Declarer[], reread?: () => void) {
+    const changed = (changes: readonly SettingChange<Known>[]) =>
+      changes.forEach(([before, after]) => this.#take(before?.declaration, after?.declaration));
+    this.cache = new SettingsCache(DECLARATIONS, {
+      changed,
+      reread,
+      unreadable: (_, known) => known,
+    });
+  }
 
   /** To be called when the result of `declarers` has changed. */
   declarersChanged(): void {
@@ -100,30 +134,25 @@ export class Declarations {
     return this.#stored.get(ownerKey(owner));
   }
 
-  /** Takes in a committed declaration, unless a later one is known. */
-  apply(declaration: Declaration): void {
-    const known = this.stored(declaration);
-    if (known !== undefined && known.revision > declaration.revision) return;
-    this.#stored.set(ownerKey(declaration), declaration);
-    if (known?.revision !== declaration.revision) this.#view = undefined;
+  /** Takes in a committed declaration, unless a later one is known, and returns it. */
+  apply(snapshot: Snapshot): Declaration {
+    const known = knownOf(snapshot);
+    this.cache.apply(known);
+    return known.declaration;
   }
 
   /** Forgets those that the store has deleted by now. Returns how many are left. */
   forgetExpired(nowMs: number): number {
-    for (const [key, { confirmedAtMs }] of this.#stored) {
-      if (confirmedAtMs + DECLARATION_KEPT_MS > nowMs) continue;
-      this.#stored.delete(key);
-      this.#view = undefined;
-    }
+    this.cache.forget(({ declaration }) =>
+      declaration.confirmedAtMs + DECLARATION_KEPT_MS <= nowMs
+    );
     return this.#stored.size;
   }
 
-  /** Reads all stored declarations. Rejects with a `Fault`. */
-  async load(system: Pick<ActorSystem, "find">): Promise<void> {
-    const search = { kind: DECLARATION_KIND, labels: [LABEL_DECLARATION] };
-    for await (const page of findPages(system, search)) {
-      for (const snapshot of page) this.apply(decodeDeclaration(snapshot));
-    }
+  #take(before: Declaration | undefined, after: Declaration | undefined): void {
+    if (after !== undefined) this.#stored.set(ownerKey(after), after);
+    else if (before !== undefined) this.#stored.delete(ownerKey(before));
+    if (before?.revision !== after?.revision) this.#view = undefined;
   }
 
   #current(): View {

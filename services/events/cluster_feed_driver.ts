@@ -11,6 +11,8 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { Peer } from "../../runtime/cluster/peer.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import {
   PEERS_REFRESH_MS,
@@ -25,17 +27,17 @@ import type {
   RemoteSubscription,
   StreamedEvent,
 } from "../jobs/service.ts";
+import type { FeedCalls } from "./messages.ts";
 import { SubscribersDriver } from "./subscribers_driver.ts";
 import { EventReorderBuffer } from "./event_reorder_buffer.ts";
 import { Subscriptions } from "./subscriptions.ts";
-import type { Peer, Peers } from "./peers.ts";
 import { PeerSubscription } from "./peer_subscription_driver.ts";
 
 /** What a joint feed is made of. */
 export interface ClusterFeedOptions {
   readonly clock: Clock;
   readonly instance: InstanceId;
-  readonly peers: Peers;
+  readonly nodes: Nodes;
   /** For tests. */
   readonly heldMax?: number;
 }
@@ -64,6 +66,7 @@ export class ClusterFeed implements WritableJobFeed {
   #lingering: Timer | undefined;
   #reorderBuffer = new EventReorderBuffer();
   #reorderTimer: Timer | undefined;
+  readonly #calls: FeedCalls;
   readonly #peerSubscriptions = new Map<InstanceId, PeerSubscription>();
   readonly #waiters = new Set<PendingSubscription>();
   /** Nodes for which somebody waited in vain: what they told meanwhile is missing (events.JF1). */
@@ -73,13 +76,13 @@ export class ClusterFeed implements WritableJobFeed {
   #hasLooked = false;
 
   constructor(options: ClusterFeedOptions) {
-    const { clock, instance: boot, peers, ...held } = options;
+    const { clock, instance: boot, nodes, ...held } = options;
     this.#options = options;
     this.boot = boot;
     this.#own = new BufferedFeed({ boot, ...held });
     this.#all = new BufferedFeed({ boot, ...held });
     // It serves the other nodes from now on.
-    new SubscribersDriver({ clock, feed: this.#own, peers });
+    this.#calls = new SubscribersDriver({ clock, feed: this.#own, nodes }).calls;
   }
 
   publish(change: JobChange): void {
@@ -179,7 +182,7 @@ export class ClusterFeed implements WritableJobFeed {
 
   /** Looks who is there, and tells them what is wanted. */
   #refreshPeers(): void {
-    const others = new Map(this.#options.peers.others().map((peer) => [peer.boot, peer]));
+    const others = new Map(this.#options.nodes.others().map((peer) => [peer.boot, peer]));
     for (const [boot, source] of this.#peerSubscriptions) {
       if (others.has(boot)) continue;
       source.close();
@@ -204,11 +207,11 @@ export class ClusterFeed implements WritableJobFeed {
   }
 
   #subscribeTo(peer: Peer): PeerSubscription {
-    const { clock, peers } = this.#options;
+    const { clock } = this.#options;
     return new PeerSubscription({
       clock,
       peer,
-      peers,
+      calls: this.#calls,
       subscriptions: this.#subscriptions,
       newcomer: this.#hasLooked,
       onEvents: (events) => this.#receive(events),

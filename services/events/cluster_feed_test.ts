@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { jobEventOf } from "../../actors/job/testing/samples.ts";
+import { fakeNodes } from "../../runtime/cluster/testing/fake_nodes.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import {
@@ -38,13 +39,13 @@ class Company {
       clock,
       instance: boot as InstanceId,
       heldMax,
-      peers: {
+      nodes: fakeNodes(boot, {
         others: () =>
           [...this.known].filter((one) => one !== boot)
-            .map((one) => ({ boot: one as InstanceId, name: one.charAt(0) })),
+            .map((one) => ({ boot: one as InstanceId })),
         ask: (to, channel, body) => this.#ask({ from: boot, to, channel, body }),
         serve: (channel, answer) => void this.#channels.set(`${boot} ${channel}`, answer),
-      },
+      }),
     });
   }
 

@@ -6,6 +6,7 @@
  * sends nothing unasked.
  * @module
  */
+import type { Channel } from "../../runtime/cluster/nodes_driver.ts";
 import type { StreamedEvent } from "../jobs/service.ts";
 
 /** Asked when what is wanted changes. */
@@ -53,3 +54,9 @@ export type PollReply = { readonly kind: "unknown" } | {
   /** Events after the asked sequence are gone. */
   readonly gap: boolean;
 };
+
+/** The calls between the feeds of nodes. */
+export interface FeedCalls {
+  readonly subscribe: Channel<SubscriptionChange, SubscriptionReply>;
+  readonly poll: Channel<PollRequest, PollReply>;
+}

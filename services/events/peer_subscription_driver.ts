@@ -12,22 +12,18 @@
  */
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { Channel } from "../../runtime/cluster/nodes_driver.ts";
+import type { Peer } from "../../runtime/cluster/peer.ts";
 import { POLL_RETRY_MS } from "../limits.ts";
 import type { StreamedEvent } from "../jobs/service.ts";
 import type { Subscriptions } from "./subscriptions.ts";
-import {
-  POLL_CHANNEL,
-  type PollReply,
-  SUBSCRIBE_CHANNEL,
-  type SubscriptionReply,
-} from "./messages.ts";
-import type { Peer, Peers } from "./peers.ts";
+import type { FeedCalls } from "./messages.ts";
 
 /** What a source is made of. */
 export interface PeerSubscriptionOptions {
   readonly clock: Clock;
   readonly peer: Peer;
-  readonly peers: Pick<Peers, "ask">;
+  readonly calls: FeedCalls;
   readonly subscriptions: Subscriptions;
   /** It was found while this node listened already. */
   readonly newcomer: boolean;
@@ -81,7 +77,7 @@ export class PeerSubscription {
         ...subscriptions.changeSince(this.#acknowledged),
         newcomer: newcomer && !this.hasStarted,
       };
-      const answer = await this.#ask<SubscriptionReply>(SUBSCRIBE_CHANNEL, change);
+      const answer = await this.#ask(this.#options.calls.subscribe, change);
       if (this.#closed || answer === undefined) continue;
       if (answer.kind === "unknown") {
         this.#acknowledged = null;
@@ -102,7 +98,7 @@ export class PeerSubscription {
     const { onEvents, missed: onGap, peer } = this.#options;
     while (!this.#closed) {
       const after = this.#position ?? 0;
-      const answer = await this.#ask<PollReply>(POLL_CHANNEL, { after });
+      const answer = await this.#ask(this.#options.calls.poll, { after });
       if (this.#closed || answer === undefined) continue;
       if (answer.kind === "unknown") {
         this.#acknowledged = null;
@@ -123,10 +119,12 @@ export class PeerSubscription {
   }
 
   /** The answer, or undefined after a pause. */
-  async #ask<Answer>(channel: string, body: unknown): Promise<Answer | undefined> {
-    const { peers, peer } = this.#options;
+  async #ask<Body, Answer>(
+    channel: Channel<Body, Answer>,
+    body: Body,
+  ): Promise<Answer | undefined> {
     try {
-      return await peers.ask(peer.boot, channel, body) as Answer;
+      return await channel.ask(this.#options.peer.boot, body);
     } catch {
       // Whether it lives is membership's to say.
       await delay(POLL_RETRY_MS, { clock: this.#options.clock });

@@ -10,12 +10,14 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { POLL_BATCH_MS, POLL_HOLD_MS, SUBSCRIBER_LEASE_MS } from "../limits.ts";
 import type { BufferedFeed } from "./buffered_feed.ts";
 import type { EventSubscription, StreamedEvent } from "../jobs/service.ts";
 import { Subscribers } from "./subscribers.ts";
 import {
+  type FeedCalls,
   POLL_CHANNEL,
   type PollReply,
   type PollRequest,
@@ -23,7 +25,6 @@ import {
   type SubscriptionChange,
   type SubscriptionReply,
 } from "./messages.ts";
-import type { Peers } from "./peers.ts";
 
 /** An ask that is held. */
 interface PendingPoll {
@@ -37,22 +38,26 @@ export class SubscribersDriver {
   readonly #clock: Clock;
   readonly #feed: BufferedFeed;
   readonly #subscribers: Subscribers;
+  /** For the same calls to other nodes. */
+  readonly calls: FeedCalls;
   readonly #pending = new Map<InstanceId, PendingPoll>();
   #subscription: EventSubscription | undefined;
 
   /** `feed`: this node's own events. Answers from now on. */
   constructor(
-    { clock, feed, peers }: {
+    { clock, feed, nodes }: {
       readonly clock: Clock;
       readonly feed: BufferedFeed;
-      readonly peers: Peers;
+      readonly nodes: Nodes;
     },
   ) {
     this.#clock = clock;
     this.#feed = feed;
     this.#subscribers = new Subscribers(feed, { bornMs: clock.monotonicMs() });
-    peers.serve(SUBSCRIBE_CHANNEL, (body, from) => this.#update(body as SubscriptionChange, from));
-    peers.serve(POLL_CHANNEL, (body, from) => this.#poll(body as PollRequest, from));
+    this.calls = {
+      subscribe: nodes.channel(SUBSCRIBE_CHANNEL, (change, from) => this.#update(change, from)),
+      poll: nodes.channel(POLL_CHANNEL, (request, from) => this.#poll(request, from)),
+    };
   }
 
   #update(change: SubscriptionChange, from: InstanceId): SubscriptionReply {

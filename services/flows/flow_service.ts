@@ -18,6 +18,7 @@ import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { FLOW_STATES } from "../../actors/flow/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
+import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -30,7 +31,6 @@ import { isSameRequest } from "../jobs/submit/fingerprint.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
-import { unanswered } from "../refused.ts";
 import type { FlowCreation, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
 
 /** Tries to find a free generated id, or to catch a flow that is swept between insert and read. */

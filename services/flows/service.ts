@@ -6,9 +6,9 @@
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import type { FlowState, FlowStateName } from "../../actors/flow/state.ts";
+import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { RequestedBy, Within } from "../jobs/requests.ts";
 import type { Naming } from "../jobs/service.ts";
-import type { Unanswered } from "../refused.ts";
 
 /** A flow, as committed. */
 export interface FlowRecord {

@@ -34,12 +34,12 @@ async function setup() {
     const driver = new HistoryDriver({
       boot,
       clock,
-      system: () => ({
+      system: {
         ref: (kind, id) => system.ref(kind, id),
         find: (query) => system.find(query),
         shardOf: (id) => system.shardOf(id),
         ownsShardOf: () => boot === "a",
-      }),
+      },
       store: {
         load: (ids) => store.load(ids),
         apply: async (batch) => {

@@ -23,16 +23,23 @@ import {
   updatedQueue,
 } from "../../actors/queue/state.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
+import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
-import type { BulkRequest, CommandOutcome, JobListQuery, JobRecord, RequestedBy, RetryOptions } from "./requests.ts";
+import type {
+  BulkRequest,
+  CommandOutcome,
+  JobListQuery,
+  JobRecord,
+  RequestedBy,
+  RetryOptions,
+} from "./requests.ts";
 import { sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
-import { unanswered } from "../refused.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -44,7 +51,19 @@ import { type FailureGroups, type FailureQuery, Failures } from "./find/failures
 import { findJobs } from "./find/find_jobs.ts";
 import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
 import { type OrderedSubmissionDeps, OrderedSubmissions } from "./submit/ordered_submissions.ts";
-import type { JobPage, JobService, JobStep, QueueSettings, QueueUse, SignalOutcome, SignalRequest, StepRange, Submission, SubmitAnswer, SubmitOutcome } from "./service.ts";
+import type {
+  JobPage,
+  JobService,
+  JobStep,
+  QueueSettings,
+  QueueUse,
+  SignalOutcome,
+  SignalRequest,
+  StepRange,
+  Submission,
+  SubmitAnswer,
+  SubmitOutcome,
+} from "./service.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 
 /** What the service needs of the node. */
@@ -259,12 +278,12 @@ class Jobs implements JobService {
     const snapshot = await this.#system.read(queueId(name));
     if (snapshot === undefined) return this.#deps.queues.settings(name);
     const settings = decodeQueue(snapshot);
-    this.#deps.queues.apply(settings, snapshot.version);
+    this.#deps.queues.stored.apply({ settings, version: snapshot.version });
     return settings;
   }
 
   async queueSettings(): Promise<readonly QueueSettings[]> {
-    await this.#deps.queues.load(this.#system);
+    await this.#deps.queues.stored.load(this.#system);
     return this.#deps.queues.all();
   }
 
@@ -282,7 +301,7 @@ class Jobs implements JobService {
     }
     if (outcome.kind !== "replied") throw queueFault(outcome.kind);
     const committed = decodeQueue(outcome.snapshot);
-    this.#deps.queues.apply(committed, outcome.snapshot.version);
+    this.#deps.queues.stored.publish({ settings: committed, version: outcome.snapshot.version });
     return committed;
   }
 

@@ -326,7 +326,7 @@ const mail: QueueSettings = { ...defaultQueueSettings("mail"), paused: true, con
 Deno.test("queue() of a queue nobody set is what the configuration says", async () => {
   const { service, queues } = setup();
   assert.deepEqual(await service.queue("mail"), { ...mail, paused: false, concurrency: null });
-  queues.apply({ ...mail, paused: false });
+  queues.stored.apply({ settings: { ...mail, paused: false }, version: 0 });
   assert.deepEqual(await service.queue("mail"), { ...mail, paused: false });
 });
 

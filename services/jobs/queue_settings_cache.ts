@@ -14,14 +14,13 @@ import {
   LABEL_SETTINGS,
   pausedQueue,
   QUEUE_KIND,
+  queueId,
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
-import { findPages } from "../../runtime/actor/find_driver.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import type { QueueSettings } from "./service.ts";
 
 /** Told of settings, and of the version of them: 0 for those of the configuration. */
@@ -38,12 +37,30 @@ export interface NamespaceSlots {
   readonly slots: number;
 }
 
+/** A queue's settings as of one commit. */
+interface QueueRevision {
+  readonly settings: QueueSettings;
+  readonly version: number;
+}
+
+const QUEUES: SettingKind<QueueRevision> = {
+  stored: { kind: QUEUE_KIND, label: LABEL_SETTINGS },
+  read: (snapshot) => ({ settings: decodeQueue(snapshot), version: snapshot.version }),
+  // A queue's record is never deleted, so its version tells all.
+  revisionOf: ({ settings, version }) => ({ id: queueId(settings.name), createdAtMs: 0, version }),
+  broadcast: { channel: "queue/settings" },
+  rereadMs: { cluster: 5_000 },
+};
+
 /** The cache. `configured`: the queues of the configuration; what was set later goes before it. */
 export class QueueSettingsCache {
+  readonly stored: SettingsCache<QueueRevision> = new SettingsCache(QUEUES, {
+    changed: (changes) => changes.forEach(([, after]) => after && this.#take(after)),
+    // The queue may have been paused or limited, so none of its jobs start.
+    unreadable: ({ id, version }) => ({ settings: pausedQueue(id), version }),
+  });
   readonly #settings = new Map<string, QueueSettings>();
-  readonly #versions = new Map<string, number>();
   readonly #pausedPatterns = new Set<string>();
-  readonly #unreadable = new Set<string>();
   readonly #listeners = new Set<Listener>();
 
   constructor(
@@ -85,21 +102,7 @@ export class QueueSettingsCache {
 
   /** Whether the queue is paused because its stored settings can't be read. */
   isUnreadable(name: string): boolean {
-    return this.#unreadable.has(name);
-  }
-
-  /** Takes in committed settings, unless newer ones are known; listeners hear of them if they are news. */
-  apply(settings: QueueSettings, version = 0): void {
-    const { name } = settings;
-    if (version < (this.#versions.get(name) ?? 0)) return;
-    const known = this.settings(name);
-    this.#unreadable.delete(name);
-    this.#settings.set(name, settings);
-    this.#versions.set(name, version);
-    if (sameSettings(known, settings)) return;
-    if (isQueuePattern(name) && settings.paused) this.#pausedPatterns.add(name);
-    else this.#pausedPatterns.delete(name);
-    for (const listener of this.#listeners) listener(settings, version);
+    return this.stored.isUnreadable(queueId(name));
   }
 
   /** Calls `listener`, which must not throw, at every change from now on; the answer ends that. */
@@ -109,21 +112,14 @@ export class QueueSettingsCache {
     return () => void this.#listeners.delete(own);
   }
 
-  /**
-   * Reads every queue that was ever set: at the node's start, before the first dispatch, and now and then, in case
-   * a change was not heard of.
-   */
-  async load(system: Pick<ActorSystem, "find">): Promise<void> {
-    const search = { kind: QUEUE_KIND, labels: [LABEL_SETTINGS] };
-    for await (const page of findPages(system, search, (one) => this.#pause(one))) {
-      for (const one of page) this.apply(decodeQueue(one), one.version);
-    }
-  }
-
-  /** A queue whose settings can't be read may have been paused or limited, so none of its jobs start. */
-  #pause({ id, version }: Snapshot): void {
-    const settings = pausedQueue(id);
-    this.apply(settings, version);
-    if (this.settings(settings.name) === settings) this.#unreadable.add(settings.name);
+  /** Listeners hear of the settings if they are news. */
+  #take({ settings, version }: QueueRevision): void {
+    const { name } = settings;
+    const known = this.settings(name);
+    this.#settings.set(name, settings);
+    if (sameSettings(known, settings)) return;
+    if (isQueuePattern(name) && settings.paused) this.#pausedPatterns.add(name);
+    else this.#pausedPatterns.delete(name);
+    for (const listener of this.#listeners) listener(settings, version);
   }
 }

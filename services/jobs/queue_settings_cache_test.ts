@@ -18,12 +18,12 @@ Deno.test("QueueBook.apply() tells listeners of news, and of news only", () => {
   const book = new QueueSettingsCache();
   const heard: QueueSettings[] = [];
   const stop = book.onChange((settings) => heard.push(settings));
-  book.apply({ ...mail, paused: false, concurrency: null });
-  book.apply(mail);
-  book.apply({ ...mail });
+  book.stored.apply({ settings: { ...mail, paused: false, concurrency: null }, version: 1 });
+  book.stored.apply({ settings: mail, version: 2 });
+  book.stored.apply({ settings: { ...mail }, version: 3 });
   assert.deepEqual(heard, [mail]);
   stop();
-  book.apply({ ...mail, paused: false });
+  book.stored.apply({ settings: { ...mail, paused: false }, version: 4 });
   assert.equal(heard.length, 1);
   assert.equal(book.isPaused("mail"), false);
 });
@@ -33,16 +33,16 @@ Deno.test("QueueBook.load() reads every queue that was ever set, page by page", 
   system.pageMax = 2;
   for (let n = 0; n < 5; n++) system.insert(draftOfQueue({ ...mail, name: `queue-${n}` }, 0));
   const book = new QueueSettingsCache([{ ...mail, name: "queue-3", paused: false }]);
-  await book.load(system);
+  await book.stored.load(system);
   for (let n = 0; n < 5; n++) assert.equal(book.isPaused(`queue-${n}`), true);
 });
 
 Deno.test("QueueBook.apply() does not take older settings for news", () => {
   const book = new QueueSettingsCache();
   const rate = { limit: 5, perMs: 1_000 };
-  book.apply({ ...mail, rate }, 3);
-  book.apply(mail, 2);
+  book.stored.apply({ settings: { ...mail, rate }, version: 3 });
+  book.stored.apply({ settings: mail, version: 2 });
   assert.deepEqual(book.settings("mail").rate, rate);
-  book.apply(mail, 4);
+  book.stored.apply({ settings: mail, version: 4 });
   assert.equal(book.settings("mail").rate, null);
 });

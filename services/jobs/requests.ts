@@ -4,7 +4,7 @@
  */
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
-import type { Unanswered } from "../refused.ts";
+import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 
 /** Whose things a list is to have. */
 export interface Within {

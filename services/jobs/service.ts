@@ -6,17 +6,24 @@
  */
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import type { HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
+import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { SignalRefusal } from "../../actors/job/messages.ts";
 import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
-import type { Unanswered } from "../refused.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
 import type { MatchCounts, MatchQuery } from "./find/matches.ts";
 import type { BulkResult } from "./bulk.ts";
 import type { PurgeOutcome } from "./purge.ts";
-import type { BulkRequest, CommandOutcome, JobListQuery, JobRecord, RequestedBy, RetryOptions } from "./requests.ts";
+import type {
+  BulkRequest,
+  CommandOutcome,
+  JobListQuery,
+  JobRecord,
+  RequestedBy,
+  RetryOptions,
+} from "./requests.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Readiness, ShardView } from "../../runtime/system/actor_system.ts";
 

@@ -4,9 +4,9 @@
  */
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
+import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { unanswered } from "../refused.ts";
 import type { SignalOutcome, SignalRequest } from "./service.ts";
 import { isJobId } from "./submit/job_ids.ts";
 

@@ -4,15 +4,22 @@
  * Intuition: a request can't wait for the store to learn whose key it shows. So all keys are in memory; the cache is
  * told of every change as soon as it is committed, and what was let in with a key that is no more ends with it.
  *
- * Invariants: keys.B1. An update that is older than what is known changes nothing, whatever way it took. keys.B2. A key of
- * the configuration comes before a stored one of the same name. keys.B3. Whoever came in with a key that was revoked or
+ * Invariants: keys.B2. A key of the
+ * configuration comes before a stored one of the same name. keys.B3. Whoever came in with a key that was revoked or
  * changed learns it at once, by its principal's signal; other keys' holders notice nothing. keys.B4. A node that has
  * asked for keys asks for them until it ends, also when the last one is gone.
  * @module
  */
+import {
+  API_KEY_KIND,
+  apiKeyActorId,
+  decodeApiKey,
+  LABEL_API_KEY,
+} from "../../actors/api_key/behaviour.ts";
+import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { isNewer, type Revision } from "../../runtime/snapshot.ts";
-import type { Principal } from "../access/permissions.ts";
+import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+import { type Principal, SCOPES } from "../access/permissions.ts";
 import { type KeyEntry, KeyRing, principalOf } from "./key_ring.ts";
 
 /** A stored key as of one commit; it travels between nodes. */
@@ -40,10 +47,33 @@ interface ActiveKey {
   readonly end: AbortController;
 }
 
+/** What a commit of a key tells. Throws a `corrupt` fault. */
+export function keyUpdateOf(snapshot: Snapshot): KeyUpdate {
+  const { name, terms, revokedAtMs } = decodeApiKey(snapshot);
+  const { createdAtMs, version } = snapshot;
+  // Another version of the program may know more.
+  const scopes = SCOPES.filter((scope) => terms.scopes.includes(scope));
+  return { entry: { name, ...terms, scopes }, revoked: revokedAtMs !== null, createdAtMs, version };
+}
+
+const KEYS: SettingKind<KeyUpdate> = {
+  stored: { kind: API_KEY_KIND, label: LABEL_API_KEY },
+  read: keyUpdateOf,
+  revisionOf: (update) => ({ ...update, id: apiKeyActorId(update.entry.name) }),
+  broadcast: { channel: "key/news" },
+  // A revoked key is refused by then, even if this node was not told.
+  rereadMs: { cluster: 1_000 },
+  mayVanish: () => true,
+};
+
 /** The cache. `asked`: keys are asked for even if there is none (keys.B4). */
 export class KeyCache {
+  readonly stored: SettingsCache<KeyUpdate> = new SettingsCache(KEYS, {
+    changed: () => this.#rebuild(),
+    // Such a key is not accepted, but must not leave the node open to all (keys.B4). Only revoked keys expire.
+    unreadable: ({ index }) => void (this.#asked ||= index.expireAtMs === null),
+  });
   readonly #clock: Pick<Clock, "wallMs">;
-  readonly #stored = new Map<string, KeyUpdate>();
   readonly #usedAtMs = new Map<string, number>();
   #file: ReadonlyMap<string, KeyEntry> = new Map();
   #held: ReadonlyMap<string, ActiveKey> = new Map();
@@ -60,11 +90,6 @@ export class KeyCache {
   /** Whether who calls must show something (keys.B4). */
   get asked(): boolean {
     return this.#asked;
-  }
-
-  /** Asks for keys from now on, because the store has one that can't be read (keys.B4). */
-  requireKeys(): void {
-    this.#asked = true;
   }
 
   /** The key's holder, also of an expired key; undefined when `token` is no key. */
@@ -104,37 +129,8 @@ export class KeyCache {
     };
   }
 
-  /** Takes in what was committed (keys.B1). */
-  apply(update: KeyUpdate): void {
-    if (this.#take(update)) this.#rebuild();
-  }
-
-  /** Takes in all that the store has. Those of `known`, what was known before it was read, that it has not are gone. */
-  applyAll(all: readonly KeyUpdate[], known: ReadonlySet<KeyUpdate>): void {
-    const there = new Set(all.map(({ entry }) => entry.name));
-    const gone = [...this.#stored].filter(([name, update]) =>
-      known.has(update) && !there.has(name)
-    );
-    for (const [name] of gone) this.#stored.delete(name);
-    const taken = all.filter((update) => this.#take(update));
-    if (gone.length + taken.length > 0) this.#rebuild();
-  }
-
-  /** What is known of stored keys now, for {@link applyAll}. */
-  get known(): ReadonlySet<KeyUpdate> {
-    return new Set(this.#stored.values());
-  }
-
-  /** Whether it is newer than what was known (keys.B1). */
-  #take(update: KeyUpdate): boolean {
-    const { name } = update.entry;
-    const isNew = isNewer(update, this.#stored.get(name));
-    if (isNew) this.#stored.set(name, update);
-    return isNew;
-  }
-
   #known(): ReadonlyMap<string, KeyEntry> {
-    const living = [...this.#stored.values()].filter(({ revoked }) => !revoked);
+    const living = this.stored.all().filter(({ revoked }) => !revoked);
     return new Map([...living.map(({ entry }) => [entry.name, entry] as const), ...this.#file]);
   }
 

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { draftOfApiKey } from "../../actors/api_key/behaviour.ts";
+import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { RateLimiter } from "../rates/rate_limiter_driver.ts";
 import { setup, StreamReader } from "../../gateway/testing/setup.ts";
@@ -39,27 +41,30 @@ Deno.test("KeyBook takes the keys that the configuration has now, and says what 
   assert.deepEqual([...book.find("eye")?.scopes ?? []], ["read"]);
 });
 
-Deno.test("KeyBook heeds no news that is older than what it knows (keys.B1)", () => {
+Deno.test("KeyBook heeds no news that is older than what it knows (settings.SE1)", () => {
   const { book } = bookOf();
-  book.apply(news("ci", { revoked: true, version: 3 }));
-  book.apply(news("ci", { version: 2 }));
+  book.stored.apply(news("ci", { revoked: true, version: 3 }));
+  book.stored.apply(news("ci", { version: 2 }));
   assert.equal(book.find("ci"), undefined);
-  book.apply(news("ci", { createdAtMs: 8 }));
+  book.stored.apply(news("ci", { createdAtMs: 8 }));
   assert.equal(book.find("ci")?.name, "ci");
 });
 
-Deno.test("KeyBook.applyAll() forgets what the store has no more, and nothing that came meanwhile", () => {
+Deno.test("a read of the keys forgets what the store has no more, and nothing that came meanwhile (settings.SE2)", async () => {
   const { book } = bookOf();
-  book.apply(news("gone"));
-  const { known } = book;
-  book.apply(news("fresh"));
-  book.applyAll([news("there")], known);
+  const system = new FakeSystem(7);
+  const { name, ...terms } = entry("there");
+  system.insert(draftOfApiKey({ name, terms, by: "ops" }, 7));
+  book.stored.apply(news("gone"));
+  const reading = book.stored.load(system);
+  book.stored.apply(news("fresh"));
+  await reading;
   assert.deepEqual(book.list().map(({ entry: { name } }) => name), ["fresh", "there"]);
 });
 
 Deno.test("KeyBook goes by the configuration before the store (keys.B2)", () => {
   const { book } = bookOf("ci");
-  book.apply(news("ci", { entry: entry("ci", { sha256: hashOfKey("other") }) }));
+  book.stored.apply(news("ci", { entry: entry("ci", { sha256: hashOfKey("other") }) }));
   assert.equal(book.find("other"), undefined);
   assert.deepEqual(book.list().map(({ source }) => source), ["file"]);
   book.setFileKeys([]);
@@ -69,8 +74,8 @@ Deno.test("KeyBook goes by the configuration before the store (keys.B2)", () => 
 Deno.test("KeyBook asks for keys from the first one on, until the node ends (keys.B4)", () => {
   const { book } = bookOf();
   assert.equal(book.asked, false);
-  book.apply(news("ci"));
-  book.apply(news("ci", { revoked: true, version: 2 }));
+  book.stored.apply(news("ci"));
+  book.stored.apply(news("ci", { revoked: true, version: 2 }));
   assert.deepEqual([book.asked, book.list()], [true, []]);
 });
 

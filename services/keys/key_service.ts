@@ -10,20 +10,16 @@ import {
   apiKeyActorId,
   type ApiKeyMessage,
   type ApiKeyReply,
-  decodeApiKey,
   draftOfApiKey,
-  LABEL_API_KEY,
 } from "../../actors/api_key/behaviour.ts";
-import { findPages } from "../../runtime/actor/find_driver.ts";
+import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { Peers } from "../events/peers.ts";
 import { KEYS_MAX } from "../limits.ts";
-import { SCOPES } from "../access/permissions.ts";
-import { type Unanswered, unanswered } from "../refused.ts";
 import { hashOfKey, type KeyEntry, newKeyText } from "./key_ring.ts";
-import type { KeyCache, KeyUpdate, KnownKey } from "./key_cache.ts";
+import { type KeyCache, keyUpdateOf, type KnownKey } from "./key_cache.ts";
 
 /** A key as users see it. */
 export interface KeyRecord {
@@ -58,14 +54,12 @@ export type KeyCreation =
 
 /** What the service needs of the node. */
 export interface KeyServiceDeps {
-  readonly system: Pick<ActorSystem, "create" | "ref" | "find">;
+  readonly system: Pick<ActorSystem, "create" | "ref" | "find" | "read">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: KeyCache;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Tells the other nodes. */
-  readonly broadcast: (update: KeyUpdate) => void;
-  /** The other gateways; undefined: there are none. */
-  readonly peers?: Peers | undefined;
+  /** Undefined: there are no others. */
+  readonly gateways?: Nodes | undefined;
 }
 
 /** What a gateway knows of the uses of keys. */
@@ -76,48 +70,24 @@ interface Uses {
 
 const CHANNEL = "keys/uses";
 
-/** What a commit of a key tells. Throws a `corrupt` fault. */
-function keyUpdateOf(snapshot: Snapshot): KeyUpdate {
-  const { name, terms, revokedAtMs } = decodeApiKey(snapshot);
-  const { createdAtMs, version } = snapshot;
-  // Another version of the program may know more.
-  const scopes = SCOPES.filter((scope) => terms.scopes.includes(scope));
-  return { entry: { name, ...terms, scopes }, revoked: revokedAtMs !== null, createdAtMs, version };
-}
-
-/** Reads every stored key into `cache`. Rejects with a `Fault`. */
-export async function loadKeyCache(
-  cache: KeyCache,
-  system: Pick<ActorSystem, "find">,
-): Promise<void> {
-  const { known } = cache;
-  const all: KeyUpdate[] = [];
-  // An unreadable key is not accepted, but must not leave the node open to all. Only revoked keys expire.
-  const unreadable = ({ index }: Snapshot) => index.expireAtMs === null && cache.requireKeys();
-  const search = { kind: API_KEY_KIND, labels: [LABEL_API_KEY] };
-  for await (const page of findPages(system, search, unreadable)) {
-    all.push(...page.map(keyUpdateOf));
-  }
-  cache.applyAll(all, known);
-}
-
 /** The public members alone, so that programs that embed a node can substitute their own. */
 export type KeyService = Pick<Keys, keyof Keys>;
 
 /** The keys. Methods reject with `Fault` when the store is out of reach. */
 export class Keys {
   readonly #sinceMs: number;
+  readonly #channel: Channel<null, Uses> | undefined;
 
   /** Other gateways are answered as long as their channel lasts. */
   constructor(private readonly deps: KeyServiceDeps) {
     this.#sinceMs = deps.clock.wallMs();
-    deps.peers?.serve(CHANNEL, () => this.#uses());
+    this.#channel = deps.gateways?.channel(CHANNEL, () => this.#uses());
   }
 
   async list(): Promise<KeyList> {
-    const { cache, system, peers } = this.deps;
-    const asked = (peers?.others() ?? []).map(({ boot }) => peers?.ask(boot, CHANNEL, null));
-    const [answers] = await Promise.all([Promise.allSettled(asked), loadKeyCache(cache, system)]);
+    const { cache, system, gateways } = this.deps;
+    const asked = (gateways?.others() ?? []).map(({ boot }) => this.#channel?.ask(boot, null));
+    const [answers] = await Promise.all([Promise.allSettled(asked), cache.stored.load(system)]);
     const uses = [
       this.#uses(),
       ...answers.flatMap((one) => one.status === "fulfilled" ? [one.value as Uses] : []),
@@ -179,9 +149,8 @@ export class Keys {
 
   #done(snapshot: Snapshot): { readonly kind: "done"; readonly key: KeyRecord } {
     const update = keyUpdateOf(snapshot);
-    const { cache, broadcast } = this.deps;
-    cache.apply(update);
-    broadcast(update);
+    const { cache } = this.deps;
+    cache.stored.publish(update);
     const key: KnownKey = { entry: update.entry, source: "api" };
     return {
       kind: "done",

@@ -18,7 +18,7 @@
  */
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { Peers } from "../events/peers.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import {
   RATE_BORROW_MS,
   RATE_BUCKETS_MAX,
@@ -36,10 +36,10 @@ import {
   type TokenBucket,
 } from "./token_bucket.ts";
 
-/** What the limiter needs; `peers`: the other gateways, undefined when there are none. */
+/** What the limiter needs; `gateways` is absent when there are no others. */
 export interface RateLimiterOptions {
   readonly clock: Clock;
-  readonly peers?: Peers | undefined;
+  readonly gateways?: Nodes | undefined;
 }
 
 /** The refusal of a request that comes too early. */
@@ -70,16 +70,17 @@ const CHANNEL = "rate/lend";
 /** The limiter of one gateway. It holds no timers of its own while nobody waits. */
 export class RateLimiter {
   readonly #clock: Clock;
-  readonly #peers: Peers | undefined;
+  readonly #nodes: Nodes | undefined;
+  readonly #loans: Channel<BorrowRequest, number> | undefined;
   /** The longest unused first. */
   readonly #accounts = new Map<string, CallerBucket>();
   #gateways = 1;
   #lookAtMs = -Infinity;
 
-  constructor({ clock, peers }: RateLimiterOptions) {
+  constructor({ clock, gateways }: RateLimiterOptions) {
     this.#clock = clock;
-    this.#peers = peers;
-    peers?.serve(CHANNEL, (body) => this.#lend(body));
+    this.#nodes = gateways;
+    this.#loans = gateways?.channel(CHANNEL, (body) => this.#lend(body));
   }
 
   /** Takes a token of `caller`; null when there was one. A promise only while others are asked (rates.L3). */
@@ -122,8 +123,8 @@ export class RateLimiter {
 
   /** How many gateways share a rate; looked at now and then, not at every request. */
   #count(nowMs: number): number {
-    if (this.#peers !== undefined && nowMs >= this.#lookAtMs) {
-      this.#gateways = 1 + this.#peers.others().length;
+    if (this.#nodes !== undefined && nowMs >= this.#lookAtMs) {
+      this.#gateways = 1 + this.#nodes.others().length;
       this.#lookAtMs = nowMs + RATE_PEERS_REFRESH_MS;
     }
     return this.#gateways;
@@ -151,7 +152,7 @@ export class RateLimiter {
   /** Asks every other gateway once; tells whether they gave what was missing. */
   async #round(caller: string, account: CallerBucket): Promise<boolean> {
     const { bucket, rate } = account;
-    const others = this.#peers?.others() ?? [];
+    const others = this.#nodes?.others() ?? [];
     const needed = missingTokens(account);
     // A little more than is needed now, so that a steady stream asks some fifty times a second, not each time.
     const aheadMs = RATE_PEERS_REFRESH_MS / 5;
@@ -159,7 +160,7 @@ export class RateLimiter {
     const plea: BorrowRequest = { caller, rate, wanted: needed + ahead };
     let given = 0;
     const asked = others.map(async ({ boot }) => {
-      const lent = await this.#peers?.ask(boot, CHANNEL, plea).catch(() => 0);
+      const lent = await this.#loans?.ask(boot, plea).catch(() => 0);
       if (typeof lent !== "number" || !(lent > 0)) return;
       given += lent;
       // Late answers count as well (rates.L1).

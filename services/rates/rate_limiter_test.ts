@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { fakeNodes } from "../../runtime/cluster/testing/fake_nodes.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import type { Peers } from "../events/peers.ts";
 import { RATE_BORROW_MS, RATE_BUCKETS_MAX } from "../limits.ts";
 import type { RequestRate } from "./token_bucket.ts";
 import { type RateExceeded, RateLimiter } from "./rate_limiter_driver.ts";
@@ -15,18 +15,18 @@ function cluster(count: number) {
   const boots = Array.from({ length: count }, (_, at) => `g${at}` as InstanceId);
   const knobs = { asks: 0, silent: false, gone: new Set<string>() };
   const limiters = boots.map((self) => {
-    const peers: Peers = {
+    const gateways = fakeNodes(self, {
       others: () =>
         boots.filter((boot) => boot !== self && !knobs.gone.has(boot))
-          .map((boot) => ({ boot, name: boot })),
+          .map((boot) => ({ boot })),
       ask: (to, _channel, body) => {
         knobs.asks++;
         if (knobs.silent) return new Promise(() => {});
         return Promise.resolve(answers.get(to)?.(body, self));
       },
       serve: (_channel, answer) => void answers.set(self, answer),
-    };
-    return new RateLimiter({ clock, peers });
+    });
+    return new RateLimiter({ clock, gateways });
   });
   return { clock, limiters, knobs, answers };
 }

@@ -8,8 +8,8 @@ import type { LedgerEntry } from "../../actors/schedule/ledger.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState, ScheduleStateName } from "../../actors/schedule/state.ts";
+import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Within } from "../jobs/requests.ts";
-import type { Unanswered } from "../refused.ts";
 import type { RunState } from "./last_run.ts";
 
 /** A schedule, as committed. */

@@ -19,13 +19,13 @@ import {
 import type { Keyring } from "../../runtime/secrets/keyring_driver.ts";
 import {
   type Convert,
-  keyIdOf,
   keyIdsOfWebhook,
   openChannel,
   openWebhook,
   sealChannel,
   sealWebhook,
 } from "../../actors/sealed_secrets.ts";
+import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
@@ -58,7 +58,7 @@ export interface EncryptionDeps {
   /** `none`: there is no key. `decrypt`: the keys are only used to decrypt what is stored. */
   readonly mode: "none" | "encrypt" | "decrypt";
   readonly versions: VersionGate;
-  readonly system: () => Pick<ActorSystem, "read" | "find" | "ref">;
+  readonly system: Pick<ActorSystem, "read" | "find" | "ref">;
   readonly store: Pick<Store, "eraseOldData">;
   readonly clock: Pick<Clock, "after">;
   readonly log: Log;
@@ -125,7 +125,7 @@ export class Encryption implements Sealing {
     const seal = this.sealer();
     const wanted = seal === null ? null : keyring.ids()[0];
     let count = 0;
-    const settings = await system().read(SETTINGS_ID);
+    const settings = await system.read(SETTINGS_ID);
     const { channels = [] } = settings && ifReadable(() => decodeSettings(settings)) || {};
     for (const from of channels.filter(({ url }) => keyIdOf(url) !== wanted)) {
       this.#foundPlain ||= keyIdOf(from.url) === null;
@@ -134,7 +134,7 @@ export class Encryption implements Sealing {
         return { kind: "reseal", from, to: seal ? sealChannel(plain, seal) : plain };
       });
     }
-    for await (const page of findPages(system(), { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] })) {
+    for await (const page of findPages(system, { kind: WEBHOOK_KIND, labels: [LABEL_WEBHOOK] })) {
       for (const snapshot of page) {
         const { spec: from } = decodeWebhook(snapshot);
         if (keyIdsOfWebhook(from).every((id) => id === wanted)) continue;
@@ -180,7 +180,7 @@ export class Encryption implements Sealing {
     messageOf: () => SettingsMessage | WebhookMessage,
   ): Promise<number> {
     try {
-      const outcome = await this.deps.system().ref<unknown, { kind: string }>(kind, id).ask(
+      const outcome = await this.deps.system.ref<unknown, { kind: string }>(kind, id).ask(
         messageOf(),
       );
       if (outcome.kind === "replied" && outcome.reply.kind === "done") return 1;

@@ -24,7 +24,7 @@ Deno.test("secrets are not encrypted while a node can't decrypt them", () => {
     keyring: keyringOf(KEY),
     mode: "encrypt",
     versions: new VersionGate(() => others),
-    system: () => new FakeSystem(0),
+    system: new FakeSystem(0),
     store: {},
     clock: new VirtualClock(),
     log: () => {},

@@ -6,6 +6,7 @@
  * Code that writes a feature by itself asks the gate first, and gives its row a `stored` test for the doctor.
  * @module
  */
+import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { isAboutBrokers } from "../../actors/alert/rule.ts";
 import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
@@ -22,7 +23,7 @@ import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurrence/recurrence.ts";
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
-import { keyIdOf, keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
+import { keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 
 /** One row of the table. Each test tells whether its argument uses the feature. */

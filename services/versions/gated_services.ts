@@ -2,13 +2,7 @@
  * Gated services: requests that use a feature are refused while a node of the cluster is too old for it.
  * @module
  */
-import {
-  type Feature,
-  type FeatureName,
-  FEATURES,
-  flowUses,
-  scheduleUses,
-} from "./features.ts";
+import { type Feature, type FeatureName, FEATURES, flowUses, scheduleUses } from "./features.ts";
 import type { VersionGate } from "./version_gate.ts";
 import { updatedQueue } from "../../actors/queue/state.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";

@@ -6,6 +6,7 @@
  * the sessions, which it does before it takes shards. It is always open on a node that is alone.
  * @module
  */
+import { isOlder } from "../../runtime/version_order.ts";
 import { type Feature, type FeatureName, FEATURES } from "./features.ts";
 
 /** Another node of the cluster. */
@@ -75,19 +76,3 @@ const ALL = Object.values(FEATURES);
 
 /** The gate of a node without a cluster. */
 export const OPEN_GATE: VersionGate = new VersionGate(() => []);
-
-/** Compares major, minor and patch numbers. What is not a version is older than any. */
-export function isOlder(version: string, than: string): boolean {
-  return version !== than && rankOf(version) < rankOf(than);
-}
-
-const ranks = new Map<string, number>();
-
-function rankOf(version: string): number {
-  let rank = ranks.get(version);
-  if (rank === undefined) {
-    const parts = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1) ?? [];
-    ranks.set(version, rank = parts.reduce((sum, part) => sum * 100_000 + Number(part), 0));
-  }
-  return rank;
-}

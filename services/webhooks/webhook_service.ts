@@ -13,12 +13,13 @@ import {
 import type { WebhookMessage, WebhookReply, WebhookTerms } from "../../actors/webhook/messages.ts";
 import { BACKLOG_MAX, type WebhookSpec, type WebhookState } from "../../actors/webhook/state.ts";
 import { keptEventId, webhookActorId } from "../../actors/webhook/ids.ts";
-import { keyIdOf, openWebhook, sealWebhook } from "../../actors/sealed_secrets.ts";
+import { openWebhook, sealWebhook } from "../../actors/sealed_secrets.ts";
+import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
+import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { WEBHOOKS_MAX } from "../limits.ts";
-import { type Unanswered, unanswered } from "../refused.ts";
 import type { Sealing } from "../secrets/encryption.ts";
 import type { WebhookCache } from "./webhook_cache.ts";
 
@@ -67,7 +68,7 @@ export class Webhooks {
   /** Every webhook, by name. */
   async list(): Promise<readonly WebhookState[]> {
     const { cache, system } = this.deps;
-    await cache.load(system);
+    await cache.stored.load(system);
     return cache.list().map((state) => this.#shown(state));
   }
 
@@ -94,7 +95,7 @@ export class Webhooks {
       draftOfWebhook({ ...state, spec: this.#sealed(name, state.spec) }),
     );
     if (outcome.kind === "created") {
-      cache.apply(outcome.snapshot);
+      cache.publish(outcome.snapshot);
       return { kind: "created", webhook: state, secret: made };
     }
     if (await this.get(name) !== undefined) return { kind: "exists" };
@@ -158,7 +159,7 @@ export class Webhooks {
     const ref = this.deps.system.ref<WebhookMessage, WebhookReply>(WEBHOOK_KIND, id);
     const outcome = await ref.ask(message);
     if (outcome.kind !== "replied") return unanswered(outcome);
-    this.deps.cache.apply(outcome.snapshot);
+    this.deps.cache.publish(outcome.snapshot);
     return outcome.reply.kind === "missing"
       ? { kind: "missing" }
       : { kind: "done", webhook: this.#shown(decodeWebhook(outcome.snapshot)) };

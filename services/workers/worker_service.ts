@@ -27,7 +27,10 @@ import {
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
 import type { ConnectedWorker } from "../../dispatch/workers/registry_driver.ts";
-import { JOBS_LISTED_MAX, type RemoteWorkers } from "../../dispatch/workers/remote_workers_driver.ts";
+import {
+  JOBS_LISTED_MAX,
+  type RemoteWorkers,
+} from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";

@@ -7,7 +7,12 @@
  */
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
-import { type JobState, type JobStateName, LOST_ATTEMPTS_MAX, type RunningAttempt } from "../../actors/job/state.ts";
+import {
+  type JobState,
+  type JobStateName,
+  LOST_ATTEMPTS_MAX,
+  type RunningAttempt,
+} from "../../actors/job/state.ts";
 import type { SimEvent } from "../record/events.ts";
 import type { AttemptHistory } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";

@@ -5,16 +5,10 @@
  * It corresponds to node/cluster.ts; only the network and the clock differ.
  * @module
  */
-import { linkOf, type PeerLink } from "../../dispatch/peer_handlers_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
-import { laneOf } from "../../actors/job/stored/indexing.ts";
-import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
-import type { ClaimCall } from "../../node/cluster.ts";
 import { Cluster } from "../../runtime/cluster/cluster_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { InstanceId } from "../../runtime/ids.ts";
 import type { Claimant } from "../../runtime/store/port.ts";
-import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { MemoryHub } from "../../runtime/transport/memory.ts";
 import type { Transport } from "../../runtime/transport/port.ts";
 import { PROTOCOL } from "../../runtime/transport/wire/message.ts";
@@ -38,17 +32,8 @@ export interface JoiningProcess {
   readonly slots: Pick<Slots, "total" | "running">;
 }
 
-/** Parts that other nodes reach through it. */
-export interface JoinedParts {
-  readonly system: NodeSystem;
-  readonly permits: PermitsDriver;
-}
-
-const CLAIM = "limiter/claim";
-
 export class ClusterNode {
   readonly cluster: Cluster;
-  readonly link: PeerLink;
   readonly #transport: Transport;
 
   constructor({ hub, seeds, random }: ClusterNodeOptions, joiner: JoiningProcess) {
@@ -83,22 +68,6 @@ export class ClusterNode {
       load: () => ({ running: slots.running, waiting: 0 }),
       log: () => {},
     });
-    this.link = linkOf(this.cluster);
-  }
-
-  /** Connects it with the process's other parts. */
-  join({ system, permits }: JoinedParts): void {
-    this.cluster.join(system);
-    const { calls } = this.cluster;
-    calls.serve(CLAIM, (call) => {
-      const { queue, gates } = call as ClaimCall;
-      permits.called(laneOf(queue), gates);
-    });
-  }
-
-  /** Asks another process to claim again from a limiter of this node. */
-  callForClaims(to: InstanceId, call: ClaimCall): void {
-    this.cluster.calls.tell(to, CLAIM, call);
   }
 
   /** How many processes it knows to be alive, itself included. */

@@ -5,7 +5,12 @@
  * correct (executor.E1, executor.E2) and report everything to the observers first, even if its node never learns of it.
  * @module
  */
-import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import { Submissions } from "../../executor/submissions/submissions.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";

@@ -1,5 +1,5 @@
 /**
- * Process: one instance of one node, composed of the real runtime, dispatcher, slots and job.
+ * Process: one instance of one node, composed of the real runtime, features and dispatcher.
  *
  * Intuition: this is the composition root of the simulator. Only the environment is replaced: time, the store's
  * machine, the executor. Between the parts there are observers, and, in a deliberately broken build, the mutation.
@@ -7,37 +7,30 @@
  * Invariant: checkers observe events outside of the parts that a mutation may replace.
  * @module
  */
-import type { AttemptKey, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
-import { deadlineBehaviour, DEADLINES } from "../../actors/deadline/behaviour.ts";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
-import { JobEvents } from "../../actors/job/events.ts";
+import { FLOW_KIND } from "../../actors/flow/codec.ts";
+import { ActorHost, type HostedKind } from "../../actors/host_driver.ts";
+import type {
+  AttemptKey,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
+import { DEADLINES } from "../../actors/deadline/behaviour.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
+import type { JobState } from "../../actors/job/state.ts";
+import { LIMITER_KIND } from "../../actors/limiter/codec.ts";
+import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import type { Attempts } from "../../dispatch/attempts_driver.ts";
 import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
-import type { JobEffect } from "../../actors/job/messages.ts";
+import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type QueueSlotLimits, Slots } from "../../dispatch/slots.ts";
-import { limiterBehaviour } from "../../actors/limiter/behaviour.ts";
 import type { PermitsDriver } from "../../actors/limiter/local/permits_driver.ts";
 import type { RemoteWorkers } from "../../dispatch/workers/remote_workers_driver.ts";
-import { Recurrences } from "../../actors/schedule/recurrence/recurrences.ts";
-import { flowBehaviour } from "../../actors/flow/behaviour.ts";
-import {
-  dispatchOf,
-  observersOn,
-  performDeadlines,
-  performFlows,
-  performKeys,
-  permitsOf,
-  scheduleParts,
-} from "../../node/actors.ts";
-import { childNewsOn } from "../../node/child_news.ts";
+import { hostActors } from "../../node/actors.ts";
 import { applyQueueSettings } from "../../node/queues.ts";
-import { orderedKeysOn } from "../../node/ordered_keys.ts";
-import { orderedKeyBehaviour } from "../../actors/order/behaviour.ts";
-import { turnEndsOn } from "../../actors/order/order_driver.ts";
-import { withTurns } from "../../actors/order/turns.ts";
+import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
+import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
-import { uniqueKeyBehaviour } from "../../actors/unique/behaviour.ts";
+import { UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { RELAY_HANDLER } from "../../actors/job/submitting/relay.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
@@ -47,9 +40,8 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
-import { NodeSystem } from "../../runtime/system/node_system.ts";
+import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
-import { AdmissionByKind, WorkAdmission } from "../../runtime/wakeups/admission_by_kind.ts";
 import type { WindowBounds } from "../../runtime/wakeups/window_events.ts";
 import type { Observe } from "../record/events.ts";
 import type { Mutation, Signal } from "../mutations/mutation.ts";
@@ -63,11 +55,14 @@ import { lifeClock, ProcessLife } from "./process_life.ts";
 import { HANDLERS } from "./scripts.ts";
 import { wireOf } from "./wire.ts";
 
-/** Deadlines that notify their jobs at once: few, so that some wait. */
-const DEADLINES_AWAKE_MAX = 4;
+/** Entries of an outbox that are told at once: few, so that some wait. */
+const ENTRIES_AWAKE_MAX = 4;
 /** How often a leaving process checks whether its attempts have ended, ms, and how many times at most. */
 const LEAVE_LOOK_MS = 50;
 const LEAVE_LOOKS_MAX = 60;
+
+type AnyKind = HostedKind<unknown, unknown, unknown, unknown>;
+type HostedJobs = HostedKind<JobState, JobMessage, JobReply, JobEffect>;
 
 export interface SimProcessOptions {
   readonly claimant: Claimant;
@@ -107,7 +102,7 @@ export class SimProcess {
   readonly #dispatcher: Dispatcher;
   readonly #attempts: Attempts;
   readonly #permits: PermitsDriver;
-  readonly #deadlines = new WorkAdmission(DEADLINES_AWAKE_MAX, () => this.system.capacityFreed());
+  #signal!: Signal;
   readonly #options: SimProcessOptions;
   /** Committed starts whose attempts were not ordered yet: an abort then ends them in the dispatcher. */
   readonly #preparing = new Map<string, AttemptKey>();
@@ -123,7 +118,7 @@ export class SimProcess {
     for (const [lane, limits] of options.limits) this.limit(lane, limits);
     const clock = mutation?.clock?.(this.clock) ?? this.clock;
     const wire = wireOf(options.store, this.life);
-    const log = (level: string, message: string, fields: object) => {
+    const log = (level: string, message: string, fields?: object) => {
       if (this.life.dead || level !== "error") return;
       observe({ kind: "logged", boot, text: `${message} ${JSON.stringify(fields, errorAsText)}` });
     };
@@ -134,38 +129,36 @@ export class SimProcess {
       shards: options.shards,
       slots: this.slots,
     });
-    const orderedKeys = orderedKeysOn(() => this.system, this.clock);
-    const childNews = childNewsOn(() => this.system, { clock: this.clock });
-    this.system = new NodeSystem({
+    const chance = () => random.next();
+    const cluster = this.#clusterNode?.cluster;
+    const host = new ActorHost({
       clock,
       store: mutation?.wire?.(wire) ?? wire,
       claimant,
       shards: options.shards,
-      chance: () => random.next(),
-      admission: new AdmissionByKind({
-        [JOB_KIND]: this.#gate(),
-        [DEADLINES.kind]: this.#deadlines,
-        ...orderedKeys.admissions,
-        ...childNews.admissions,
-      }),
-      remoteNodes: this.#clusterNode?.cluster,
+      chance,
+      nodes: new Nodes(boot, cluster),
+      remoteNodes: cluster,
       window: options.window,
       log,
+      intercept: (kind) => this.#intercept(kind as never) as never,
+      entriesAwakeMax: ENTRIES_AWAKE_MAX,
     });
-    orderedKeys.register(mutation?.orderedKey?.(orderedKeyBehaviour));
-    childNews.register();
-    const { dispatcher, attempts, workers } = dispatchOf({
-      clock,
-      log,
-      chance: () => random.next(),
-      self: claimant,
+    this.system = host.system;
+    cluster?.join(this.system);
+    const { dispatcher, attempts, workers, permits } = hostActors({
+      host,
+      claimant,
+      chance,
       slots: this.slots,
-      signal: mutation?.signal?.(this.#signal) ?? this.#signal,
-      link: this.#clusterNode?.link,
-      events: new JobEvents([observersOn(() => this.system), turnEndsOn(() => this.system)]),
-      system: () => this.system,
-      permits: () => this.#permits,
+      report: () => [],
+      isOrdered: (queue) => queue === ORDERED_QUEUE,
+      interceptSignals: (signal) => {
+        this.#signal = this.#observed(signal);
+        return mutation?.signal?.(this.#signal) ?? this.#signal;
+      },
     });
+    this.#permits = permits;
     this.#dispatcher = dispatcher;
     this.#attempts = attempts;
     this.workers = options.hasRemoteWorkers ? workers : undefined;
@@ -177,17 +170,6 @@ export class SimProcess {
       knows: (name) => executor.knows(name),
     });
     this.#observeGuests();
-    this.#permits = permitsOf(this.system, {
-      clock: this.clock,
-      boot,
-      slots: this.slots,
-      call: (to, call) => this.#clusterNode?.callForClaims(to, call),
-      workers: this.workers,
-      behaviour: mutation?.limiter?.(limiterBehaviour) ?? limiterBehaviour,
-    });
-    this.#clusterNode?.join({ system: this.system, permits: this.#permits });
-    this.#register();
-    this.#registerOthers();
     this.#applySharedLimits();
   }
 
@@ -261,18 +243,40 @@ export class SimProcess {
     this.#signal(id, message, () => {});
   }
 
-  readonly #signal: Signal = (id, message, settle) => {
-    const { observe } = this.#options;
-    let times = 0;
-    this.system.signal({ kind: JOB_KIND, id }, message, (settled) => {
-      if (this.life.dead) return;
-      times++;
-      observe({ kind: "settled", boot: this.boot, id, message: message.kind, times });
-      settle(settled as Parameters<typeof settle>[0]);
-    });
-  };
+  #observed(signal: Signal): Signal {
+    return (id, message, settle) => {
+      let times = 0;
+      signal(id, message, (settled) => {
+        if (this.life.dead) return;
+        times++;
+        const { boot } = this;
+        this.#options.observe({ kind: "settled", boot, id, message: message.kind, times });
+        settle(settled);
+      });
+    };
+  }
 
-  #register(): void {
+  /** A kind of actor with its mutation. The process may die before each of its effects. */
+  #intercept(kind: AnyKind): AnyKind {
+    const { behaviour, perform } = kind;
+    if (behaviour.kind === JOB_KIND) return this.#interceptJobs(kind as never) as never;
+    const { mutation } = this.#options;
+    const mutate = {
+      [SCHEDULE_KIND]: mutation?.schedule,
+      [FLOW_KIND]: mutation?.flow,
+      [DEADLINES.kind]: mutation?.deadline,
+      [UNIQUE_KEY_KIND]: mutation?.uniqueKey,
+      [ORDERED_KEY_KIND]: mutation?.orderedKey,
+      [LIMITER_KIND]: mutation?.limiter,
+    }[behaviour.kind];
+    return {
+      ...kind,
+      behaviour: mutate?.(behaviour as never) ?? behaviour,
+      perform: (effect, snapshot) => void (this.life.cross() && perform?.(effect, snapshot)),
+    };
+  }
+
+  #interceptJobs(jobs: HostedJobs): HostedJobs {
     const { mutation } = this.#options;
     const real: Perform<JobEffect> = (effect, snapshot) => {
       if (!this.life.cross()) return;
@@ -281,19 +285,11 @@ export class SimProcess {
       } else if (effect.kind === "abort" && effect.reason === "cancelled") {
         this.#endUnordered(effect.key.token, { kind: "cancelled" });
       }
-      this.#dispatcher.perform(effect, snapshot);
+      jobs.perform?.(effect, snapshot);
     };
     const perform = mutation?.perform?.(real) ?? real;
-    const jobs = jobBehaviour({
-      startOf: (id) => this.#dispatcher.startOf(id),
-      hasHandler: (name, executor) => this.#dispatcher.hasHandler(name, executor),
-    });
-    const behaviour = withTurns(jobs, (queue) => queue === ORDERED_QUEUE);
-    this.system.register(
-      mutation?.behaviour?.(behaviour, perform) ?? behaviour,
-      perform,
-      () => this.#dispatcher.publish(),
-    );
+    const behaviour = mutation?.behaviour?.(jobs.behaviour, perform) ?? jobs.behaviour;
+    return { ...jobs, behaviour, perform, admission: this.#gate() };
   }
 
   /** Other processes' attempts begin here without an effect. */
@@ -311,32 +307,6 @@ export class SimProcess {
     const { jobId, token } = key;
     this.#preparing.set(token, key);
     this.#options.observe({ kind: "starting", boot: this.boot, id: actorId(jobId), token, lane });
-  }
-
-  #registerOthers(): void {
-    const { mutation } = this.#options;
-    const recurrences = new Recurrences();
-    const { behaviour, perform } = scheduleParts(this.system, { clock: this.clock, recurrences });
-    this.system.register(mutation?.schedule?.(behaviour) ?? behaviour, (effect, snapshot) => {
-      if (this.life.cross()) perform(effect, snapshot);
-    });
-    const performDeadline = performDeadlines(this.system, {
-      clock: this.clock,
-      admission: this.#deadlines,
-    });
-    const deadline = mutation?.deadline?.(deadlineBehaviour) ?? deadlineBehaviour;
-    this.system.register(deadline, (effect, snapshot) => {
-      if (this.life.cross()) performDeadline(effect, snapshot);
-    });
-    const uniqueKey = mutation?.uniqueKey?.(uniqueKeyBehaviour) ?? uniqueKeyBehaviour;
-    const performKey = performKeys(this.system);
-    this.system.register(uniqueKey, (effect, snapshot) => {
-      if (this.life.cross()) performKey(effect, snapshot);
-    });
-    const performFlow = performFlows(this.system, this.clock);
-    this.system.register(mutation?.flow?.(flowBehaviour) ?? flowBehaviour, (effect, snapshot) => {
-      if (this.life.cross()) performFlow(effect, snapshot);
-    });
   }
 
   /** The dispatcher as the admission control, with the observer outside of a possible mutation. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../runtime/fault.ts";
-import { openStore, type OpenStoreOptions } from "../../runtime/store/open_driver.ts";
+import { openStore } from "../../runtime/store/open_driver.ts";
+import type { OpenStoreOptions } from "../../runtime/store/open_request.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { countedEpochs } from "../../runtime/store/testing/counted_epochs.ts";
 import {

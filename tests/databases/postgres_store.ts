@@ -2,7 +2,7 @@
  * Opens the store in PostgreSQL as the fixtures of the contract expect it.
  * @module
  */
-import type { OpenRequest } from "../../runtime/store/open_driver.ts";
+import type { OpenRequest } from "../../runtime/store/open_request.ts";
 import { PostgresStore } from "../../runtime/store/postgres/driver.ts";
 import { SHARDS } from "../../runtime/store/testing/fixtures.ts";
 

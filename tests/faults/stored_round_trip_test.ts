@@ -3,7 +3,7 @@
  * record, on SQLite and on Redis. `ORRERY_TESTS=long` sends more, and `ORRERY_SEED` others.
  */
 import assert from "node:assert/strict";
-import { STORED_KINDS } from "../../actors/stored_kinds.ts";
+import { STORED_KINDS } from "../../actors/features.ts";
 import { everyActor } from "../../node/doctor/every_actor.ts";
 import { checkRecords } from "../../node/doctor/records.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";

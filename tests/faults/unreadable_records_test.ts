@@ -1,7 +1,7 @@
 /** A store with a damaged record of every kind: each affects only itself, is named, and can be replaced or deleted. */
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
-import { STORED_KINDS } from "../../actors/stored_kinds.ts";
+import { STORED_KINDS } from "../../actors/features.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import { everyActor } from "../../node/doctor/every_actor.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";

@@ -49,7 +49,7 @@ export function startServer(
     ids,
     node: "a",
     settings: new AlertSettingsService({
-      system: () => system,
+      system,
       clock: systemClock,
       rules: [],
       channels: {},

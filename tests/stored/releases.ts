@@ -2,7 +2,7 @@
  * Releases: the stores that are recorded of each release, and the handlers and configuration that go with them.
  * @module
  */
-import { isOlder } from "../../services/versions/version_gate.ts";
+import { isOlder } from "../../runtime/version_order.ts";
 import type { Release } from "../support/previous_release.ts";
 import type { Receiver } from "../support/receiver.ts";
 import { Workspace } from "../support/workspace.ts";

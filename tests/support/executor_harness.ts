@@ -7,7 +7,12 @@ import type { Executor, HandlerProblem, HandlersStatus } from "../../dispatch/ex
 import { orderOf } from "../../executor/testing/orders.ts";
 import { createExecutor } from "../../executor/executor.ts";
 import type { ExecutorOptions } from "../../executor/options.ts";
-import type { AttemptKey, AttemptOrder, AttemptOutcome, AttemptReports } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptKey,
+  AttemptOrder,
+  AttemptOutcome,
+  AttemptReports,
+} from "../../actors/job/attempt/attempt.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { eventually, HANGS_AFTER_MS } from "./eventually.ts";

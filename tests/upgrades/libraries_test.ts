@@ -3,8 +3,8 @@
  * use: first the nodes are replaced under load, and then the workers, while workflows wait.
  */
 import assert from "node:assert/strict";
-import { isOlder } from "../../services/versions/version_gate.ts";
 import { VERSION } from "../../runtime/version.ts";
+import { isOlder } from "../../runtime/version_order.ts";
 import { Balancer } from "../sdk/conformance/balancer.ts";
 import { LANGUAGES } from "../sdk/conformance/languages.ts";
 import type { Program } from "../sdk/conformance/program.ts";

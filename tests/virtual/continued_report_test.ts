@@ -1,6 +1,6 @@
 /** What a node does with the report `continued`, and what its store keeps of earlier runs. */
 import assert from "node:assert/strict";
-import { journalsOf } from "../../actors/stored_journals.ts";
+import { journalsOf } from "../../actors/features.ts";
 import { checkRollback } from "../../node/doctor/rollback.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { type Job, type Json, only, protocolNode } from "../support/protocol_node.ts";

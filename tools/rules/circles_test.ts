@@ -22,12 +22,22 @@ Deno.test("checkCircles() finds files that import each other, also by others and
   );
 });
 
-Deno.test("checkCircles() passes over types, and over files that several import", () => {
+Deno.test("checkCircles() counts imports of types", () => {
+  assert.deepEqual(
+    problems({
+      "a.ts": `import { b } from "./b.ts";`,
+      "b.ts": `import type { A } from "./a.ts";`,
+    }),
+    ["a.ts: imports itself: a.ts → b.ts → a.ts"],
+  );
+});
+
+Deno.test("checkCircles() passes over files that several import", () => {
   assert.deepEqual(
     problems({
       "a.ts": `import { b } from "./b.ts";\nimport { c } from "./c.ts";`,
-      "b.ts": `import type { A } from "./a.ts";\nimport { c } from "./c.ts";`,
-      "c.ts": `import { type A, type B } from "./a.ts";\nlet b: import("./b.ts").B;`,
+      "b.ts": `import type { C } from "./c.ts";`,
+      "c.ts": ``,
     }),
     [],
   );

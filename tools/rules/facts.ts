@@ -27,8 +27,6 @@ export interface Located {
 export interface ImportFact extends Located {
   /** By their names there; null: whatever it has, as a namespace or a dynamic import does. */
   readonly names: readonly string[] | null;
-  /** Of types alone: gone when the program runs. */
-  readonly typeOnly: boolean;
 }
 
 /** A top-level exported declaration. */
@@ -85,46 +83,34 @@ function importOf(node: ts.Node): Omit<ImportFact, "line"> | undefined {
     const named = bindings && ts.isNamedImports(bindings) ? bindings.elements : [];
     const names = [...(clause?.name ? ["default"] : []), ...named.map(nameThere)];
     const all = bindings !== undefined && ts.isNamespaceImport(bindings);
-    return taken(moduleSpecifier, all ? null : names, areTypes(clause, named));
+    return taken(moduleSpecifier, all ? null : names);
   }
   if (ts.isExportDeclaration(node)) {
-    const { exportClause: clause, moduleSpecifier, isTypeOnly } = node;
+    const { exportClause: clause, moduleSpecifier } = node;
     const named = clause && ts.isNamedExports(clause) ? clause.elements : undefined;
-    return taken(moduleSpecifier, named?.map(nameThere) ?? null, isTypeOnly);
+    return taken(moduleSpecifier, named?.map(nameThere) ?? null);
   }
   if (ts.isImportTypeNode(node)) {
-    return ts.isLiteralTypeNode(node.argument)
-      ? taken(node.argument.literal, null, true)
-      : undefined;
+    return ts.isLiteralTypeNode(node.argument) ? taken(node.argument.literal, null) : undefined;
   }
   if (!ts.isCallExpression(node)) return undefined;
   const { expression: called } = node;
   const dynamic = called.kind === ts.SyntaxKind.ImportKeyword ||
     (ts.isPropertyAccessExpression(called) && ts.isMetaProperty(called.expression));
-  return dynamic ? taken(node.arguments[0], null, false) : undefined;
+  return dynamic ? taken(node.arguments[0], null) : undefined;
 }
 
 function taken(
   from: ts.Node | undefined,
   names: readonly string[] | null,
-  typeOnly: boolean,
 ): Omit<ImportFact, "line"> | undefined {
   return from !== undefined && ts.isStringLiteralLike(from)
-    ? { text: from.text, names, typeOnly }
+    ? { text: from.text, names }
     : undefined;
 }
 
 function nameThere({ propertyName, name }: ts.ImportSpecifier | ts.ExportSpecifier): string {
   return (propertyName ?? name).text;
-}
-
-function areTypes(
-  clause: ts.ImportClause | undefined,
-  named: readonly ts.ImportSpecifier[],
-): boolean {
-  if (clause === undefined) return false;
-  return clause.isTypeOnly ||
-    (clause.name === undefined && named.length > 0 && named.every((one) => one.isTypeOnly));
 }
 
 function exportsOf(tree: ts.SourceFile, lineOf: (at: number) => number): ExportFact[] {

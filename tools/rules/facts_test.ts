@@ -3,23 +3,23 @@ import { factsOf } from "./facts.ts";
 
 const facts = (text: string) => factsOf({ path: "runtime/a.ts", text });
 
-Deno.test("factsOf() finds every form of import, with what is taken and whether it is there at run time", () => {
-  const cases: readonly [string, readonly string[] | null, boolean][] = [
-    [`import { a, b as c } from "./a.ts";`, ["a", "b"], false],
-    [`import a, { type B } from "./a.ts";`, ["default", "B"], false],
-    [`import * as a from "./a.ts";`, null, false],
-    [`import "./a.ts";`, [], false],
-    [`import type { B } from "./a.ts";`, ["B"], true],
-    [`import { type B, type C } from "./a.ts";`, ["B", "C"], true],
-    [`export { a as c } from "./a.ts";`, ["a"], false],
-    [`export * from "./a.ts";`, null, false],
-    [`export type { B } from "./a.ts";`, ["B"], true],
-    [`await import("./a.ts");`, null, false],
-    [`import.meta.resolve("./a.ts");`, null, false],
-    [`let b: import("./a.ts").B;`, null, true],
+Deno.test("factsOf() finds every form of import, with what is taken", () => {
+  const cases: readonly [string, readonly string[] | null][] = [
+    [`import { a, b as c } from "./a.ts";`, ["a", "b"]],
+    [`import a, { type B } from "./a.ts";`, ["default", "B"]],
+    [`import * as a from "./a.ts";`, null],
+    [`import "./a.ts";`, []],
+    [`import type { B } from "./a.ts";`, ["B"]],
+    [`import { type B, type C } from "./a.ts";`, ["B", "C"]],
+    [`export { a as c } from "./a.ts";`, ["a"]],
+    [`export * from "./a.ts";`, null],
+    [`export type { B } from "./a.ts";`, ["B"]],
+    [`await import("./a.ts");`, null],
+    [`import.meta.resolve("./a.ts");`, null],
+    [`let b: import("./a.ts").B;`, null],
   ];
-  for (const [text, names, typeOnly] of cases) {
-    const found = [{ line: 2, text: "./a.ts", names, typeOnly }];
+  for (const [text, names] of cases) {
+    const found = [{ line: 2, text: "./a.ts", names }];
     assert.deepEqual(facts(`// "./b.ts"\n${text}`).imports, found, text);
   }
 });

@@ -20,6 +20,7 @@ const SURFACE: readonly string[] = [
   "runtime/memory/**",
   "runtime/actor/*.ts",
   "runtime/cluster/nodes_driver.ts",
+  "runtime/cluster/peer.ts",
   "runtime/files/*.ts",
   "runtime/http/*.ts",
   "runtime/json/*.ts",
@@ -61,11 +62,6 @@ export const LAYERS: readonly Layer[] = [
     ],
   },
   {
-    name: "cron",
-    files: ["actors/schedule/recurrence/cron/legacy_cron.ts"],
-    mayImport: ["actors/schedule/**", DEPS],
-  },
-  {
     name: "definitions of handlers",
     files: [DEFINITIONS],
     mayImport: ["handler/standard_schema.ts", "sdk/typescript/client/handler_types.ts"],
@@ -73,7 +69,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "handlers' context",
     files: ["handler/**"],
-    mayImport: [...SURFACE, "handler/**", "actors/job/**"],
+    mayImport: [...SURFACE, REDACT, "handler/**", "actors/job/**"],
   },
   {
     name: "host of actors",
@@ -224,6 +220,7 @@ export const CORES: readonly string[] = [
 export const DRIVERS: readonly string[] = [
   "**/*_driver.ts",
   "**/testing/**",
+  "actors/feature.ts",
   "actors/features.ts",
   "actors/*/feature.ts",
   "actors/*/cache.ts",
@@ -247,12 +244,8 @@ export const CORES_AMONG_DRIVERS: readonly string[] = [
   "runtime/store/*/kind.ts",
 ];
 
-/** Cores that may import `deps.ts`: schemas are made of a library's values, and cron texts are read
- * by a library without clock and zone. */
-export const CORES_WITH_THIRD_PARTIES: readonly string[] = [
-  "config/**",
-  "actors/schedule/recurrence/cron/legacy_cron.ts",
-];
+/** Cores that may import `deps.ts`: schemas are made of a library's values. */
+export const CORES_WITH_THIRD_PARTIES: readonly string[] = ["config/**"];
 
 /** Every pattern above. */
 export const PATTERNS: readonly string[] = [

@@ -37,7 +37,7 @@ export interface ResendOptions {
   /** Whether requests go through a proxy; absent: the defaults. */
   readonly egress?: EgressSettings | undefined;
   readonly publicUrl: string | null;
-  readonly system: () => Pick<ActorSystem, "find" | "readAll">;
+  readonly system: Pick<ActorSystem, "find" | "readAll">;
   /** True while this node is the one that does it. */
   readonly isOurs: () => boolean;
   readonly log: (
@@ -104,7 +104,7 @@ export class ResendDriver {
     const found: Snapshot[] = [];
     let cursor: string | null | undefined;
     do {
-      const page = await this.options.system().find({
+      const page = await this.options.system.find({
         kind: INCIDENT_KIND,
         labels: [statusLabel("firing")],
         order: "oldest",
@@ -126,7 +126,7 @@ export class ResendDriver {
       if (ids.has(id) || nowMs - sinceMs > OVER_FOR_MS) this.#over.delete(id);
     }
     this.#open = ids;
-    const found = await this.options.system().readAll([...this.#over.keys()].slice(0, PAGE));
+    const found = await this.options.system.readAll([...this.#over.keys()].slice(0, PAGE));
     return found.filter((one) => one !== undefined);
   }
 

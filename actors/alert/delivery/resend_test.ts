@@ -15,7 +15,7 @@ function resending(url: string) {
   const state = { isOurs: true };
   const driver = new ResendDriver({
     clock,
-    system: () => system,
+    system,
     isOurs: () => state.isOurs,
     log: () => {},
     publicUrl: null,

@@ -6,7 +6,15 @@
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
-import type { REVISION, StepTry, StoredWaits, WaitAnswer, WaitReport, WaitRequest, WaitSummary } from "./waits.ts";
+import type {
+  REVISION,
+  StepTry,
+  StoredWaits,
+  WaitAnswer,
+  WaitReport,
+  WaitRequest,
+  WaitSummary,
+} from "./waits.ts";
 import type { HandlerRetry } from "../../../handler/define.ts";
 
 /** An attempt of a job: the job refuses reports with a stale `token`. */

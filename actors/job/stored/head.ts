@@ -11,7 +11,15 @@
 import type { InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
 import type { JobSpec } from "../spec.ts";
-import type { AssignedWorker, AttemptEnd, AttemptRecord, JobState, JobStateName, RunningAttempt, ServiceLevel } from "../state.ts";
+import type {
+  AssignedWorker,
+  AttemptEnd,
+  AttemptRecord,
+  JobState,
+  JobStateName,
+  RunningAttempt,
+  ServiceLevel,
+} from "../state.ts";
 import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { decodeError, encodeDetails, encodeError } from "./error.ts";

@@ -14,7 +14,7 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
-import { draftOfEntry, type Outbox, outboxBehaviour } from "../../outbox/outbox.ts";
+import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
@@ -39,8 +39,6 @@ export const CHILD_OUTBOX: Outbox = {
   title: "a message between a job and its children",
   timing: AT_ONCE,
 };
-
-export const childNewsBehaviour = outboxBehaviour<ChildNews>(CHILD_OUTBOX);
 
 /** Ids of entries contain this; jobs' ids must not. */
 export const CHILD_NEWS_MARK = "@child-news-";

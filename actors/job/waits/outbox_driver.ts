@@ -9,21 +9,25 @@
 import type { MessageOutcome } from "../../../runtime/actor/envelope.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
-import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { batchOf, itemsStream } from "../submitting/child_ids.ts";
-import type { OutboxEffect, OutboxItem } from "../../outbox/outbox.ts";
-import {
-  OutboxDriver,
-  type OutboxDriverOptions,
-  type OutboxSystem,
-} from "../../outbox/outbox_driver.ts";
+import type { OutboxItem, OutboxRoute } from "../../outbox/outbox.ts";
+import type { OutboxSystem } from "../../outbox/outbox_driver.ts";
 import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { decodeJob, JOB_KIND } from "../codec.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { attachedChildrenOf, BY_PARENT, cancelledError, CHILD_OUTBOX, type ChildNews, childrenOf, endOf, expiryOf } from "./outbox.ts";
+import {
+  attachedChildrenOf,
+  BY_PARENT,
+  cancelledError,
+  CHILD_OUTBOX,
+  type ChildNews,
+  childrenOf,
+  endOf,
+  expiryOf,
+} from "./outbox.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
 import { nextUndoOf } from "./undo.ts";
 import { readUndo } from "./undo_driver.ts";
@@ -40,7 +44,7 @@ const DROPPED_PER_COMMIT = 20;
 
 const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 
-export interface ChildNewsOptions extends Omit<OutboxDriverOptions, "system"> {
+export interface ChildNewsOptions {
   readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
   /** Absent: there are none. */
   readonly quotas?: FanOutQuotas | undefined;
@@ -48,31 +52,14 @@ export interface ChildNewsOptions extends Omit<OutboxDriverOptions, "system"> {
 
 export class ChildNewsDriver {
   readonly #options: ChildNewsOptions;
-  readonly #outbox: OutboxDriver<ChildNews, Item>;
+  readonly route: OutboxRoute<ChildNews, Item> = {
+    outbox: CHILD_OUTBOX,
+    items: itemsOf,
+    deliver: (id, items) => this.#tell(id, items),
+  };
 
   constructor(options: ChildNewsOptions) {
     this.#options = options;
-    const { system } = options;
-    // The items for a job take several messages, which count as one for the outbox.
-    const outboxSystem: OutboxSystem = {
-      create: (draft) => system.create(draft),
-      read: (id) => system.read(id),
-      router: {
-        send: (to, letter, settle) => {
-          if (to.kind !== JOB_KIND) return system.router.send(to, letter, settle);
-          this.#tell(to.id, letter.message as readonly Item[])
-            .then(() => settle({ kind: "handled" }), () => settle({ kind: "busy" }));
-        },
-      },
-    };
-    this.#outbox = new OutboxDriver(
-      { outbox: CHILD_OUTBOX, recipient: JOB_KIND, items: itemsOf, messageOf: (items) => items },
-      { ...options, system: () => outboxSystem },
-    );
-  }
-
-  perform(effect: OutboxEffect<ChildNews>, snapshot: Pick<Snapshot, "id">): void {
-    this.#outbox.perform(effect, snapshot);
   }
 
   /** Rejects if it has to be repeated. */

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { OutboxDriver } from "../../outbox/outbox_driver.ts";
 import { draftOfJob, encodeJob, JOB_KIND, newJob } from "../codec.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../spec.ts";
 import type { JobState } from "../state.ts";
-import { ChildNewsDriver } from "./outbox_driver.ts";
+import { ChildNewsDriver, type ChildNewsOptions } from "./outbox_driver.ts";
 import { NO_WAITS } from "./state.ts";
 
 const PARENT = actorId("order");
@@ -25,21 +26,22 @@ async function messagesOfRetry(
     return { ...draftOfJob(spec, { id: PARENT, nowMs: 0 }), ...encodeJob(job) } as Snapshot;
   };
   const told = Promise.withResolvers<void>();
-  const driver = new ChildNewsDriver({
-    clock: { after: () => assert.fail("no timer is needed") },
-    admission: { begin: () => true, end: () => told.resolve() },
-    system: {
-      create: () => assert.fail("nothing is created"),
-      journal: () => assert.fail("no journal is read"),
-      read: (id) => Promise.resolve(id === PARENT ? parent() : undefined),
-      router: {
-        send(to, { message }, settle) {
-          if (to.kind === JOB_KIND) kinds.push((message as JobMessage).kind);
-          const outcome = { kind: "handled", reply: { kind: "done" } } as const;
-          settle(outcome);
-        },
+  const system: ChildNewsOptions["system"] = {
+    create: () => assert.fail("nothing is created"),
+    journal: () => assert.fail("no journal is read"),
+    read: (id) => Promise.resolve(id === PARENT ? parent() : undefined),
+    router: {
+      send(to, { message }, settle) {
+        if (to.kind === JOB_KIND) kinds.push((message as JobMessage).kind);
+        const outcome = { kind: "handled", reply: { kind: "done" } } as const;
+        settle(outcome);
       },
     },
+  };
+  const driver = new OutboxDriver(new ChildNewsDriver({ system }).route, {
+    clock: { after: () => assert.fail("no timer is needed") },
+    admission: { begin: () => true, end: () => told.resolve() },
+    system,
   });
   const content = { retry: { parent: PARENT, children: [CHILD] } };
   driver.perform({ kind: "tell", content, atMs: 0 }, { id: actorId("entry") });

@@ -10,7 +10,15 @@ import { withFields } from "../../../runtime/unreadable.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import type { JobSpec } from "../spec.ts";
 import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
-import { type ItemOutcome, ITEMS_PER_PAGE_MAX, OUTCOMES_PER_PAGE, type StepTry, waitId, type WaitKey, type WaitSummary } from "../attempt/waits.ts";
+import {
+  type ItemOutcome,
+  ITEMS_PER_PAGE_MAX,
+  OUTCOMES_PER_PAGE,
+  type StepTry,
+  waitId,
+  type WaitKey,
+  type WaitSummary,
+} from "../attempt/waits.ts";
 
 /** The due time of a job that waits without a time limit. It has no wake-up. */
 export const NEVER_MS = INSTANT_MS_END * 2;

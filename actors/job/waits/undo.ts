@@ -23,7 +23,14 @@ import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import { type ChildEnd, isUndoing, type JobWaits, type OpenWait, type StepUndo, undoStream } from "./state.ts";
+import {
+  type ChildEnd,
+  isUndoing,
+  type JobWaits,
+  type OpenWait,
+  type StepUndo,
+  undoStream,
+} from "./state.ts";
 
 /** `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same job. */
 export function storeUndo(

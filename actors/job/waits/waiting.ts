@@ -14,13 +14,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemsStream } from "../submitting/child_ids.ts";
-import {
-  type NewWait,
-  NO_ITEMS,
-  waitId,
-  type WaitKey,
-  type WaitReport,
-} from "../attempt/waits.ts";
+import { type NewWait, NO_ITEMS, waitId, type WaitKey, type WaitReport } from "../attempt/waits.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";

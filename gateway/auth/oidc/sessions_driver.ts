@@ -22,10 +22,10 @@ import {
 } from "../../../actors/session/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import type { Channel, Nodes } from "../../../runtime/cluster/nodes_driver.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { Peers } from "../../../services/events/peers.ts";
 import { Problem } from "../../http/problem.ts";
 import {
   SESSION_POLL_MS,
@@ -65,7 +65,7 @@ export interface SessionsDeps {
   readonly log: GatewayLog;
   readonly randomBytes: (count: number) => Uint8Array;
   /** The other gateways; undefined: there are none. */
-  readonly peers?: Peers | undefined;
+  readonly gateways?: Nodes | undefined;
 }
 
 /** What a node remembers of a session between requests. */
@@ -82,10 +82,11 @@ const BUSY = new Problem("overloaded", "the session cannot be checked now");
 
 /** The sessions of people. */
 export class Sessions {
+  readonly #ends: Channel<ActorId, void> | undefined;
   readonly #held = new Map<ActorId, CachedSession>();
 
   constructor(readonly rules: SessionOptions, private readonly deps: SessionsDeps) {
-    deps.peers?.serve(ENDED, (id) => this.#drop(id as ActorId, "the session has ended"));
+    this.#ends = deps.gateways?.channel(ENDED, (id) => this.#drop(id, "the session has ended"));
   }
 
   /** Whom the request's cookie stands for, as far as `access` goes; undefined: it brings none. (auth.N1) */
@@ -237,9 +238,10 @@ export class Sessions {
   async #finish(id: ActorId, why: string): Promise<void> {
     if (await this.#ask(id, { kind: "end" }) === null) throw new Refused("busy", BUSY.detail);
     this.#drop(id, why);
-    const { peers } = this.deps;
     // Whoever does not hear of it finds it out at the next check.
-    for (const { boot } of peers?.others() ?? []) void peers?.ask(boot, ENDED, id).catch(() => {});
+    for (const { boot } of this.deps.gateways?.others() ?? []) {
+      void this.#ends?.ask(boot, id).catch(() => {});
+    }
   }
 
   #drop(id: ActorId, why: string): void {

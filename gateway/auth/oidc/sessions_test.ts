@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { sessionBehaviour } from "../../../actors/session/behaviour.ts";
+import { fakeNodes } from "../../../runtime/cluster/testing/fake_nodes.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
-import type { Peers } from "../../../services/events/peers.ts";
 import { Problem } from "../../http/problem.ts";
 import { SESSION_UNCONFIRMED_MS } from "../../limits.ts";
 import { FakeSystem } from "../../testing/fake_system.ts";
@@ -45,13 +45,13 @@ function cluster({ aheadMs = 0 } = {}) {
   };
   const logged: string[] = [];
   const channels = new Map<string, ((body: unknown, from: InstanceId) => unknown)[]>();
-  const peers: Peers = {
-    others: () => [{ boot: "other" as InstanceId, name: "other" }],
+  const gateways = fakeNodes("one", {
+    others: () => [{ boot: "other" as InstanceId }],
     ask: (_, channel, body) =>
       Promise.resolve(channels.get(channel)?.map((answer) => answer(body, "one" as InstanceId))),
     serve: (channel, answer) =>
       void channels.set(channel, [...channels.get(channel) ?? [], answer]),
-  };
+  });
   const clock = {
     wallMs: () => system.nowMs + aheadMs,
     // Who waits lets others go on; time stands still, but for clocks that differ.
@@ -66,7 +66,7 @@ function cluster({ aheadMs = 0 } = {}) {
       system,
       clock,
       provider,
-      peers,
+      gateways,
       cookies: new Cookies("http://localhost"),
       log: (_, message, fields) => void logged.push(message + JSON.stringify(fields)),
       randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),

@@ -3,7 +3,7 @@
  * @module
  */
 import { type Findings, mebibytes, NO_STORE, ok, warning } from "../../finding.ts";
-import type { ExamineRequest } from "../open_driver.ts";
+import type { ExamineRequest } from "../open_request.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 import { Connection } from "./connection.ts";
 import { faultOf } from "./faults.ts";

@@ -5,7 +5,7 @@
  * refuses writes, the others look again, too.
  * @module
  */
-import type { OpenRequest } from "../open_driver.ts";
+import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
 import { migrate } from "./schema.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { error, type Findings, mebibytes, NO_STORE, ok, warning } from "../../finding.ts";
-import type { ExamineRequest } from "../open_driver.ts";
+import type { ExamineRequest } from "../open_request.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 import { durabilityWarnings } from "./database.ts";
 import { Link } from "./link/link.ts";

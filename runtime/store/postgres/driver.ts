@@ -20,7 +20,7 @@ import { type DueEntry, hasKey, type Snapshot } from "../../snapshot.ts";
 import { checkBatch, checkFind, checkLimit, checkLoad, limitedCounts } from "../batch.ts";
 import { decodeCursor, encodeCursor } from "../cursor.ts";
 import { SESSION_LISTED_MS } from "../fence_table.ts";
-import type { OpenRequest } from "../open_driver.ts";
+import type { OpenRequest } from "../open_request.ts";
 import type {
   AcquireOutcome,
   Claimant,

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Redis } from "../../deps.ts";
+import type { ExamineRequest } from "../open_request.ts";
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import { clientFor, connectAll } from "./link/connection.ts";
@@ -11,7 +12,6 @@ import { faultOf } from "./link/faults.ts";
 import { checkScripts, checkServer, hasStore, primariesOf } from "./link/store_check.ts";
 import { error, type Findings, mebibytes, NO_STORE, ok, reasonOf, warning } from "../../finding.ts";
 import type { StoreSettings } from "../kind.ts";
-import type { ExamineRequest } from "../open_driver.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 
 const MEMORY_SHARE_MAX = 0.8;

@@ -2,7 +2,7 @@
  * Opens a store in Redis.
  * @module
  */
-import type { OpenRequest } from "../open_driver.ts";
+import type { OpenRequest } from "../open_request.ts";
 import type { Store } from "../port.ts";
 import { RedisStore } from "./driver.ts";
 

@@ -4,6 +4,7 @@
  */
 import { accessSync, constants, existsSync, statfsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import type { ExamineRequest } from "../open_request.ts";
 import { checkStoreFile, StoreInUseError } from "./store_file.ts";
 import {
   error,
@@ -15,7 +16,6 @@ import {
   reasonOf,
   warning,
 } from "../../finding.ts";
-import type { ExamineRequest } from "../open_driver.ts";
 import { pathOf } from "./kind.ts";
 
 const IN_MEMORY = "memory: jobs are lost when the machine restarts";

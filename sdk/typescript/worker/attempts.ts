@@ -14,7 +14,11 @@ import {
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
 import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/job/attempt/waits.ts";
-import type { AttemptOrder, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  AttemptOutcome,
+  KeptStep,
+} from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { InlineRunner } from "../../../handler/inline.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";

@@ -2,11 +2,7 @@
  * The types that users of the worker see.
  * @module
  */
-import type {
-  DurationLike,
-  HandlerContext,
-  JobDefinition,
-} from "../../../handler/define.ts";
+import type { DurationLike, HandlerContext, JobDefinition } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 
 export interface WorkerOptions {

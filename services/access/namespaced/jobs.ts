@@ -16,10 +16,26 @@ import type { JobChanges } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import { needsComparing } from "../../jobs/find/find_jobs.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../../actors/queue/pauses.ts";
-import type { CommandOutcome, JobListQuery, JobRecord, RequestedBy, RetryOptions } from "../../jobs/requests.ts";
+import type {
+  CommandOutcome,
+  JobListQuery,
+  JobRecord,
+  RequestedBy,
+  RetryOptions,
+} from "../../jobs/requests.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
 import { layer, type SubmitAll } from "../../jobs/submit/lists.ts";
-import type { EventSubscription, EventSubscriptionOptions, JobFeed, JobNaming, JobPage, JobService, QueueSettings, StreamedEvent, Submission } from "../../jobs/service.ts";
+import type {
+  EventSubscription,
+  EventSubscriptionOptions,
+  JobFeed,
+  JobNaming,
+  JobPage,
+  JobService,
+  QueueSettings,
+  StreamedEvent,
+  Submission,
+} from "../../jobs/service.ts";
 import { assertQueueAccess, covers } from "../permissions.ts";
 import { Refused } from "../../refused.ts";
 import { visiblePage } from "./visible_page.ts";

@@ -11,7 +11,7 @@
  * ever matches (`0 0 30 2 *`, used for "never"): it ends after 400 years.
  * @module
  */
-import { CronDate, CronPattern } from "../../../../deps.ts";
+import { CronDate, CronPattern } from "./deps.ts";
 import { InvalidRuleError, type RuleTimes } from "../occurrence.ts";
 import { quoted } from "./dialects.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { draftOfCalendar } from "../../actors/calendar/behaviour.ts";
+import { draftOfCalendar } from "./behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
-import { CalendarCache, type CalendarUpdate } from "./calendar_cache.ts";
+import { CalendarCache, type CalendarUpdate } from "./cache.ts";
 
 const XMAS = "2027-12-25";
 const NEW_YEAR = "2028-01-01";
@@ -15,29 +15,29 @@ const DE: CalendarUpdate = {
 
 Deno.test("CalendarBook excludes the dates of what it knows, and tells once of what it does not", () => {
   const missing: string[] = [];
-  const cache = new CalendarCache((name) => missing.push(name));
+  const cache = new CalendarCache({ missing: (name) => missing.push(name) });
   assert.equal(cache.isExcluded("de", XMAS), false);
   assert.equal(cache.isExcluded("de", XMAS), false);
-  cache.apply(DE);
+  cache.stored.apply(DE);
   assert.deepEqual([cache.isExcluded("de", XMAS), cache.isExcluded("de", NEW_YEAR)], [true, false]);
-  cache.apply({ ...DE, deleted: true, dates: [], version: 3 });
+  cache.stored.apply({ ...DE, deleted: true, dates: [], version: 3 });
   assert.deepEqual([cache.isExcluded("de", XMAS), cache.has("de")], [false, false]);
   assert.deepEqual(missing, ["de", "de"]);
 });
 
-Deno.test("CalendarBook heeds no news that is older than what it knows (calendars.K1)", () => {
+Deno.test("CalendarBook heeds no news that is older than what it knows (settings.SE1)", () => {
   const book = new CalendarCache();
-  book.apply(DE);
-  book.apply({ ...DE, version: 1, dates: [NEW_YEAR] });
-  book.apply({ ...DE, createdAtMs: 6, version: 9, dates: [NEW_YEAR] });
+  book.stored.apply(DE);
+  book.stored.apply({ ...DE, version: 1, dates: [NEW_YEAR] });
+  book.stored.apply({ ...DE, createdAtMs: 6, version: 9, dates: [NEW_YEAR] });
   assert.deepEqual(book.get("de")?.dates, [XMAS]);
-  book.apply({ ...DE, createdAtMs: 8, version: 1, dates: [NEW_YEAR] });
+  book.stored.apply({ ...DE, createdAtMs: 8, version: 1, dates: [NEW_YEAR] });
   assert.deepEqual(book.get("de")?.dates, [NEW_YEAR]);
 });
 
 Deno.test("CalendarBook goes by files before the store (calendars.K2)", () => {
   const book = new CalendarCache();
-  book.apply(DE);
+  book.stored.apply(DE);
   book.setFiles(new Map([["de", [NEW_YEAR]], ["at", [XMAS]]]));
   assert.deepEqual(book.list(), [
     { name: "at", source: "file", dates: [XMAS] },
@@ -54,8 +54,8 @@ Deno.test("CalendarBook.load() reads every calendar, page by page, and forgets w
     system.insert(draftOfCalendar({ name: `calendar-${n}`, dates: [XMAS] }, 0));
   }
   const book = new CalendarCache();
-  book.apply({ ...DE, deleted: true });
-  await book.load(system);
+  book.stored.apply({ ...DE, deleted: true });
+  await book.stored.load(system);
   assert.equal(book.storedCount, 5);
   for (let n = 0; n < 5; n++) assert.equal(book.isExcluded(`calendar-${n}`, XMAS), true);
 });

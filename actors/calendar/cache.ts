@@ -5,35 +5,36 @@
  * store. The cache answers at once; it is filled from the store and from the node's files, and told of
  * every change as soon as that is committed.
  *
- * Invariants: calendars.K1. An update that is older than what is known changes nothing, whatever way it took.
- * calendars.K2. A calendar from a file comes before a stored one of the same name.
+ * Invariants: calendars.K2. A calendar from a file comes before a stored one of the same name.
  * calendars.K3. A calendar that can't be read never counts as one that excludes nothing.
  * Bound: `CALENDARS_MAX` stored calendars, about, deleted ones included, and those of the configuration.
  * @module
  */
+import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import {
   CALENDAR_KIND,
+  calendarActorId,
   calendarNameOf,
   decodeCalendar,
   LABEL_CALENDAR,
-} from "../../actors/calendar/behaviour.ts";
-import { InvalidRuleError } from "../../actors/schedule/recurrence/occurrence.ts";
-import { findPages } from "../../runtime/actor/find_driver.ts";
-import { isNewer, type Revision, type Snapshot } from "../../runtime/snapshot.ts";
-import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { CalendarView } from "./service.ts";
+} from "./behaviour.ts";
+import { InvalidRuleError } from "../schedule/recurrence/occurrence.ts";
+import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+
+/** A calendar as users see it. */
+export interface CalendarView {
+  readonly name: string;
+  /** `file`: the node's configuration names a file that holds it. */
+  readonly source: "api" | "file";
+  /** Local dates, `2027-12-25`, in order. */
+  readonly dates: readonly string[];
+}
 
 /** A stored calendar as of one commit; it travels between nodes. */
 export interface CalendarUpdate extends Revision {
   readonly name: string;
   readonly dates: readonly string[];
   readonly deleted: boolean;
-}
-
-interface Stored extends Omit<CalendarUpdate, "dates"> {
-  readonly dates: ReadonlySet<string>;
-  /** Its record can't be read, so its dates are not known. */
-  readonly unreadable?: true;
 }
 
 /** What a commit of a calendar tells. Throws a `corrupt` fault. */
@@ -43,15 +44,44 @@ export function calendarUpdateOf(snapshot: Snapshot): CalendarUpdate {
   return { name, dates, deleted: deletedAtMs !== null, createdAtMs, version };
 }
 
-/** The cache. `missing` is told once of each name that a schedule goes by and nobody knows. */
+const CALENDARS: SettingKind<CalendarUpdate> = {
+  stored: { kind: CALENDAR_KIND, label: LABEL_CALENDAR },
+  read: calendarUpdateOf,
+  revisionOf: (update) => ({ ...update, id: calendarActorId(update.name) }),
+  broadcast: { channel: "calendar/news" },
+  // Alone, too: that is when it finds out that a calendar has run out.
+  rereadMs: { cluster: 15_000, alone: 15_000 },
+  mayVanish: ({ deleted }) => deleted,
+};
+
+/** What the cache tells its node. */
+export interface CalendarListener {
+  /** Called once for each name that a schedule goes by and nobody knows. */
+  readonly missing?: (name: string) => void;
+  /** The stored calendars were read again. */
+  readonly reread?: () => void;
+}
+
 export class CalendarCache {
-  readonly #stored = new Map<string, Stored>();
+  readonly stored: SettingsCache<CalendarUpdate>;
+  /** The dates of the stored calendars that exist, by name; null: its record can't be read. */
+  readonly #dates = new Map<string, ReadonlySet<string> | null>();
   readonly #missing = new Set<string>();
   /** The calendars that schedules have consulted, with the last date for which each was reported as run out. */
   readonly #used = new Map<string, string | null>();
   #files: ReadonlyMap<string, ReadonlySet<string>> = new Map();
 
-  constructor(private readonly onMissing: (name: string) => void = () => {}) {}
+  constructor(private readonly listener: CalendarListener = {}) {
+    this.stored = new SettingsCache(CALENDARS, {
+      changed: (changes) => changes.forEach(([, after]) => after && this.#take(after)),
+      unreadable: ({ id, createdAtMs, version, index }) => {
+        // Only deleted calendars expire.
+        const deleted = index.expireAtMs !== null;
+        return { name: calendarNameOf(id), dates: [], deleted, createdAtMs, version };
+      },
+      reread: listener.reread,
+    });
+  }
 
   /** Whether the calendar excludes a local date (`2027-12-25`); one that nobody knows excludes none. */
   readonly isExcluded = (name: string, date: string): boolean => {
@@ -60,24 +90,24 @@ export class CalendarCache {
       if (!this.#used.has(name)) this.#used.set(name, null);
       return dates.has(date);
     }
-    if (this.#stored.get(name)?.unreadable) { // (calendars.K3)
+    if (this.#dates.get(name) === null) { // (calendars.K3)
       const message = `the calendar ${name} can't be read, so the schedule does not fire ` +
         "until the calendar is replaced or deleted";
       throw new InvalidRuleError("exclude.calendars", message);
     }
-    if (!this.#missing.has(name)) this.onMissing(name);
+    if (!this.#missing.has(name)) this.listener.missing?.(name);
     this.#missing.add(name);
     return false;
   };
 
   /** Stored calendars, and those that were deleted and are not swept. */
   get storedCount(): number {
-    return this.#stored.size;
+    return this.stored.all().length;
   }
 
   /** Whether it exists, even if it can't be read. */
   has(name: string): boolean {
-    return this.#files.has(name) || this.#stored.get(name)?.deleted === false;
+    return this.#files.has(name) || this.#dates.has(name);
   }
 
   /** Its last date; null: it has none; undefined: there is no such calendar. */
@@ -104,7 +134,7 @@ export class CalendarCache {
 
   /** All of them, by name. */
   list(): readonly CalendarView[] {
-    const names = new Set([...this.#stored.keys(), ...this.#files.keys()]);
+    const names = new Set([...this.#dates.keys(), ...this.#files.keys()]);
     return [...names].sort().flatMap((name) => this.get(name) ?? []);
   }
 
@@ -114,45 +144,13 @@ export class CalendarCache {
     for (const name of files.keys()) this.#missing.delete(name);
   }
 
-  /** Takes in what was committed (calendars.K1). */
-  apply(update: CalendarUpdate): void {
-    const known = this.#stored.get(update.name);
-    if (known?.unreadable ? isNewer(known, update) : !isNewer(update, known)) return;
-    this.#stored.set(update.name, { ...update, dates: new Set(update.dates) });
-    if (!update.deleted) this.#missing.delete(update.name);
-  }
-
-  /** Reads every calendar from the store, and forgets those that were deleted and are swept. */
-  async load(system: Pick<ActorSystem, "find">): Promise<void> {
-    const gone = new Set(this.#deleted());
-    const search = { kind: CALENDAR_KIND, labels: [LABEL_CALENDAR] };
-    for await (const page of findPages(system, search, (one) => this.#markUnreadable(one))) {
-      for (const update of page.map(calendarUpdateOf)) {
-        this.apply(update);
-        gone.delete(update.name);
-      }
-    }
-    for (const name of this.#deleted()) if (gone.has(name)) this.#stored.delete(name);
-  }
-
-  #markUnreadable({ id, createdAtMs, version, index }: Snapshot): void {
-    const name = calendarNameOf(id);
-    const known = this.#stored.get(name);
-    if (known !== undefined && isNewer(known, { createdAtMs, version })) return;
-    // Only deleted calendars expire.
-    const deleted = index.expireAtMs !== null;
-    const stored = { name, dates: new Set<string>(), deleted, createdAtMs, version };
-    this.#stored.set(name, deleted ? stored : { ...stored, unreadable: true });
-  }
-
-  #deleted(): readonly string[] {
-    return [...this.#stored.values()].filter(({ deleted }) => deleted).map(({ name }) => name);
+  #take({ name, dates, deleted }: CalendarUpdate): void {
+    if (deleted) return void this.#dates.delete(name);
+    this.#dates.set(name, this.stored.isUnreadable(calendarActorId(name)) ? null : new Set(dates));
+    this.#missing.delete(name);
   }
 
   #datesOf(name: string): ReadonlySet<string> | undefined {
-    const file = this.#files.get(name);
-    if (file !== undefined) return file;
-    const stored = this.#stored.get(name);
-    return stored?.deleted === false && !stored.unreadable ? stored.dates : undefined;
+    return this.#files.get(name) ?? this.#dates.get(name) ?? undefined;
   }
 }

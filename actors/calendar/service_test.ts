@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
-import { calendarBehaviour, draftOfCalendar } from "../../actors/calendar/behaviour.ts";
-import { CALENDARS_MAX } from "../limits.ts";
+import { fakeNodes } from "../../runtime/cluster/testing/fake_nodes.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { calendarBehaviour, draftOfCalendar } from "./behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
-import { CalendarCache, type CalendarUpdate } from "./calendar_cache.ts";
-import { createCalendarService } from "./calendar_service.ts";
+import { CalendarCache, type CalendarUpdate } from "./cache.ts";
+import { createCalendarService } from "./service.ts";
+import { CALENDARS_MAX } from "./state.ts";
 
 const XMAS = "2027-12-25";
 const NEW_YEAR = "2028-01-01";
@@ -12,12 +15,17 @@ function setup() {
   const system = new FakeSystem(7).host(calendarBehaviour);
   const cache = new CalendarCache();
   const told: CalendarUpdate[] = [];
+  const nodes = fakeNodes("a1", {
+    others: () => [{ boot: "b1" as InstanceId }],
+    ask: (_to, _channel, news) => Promise.resolve(told.push(news as CalendarUpdate)),
+    serve: () => {},
+  });
+  cache.stored.connect({ clock: new VirtualClock(), nodes });
   const clock = { wallMs: () => system.nowMs };
   const service = createCalendarService({
     system,
     clock,
     cache,
-    broadcast: (news) => told.push(news),
   });
   return { system, book: cache, told, service };
 }

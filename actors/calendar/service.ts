@@ -1,31 +1,41 @@
 /**
- * CalendarService over the actor system.
+ * CalendarService: the use cases of calendars.
  *
  * Intuition: as with queues, the store has the truth, the cache what this node goes by, and the other nodes are
  * told of what was committed.
  * @module
  */
-import {
-  CALENDAR_KIND,
-  calendarActorId,
-  draftOfCalendar,
-} from "../../actors/calendar/behaviour.ts";
-import type { CalendarMessage, CalendarReply } from "../../actors/calendar/state.ts";
+import { CALENDAR_KIND, calendarActorId, draftOfCalendar } from "./behaviour.ts";
+import { type CalendarMessage, type CalendarReply, CALENDARS_MAX } from "./state.ts";
+import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { CALENDARS_MAX } from "../limits.ts";
-import { unanswered } from "../refused.ts";
-import { type CalendarCache, type CalendarUpdate, calendarUpdateOf } from "./calendar_cache.ts";
-import type { CalendarOutcome, CalendarService, CalendarView } from "./service.ts";
+import { type CalendarCache, calendarUpdateOf, type CalendarView } from "./cache.ts";
+
+/** What became of a change of a calendar. */
+export type CalendarOutcome =
+  | { readonly kind: "done"; readonly calendar: CalendarView }
+  /** It may not be changed here, or there are too many. */
+  | { readonly kind: "refused"; readonly why: string }
+  | Unanswered;
+
+/** The calendars. Methods reject with `Fault` when the store is out of reach. */
+export interface CalendarService {
+  /** Every calendar, by name. */
+  list(): Promise<readonly CalendarView[]>;
+  get(name: string): Promise<CalendarView | undefined>;
+  /** Gives the calendar these dates, and makes it if there is none. */
+  put(name: string, dates: readonly string[]): Promise<CalendarOutcome>;
+  /** Deletes it: schedules that name it go on, and nothing is excluded by it. */
+  remove(name: string): Promise<CalendarOutcome>;
+}
 
 /** What the service needs of the node. */
 export interface CalendarServiceDeps {
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find" | "repair">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: CalendarCache;
-  /** Tells the other nodes. */
-  readonly broadcast: (update: CalendarUpdate) => void;
 }
 
 /** The node's calendar service. It holds no resources: nothing to close. */
@@ -38,14 +48,14 @@ class Calendars implements CalendarService {
 
   async list(): Promise<readonly CalendarView[]> {
     const { cache, system } = this.deps;
-    await cache.load(system);
+    await cache.stored.load(system);
     return cache.list();
   }
 
   async get(name: string): Promise<CalendarView | undefined> {
     const { cache, system } = this.deps;
     const snapshot = await system.read(calendarActorId(name));
-    if (snapshot !== undefined) cache.apply(calendarUpdateOf(snapshot));
+    if (snapshot !== undefined) cache.stored.apply(calendarUpdateOf(snapshot));
     return cache.get(name);
   }
 
@@ -92,8 +102,7 @@ class Calendars implements CalendarService {
 
   #done(snapshot: Snapshot): CalendarOutcome {
     const update = calendarUpdateOf(snapshot);
-    this.deps.cache.apply(update);
-    this.deps.broadcast(update);
+    this.deps.cache.stored.publish(update);
     const { name, dates } = update;
     return { kind: "done", calendar: { name, source: "api", dates } };
   }

@@ -1,0 +1,49 @@
+/**
+ * The feature of flows.
+ * @module
+ */
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { type Feature, idsEndingIn } from "../feature.ts";
+import { JOB_KIND } from "../job/codec.ts";
+import { withOrderedJobs } from "../order/turns.ts";
+import { SCHEDULE_KIND } from "../schedule/codec.ts";
+import { scheduleActorId } from "../schedule/ids.ts";
+import { flowBehaviourWith } from "./behaviour.ts";
+import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
+import { FlowDriver } from "./flow_driver.ts";
+import { FLOW_ID_SUFFIX } from "./ids.ts";
+
+/** Flows that check their jobs at once; the others wait for a moment. */
+const AWAKE_MAX = 128;
+
+export const flowFeature = {
+  kinds: { [FLOW_KIND]: { read: readFlow } },
+  reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
+  install({ host, report, isOrdered }) {
+    const { system, clock } = host;
+    const driver = new FlowDriver({
+      clock,
+      read: (ids) => system.readAll(ids),
+      send: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),
+      notifySchedule: (scheduleId, jobId) =>
+        system.signal({ kind: SCHEDULE_KIND, id: scheduleActorId(scheduleId) }, {
+          kind: "job-over",
+          jobId,
+        }),
+      sendToJob: (id, message, settle) =>
+        system.signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
+    });
+    host.register({
+      behaviour: withOrderedJobs(flowBehaviourWith(report), isOrdered),
+      perform: (effect, snapshot) => driver.perform(effect, snapshot),
+      admission: AWAKE_MAX,
+    });
+  },
+} satisfies Feature;
+
+function readFlow(snapshot: Snapshot): void {
+  const { spec: { nodes, callback }, createdAtMs } = decodeFlow(snapshot);
+  for (const job of [callback, ...nodes.map((node) => node.job)]) {
+    if (job !== null) readFlowJob(job, { createdAtMs, nowMs: createdAtMs });
+  }
+}

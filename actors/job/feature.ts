@@ -1,0 +1,50 @@
+/**
+ * The feature of jobs, and of the news between parents and their children. The dispatcher adds the jobs themselves.
+ * @module
+ */
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import type { Feature } from "../feature.ts";
+import { storedEntries } from "../outbox/outbox.ts";
+import { kindOfObserver } from "../schedule/ids.ts";
+import { decodeJob, JOB_KIND } from "./codec.ts";
+import { journalsOfRun } from "./continuing.ts";
+import { observersBy } from "./events.ts";
+import { LOG_STREAM } from "./state.ts";
+import { CHILD_NEWS_MARK, CHILD_OUTBOX } from "./waits/outbox.ts";
+import { ChildNewsDriver } from "./waits/outbox_driver.ts";
+import { fanOutJournalsOf } from "./waits/state.ts";
+
+/** Entries that are told at once; the others wait for a moment. */
+const NEWS_AWAKE_MAX = 512;
+
+export const jobFeature = {
+  kinds: {
+    [JOB_KIND]: { read: readJob, busy: true, journals: journalsOfJob },
+    ...storedEntries(CHILD_OUTBOX),
+  },
+  reservedIds: [
+    { has: (id) => id.includes(CHILD_NEWS_MARK), rule: `must not contain ${CHILD_NEWS_MARK}` },
+  ],
+  install({ host, quotas }) {
+    const { system } = host;
+    host.outbox(new ChildNewsDriver({ system, quotas }).route, NEWS_AWAKE_MAX);
+    host.events.subscribe(
+      observersBy((id, message) => system.signal({ kind: kindOfObserver(id), id }, message)),
+    );
+  },
+} satisfies Feature;
+
+/** Decoding leaves payloads and results as text, which responses embed as it is. */
+function readJob(snapshot: Snapshot): void {
+  const { spec, result, checkpoint } = decodeJob(snapshot);
+  for (const text of [spec.payload, result, checkpoint]) if (text !== "null") JSON.parse(text);
+}
+
+/** Nothing reads the journals of a job's earlier runs. */
+function journalsOfJob(snapshot: Snapshot): readonly string[] {
+  // Whatever writes a line for a job has changed the job before, or does so in the same commit.
+  if (snapshot.version === 1) return [];
+  const { run, waits } = ifReadable(() => decodeJob(snapshot)) ?? {};
+  return [LOG_STREAM, ...journalsOfRun(run), ...waits === undefined ? [] : fanOutJournalsOf(waits)];
+}

@@ -1,0 +1,160 @@
+/**
+ * Assembly: the parts that a node and a test node have in common, connected with each other. Each of the two adds its
+ * executor, and serves the API.
+ * @module
+ */
+import { ActorHost } from "../actors/host_driver.ts";
+import { STORED_KINDS } from "../actors/features.ts";
+import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
+import type { RetryPolicy } from "../actors/job/spec.ts";
+import { requiresAuthentication } from "../config/relations.ts";
+import type { Config } from "../config/schema.ts";
+import { HistoryGate } from "../dispatch/history_gate_driver.ts";
+import type { Slots } from "../dispatch/slots.ts";
+import type { GatewayOptions } from "../gateway/options.ts";
+import type { Clock } from "../runtime/clock.ts";
+import { Nodes } from "../runtime/cluster/nodes_driver.ts";
+import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import type { MemoryBudget } from "../runtime/memory/budget.ts";
+import type { Store } from "../runtime/store/port.ts";
+import type { NodeSystem } from "../runtime/system/node_system.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
+import { BufferedFeed, feeding, type WritableJobFeed } from "../services/events/buffered_feed.ts";
+import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
+import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
+import { KeyCache } from "../services/keys/key_cache.ts";
+import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
+import { hostActors, type NodeActors } from "./actors.ts";
+import type { NodeAlerts } from "./alerts.ts";
+import type { NodeCluster } from "./cluster.ts";
+import { NodeDeclarations } from "./declarations.ts";
+import { submissionsOf } from "./executor/submissions.ts";
+import type { Metrics } from "./metrics/metrics.ts";
+import { notificationsOf } from "./notifications.ts";
+import { applyQueues, makeSlots, queueCacheOf, quotasOf } from "./queues.ts";
+import type { NodeTraces } from "./traces/node_traces.ts";
+import type { NodeWebhooks } from "./webhooks.ts";
+import { workerHooks } from "./workers.ts";
+
+export interface AssemblyOptions {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly store: Store;
+  readonly shards: number;
+  readonly boot: InstanceId;
+  readonly memory: MemoryBudget;
+  /** Absent: this node is alone. */
+  readonly cluster?: NodeCluster | undefined;
+  /** Absent: metrics are off. */
+  readonly metrics?: Metrics | undefined;
+  /** Absent: tracing is off. */
+  readonly traces?: NodeTraces | undefined;
+}
+
+export interface Assembly extends AssemblyOptions, NodeActors {
+  readonly host: ActorHost;
+  readonly system: NodeSystem;
+  readonly versions: VersionGate;
+  /** The nodes that answer the API; undefined: this one is alone. */
+  readonly gateways: Nodes | undefined;
+  readonly slots: Slots;
+  readonly quotas: Quotas;
+  readonly queues: QueueSettingsCache;
+  readonly keys: KeyCache;
+  readonly feed: WritableJobFeed;
+  readonly alerts: NodeAlerts;
+  readonly webhooks: NodeWebhooks;
+  readonly declarations: NodeDeclarations;
+  readonly submissions: ReturnType<typeof submissionsOf>;
+  /** Retry rules of the loaded handlers, by name. */
+  readonly retries: Map<string, RetryPolicy>;
+}
+
+/** Nothing is read from the store or started yet. */
+export function assemble(options: AssemblyOptions): Assembly {
+  const { config, clock, store, boot, cluster, metrics, traces } = options;
+  const nodes = cluster?.nodes ?? new Nodes(boot);
+  const versions = cluster?.versions ?? OPEN_GATE;
+  const claimant = { node: config.node.id as NodeName, boot };
+  const host: ActorHost = new ActorHost({
+    ...options,
+    nodes,
+    claimant,
+    chance: Math.random,
+    kinds: STORED_KINDS,
+    remoteNodes: cluster?.cluster,
+    actorQuarantined: (id, error) => alerts.actorQuarantined(id, error),
+    storeHealth: (fault) => alerts.storeHealth(fault),
+  });
+  const { system, events } = host;
+  cluster?.cluster.join(system);
+
+  const queues = queueCacheOf(config);
+  const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
+  host.keep(queues.stored);
+  host.keep(keys.stored);
+
+  const feed = nodes.isAlone
+    ? new BufferedFeed({ boot })
+    : new ClusterFeed({ clock, instance: boot, nodes });
+  if (metrics) events.subscribe(metrics.jobs);
+  events.subscribe(feeding(feed));
+  const beginTrace = traces?.beginTrace;
+  const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace });
+  if (traces) events.subscribe(traces.jobs);
+
+  const slots = makeSlots(config);
+  const quotas = quotasOf(config, { clock, store });
+  const actors = hostActors({
+    host,
+    claimant,
+    slots,
+    quotas,
+    beginTrace,
+    chance: Math.random,
+    report: alerts.report,
+    histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
+    traceDispatch: traces?.dispatch.bind(traces),
+    isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),
+    mayEndWithLog: () => versions.allows("end-with-log"),
+    whyNoWaits: () => versions.refusal("waits")?.message ?? null,
+    hasRevision: () => versions.allows("workflows-2"),
+  });
+  const { features, workers, permits } = actors;
+  applyQueues(queues, config, { slots, permits, system, alone: nodes.isAlone });
+
+  const declarations = new NodeDeclarations({
+    config,
+    host,
+    versions,
+    registry: workers.registry,
+    calendars: features.calendars.cache,
+  });
+  const retries = new Map<string, RetryPolicy>();
+  const parts = { config, clock, system, versions, quotas, queues, feed, retries };
+  const submissions = submissionsOf({ ...parts, queueOf: declarations.queueOf });
+  workers.leases.join(workerHooks({ submissions, metrics, traces }));
+  return {
+    ...options,
+    ...actors,
+    ...parts,
+    host,
+    gateways: cluster?.nodes.gateways(),
+    slots,
+    keys,
+    alerts,
+    webhooks,
+    declarations,
+    submissions,
+  };
+}
+
+/** What every gateway needs of its node. */
+export function gatewayOptionsOf(
+  { config, clock, log, memory, retries, declarations }: Assembly,
+): GatewayOptions {
+  const { queueOf, declaredRetry } = declarations;
+  const retryOf = (name: string) => retries.get(name);
+  return { clock, log, memory, retention: config.retention, retryOf, queueOf, declaredRetry };
+}

@@ -1,0 +1,94 @@
+/**
+ * Nodes: the nodes of the cluster, and calls to any of them, including this one, which is called directly.
+ * @module
+ */
+import { type InstanceId, versionOfInstance } from "../ids.ts";
+import { isOlder } from "../version_order.ts";
+import type { InstanceCalls } from "./instance_calls_driver.ts";
+import type { Peer } from "./peer.ts";
+
+/** What is needed of a node's part in its cluster. */
+export interface Members {
+  readonly calls: Pick<InstanceCalls, "ask" | "askUntilHandled" | "tell" | "serve">;
+  /** This node first. */
+  members(): readonly Peer[];
+  /** True while that node has a session. */
+  isAlive(boot: InstanceId): boolean;
+}
+
+/** One kind of call. */
+export interface Channel<Body, Answer> {
+  /** Rejects if another node doesn't answer in time. */
+  ask(to: InstanceId, body: Body, options?: Parameters<InstanceCalls["ask"]>[3]): Promise<Answer>;
+  /** It may be lost. */
+  tell(to: InstanceId, body: Body): void;
+  /** Repeated until it was handled, or that node has ended. */
+  deliver(to: InstanceId, body: Body): void;
+}
+
+export class Nodes {
+  /** `cluster` is absent on a node that is alone. */
+  constructor(
+    readonly self: InstanceId,
+    private readonly cluster?: Members | undefined,
+    private readonly isIncluded: (peer: Peer) => boolean = () => true,
+  ) {}
+
+  /** True: this node has no cluster, so there never are others. */
+  get isAlone(): boolean {
+    return this.cluster === undefined;
+  }
+
+  /** The other nodes that are not known to have ended. */
+  others(): Peer[] {
+    return (this.cluster?.members() ?? []).slice(1).filter((peer) =>
+      peer.state !== "dead" && peer.state !== "left" && this.isIncluded(peer)
+    );
+  }
+
+  /** Those of them that have a session and don't drain. */
+  working(): Peer[] {
+    return this.others().filter(({ boot, meta }) => !meta.draining && this.cluster?.isAlive(boot));
+  }
+
+  /** This node, then the others. */
+  all(): InstanceId[] {
+    return [this.self, ...this.others().map(({ boot }) => boot)];
+  }
+
+  /** This node, and the others that answer the API. */
+  gateways(): Nodes {
+    return this.#only(({ meta }) => meta.roles.includes("gateway"));
+  }
+
+  /** This node, and the others of at least that version. Older ones would log a warning about a newer channel. */
+  since(version: string): Nodes {
+    // Only releases have a version in their ids: in tests and simulations, all nodes are alike.
+    if (versionOfInstance(this.self) === null) return this;
+    return this.#only(({ boot }) => !isOlder(versionOfInstance(boot) ?? "", version));
+  }
+
+  /** Answers calls on the channel `name` with `handle`, and returns the means to make them. */
+  channel<Body, Answer>(
+    name: string,
+    handle: (body: Body, from: InstanceId) => Answer | Promise<Answer>,
+  ): Channel<Body, Answer> {
+    const { self } = this;
+    const calls = this.cluster?.calls;
+    calls?.serve(name, (body, { boot }) => handle(body as Body, boot));
+    return {
+      ask: async (to, body, options) => {
+        if (to === self) return await handle(body, self);
+        if (calls === undefined) throw new Error(`${to} has ended`);
+        return await calls.ask(to, name, body, options) as Answer;
+      },
+      tell: (to, body) => to === self ? void handle(body, self) : calls?.tell(to, name, body),
+      deliver: (to, body) =>
+        void (to === self ? handle(body, self) : calls?.askUntilHandled(to, name, body)),
+    };
+  }
+
+  #only(isIncluded: (peer: Peer) => boolean): Nodes {
+    return new Nodes(this.self, this.cluster, (peer) => this.isIncluded(peer) && isIncluded(peer));
+  }
+}
