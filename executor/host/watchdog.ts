@@ -74,7 +74,7 @@ export interface WatchedHost {
   takeBack(worker: WorkerRecord): number;
   kill(
     worker: WorkerRecord,
-    { to, why attempt in its worker had to be terminated" }: {
+    cause: {
       to: HostedAttempt | null;
       why?: string;
     },
