@@ -24,7 +24,7 @@ import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureHistory } from "./standalone/history.ts";
 import { measureInbox } from "./standalone/inbox.ts";
 import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
-import { measureRecovery, measureStalls } from "./standalone/recovery.ts";
+import { measureRecovery, measureSettings, measureStalls } from "./standalone/recovery.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureTraces } from "./standalone/traces.ts";
@@ -63,6 +63,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "recovery": measureRecovery,
   /** The same for a node that is paused or cut off: the long form of those tests. */
   "stalls": measureStalls,
+  /** How soon a changed setting is in effect on every node. */
+  "settings": measureSettings,
   /** How late jobs start during a rolling upgrade, and during a backup. */
   "upgrade": measureUpgrade,
   "backup": measureBackup,

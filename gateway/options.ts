@@ -2,6 +2,7 @@
  * What a gateway is made of.
  * @module
  */
+import type { CalendarService } from "../actors/calendar/service.ts";
 import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
@@ -72,6 +73,7 @@ export interface GatewayServices extends FeatureServices {
   readonly jobs: JobService;
   readonly node: NodeService;
   readonly schedules: ScheduleService;
+  readonly calendars: CalendarService;
   readonly flows: FlowService;
   readonly history: HistoryService;
   readonly alerts: AlertService;

@@ -12,6 +12,7 @@ import { hostile } from "../../tests/scenarios/hostile.ts";
 import { moves } from "../../tests/scenarios/moves.ts";
 import { outage } from "../../tests/scenarios/outage.ts";
 import { keyedCluster, revoked } from "../../tests/scenarios/revoked.ts";
+import { changedSettings } from "../../tests/scenarios/settings.ts";
 import { startTimes } from "../../tests/scenarios/start.ts";
 import { ClusterRig } from "../../tests/support/cluster_rig.ts";
 import { NODE_NAMES } from "../../tests/support/test_length.ts";
@@ -73,6 +74,17 @@ export async function measureRecovery(
   const { ticks } = await hostile(pairs);
   row("small jobs beside handlers that loop and leak", lagText(ticks), "p99 ≤ 50 ms");
   return rows;
+}
+
+/** How soon three nodes act by a changed setting. Returns the lines of a Markdown table. */
+export async function measureSettings({ pairs }: { readonly pairs: number }): Promise<string[]> {
+  const runs: Record<string, number>[] = [];
+  while (runs.length < pairs) runs.push(await changedSettings());
+  return [
+    "| a changed | is in effect on all of three nodes after |",
+    "| --- | --- |",
+    ...Object.keys(runs[0]!).map((what) => `| ${what} | ${times(runs.map((run) => run[what]!))} |`),
+  ];
 }
 
 /** Returns what the tests of a paused node and of a partition report. */
