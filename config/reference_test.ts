@@ -34,7 +34,7 @@ Deno.test("fieldReferences() gives type, default, unit and relation", () => {
     type: "integer, 64 to 65536",
     fallback: "`512`",
     unit: "MiB",
-    about: "Memory limit per worker. An attempt that needs more fails.",
+    about: "Memory limit per sandbox. An attempt that needs more fails.",
   });
 });
 

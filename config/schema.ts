@@ -59,7 +59,7 @@ const node = z.strictObject({
     relation: "A single node has both roles.",
   }),
   weight: field(z.number().min(0.1).max(100).default(1), {
-    description: "The node's share of the shards relative to other workers.",
+    description: "The node's share of the shards relative to other nodes with the role `worker`.",
   }),
   slots: field(z.int().min(1).max(8_000).default(100), {
     description: "How many jobs the node runs at once.",
@@ -140,18 +140,18 @@ const handlers = z.strictObject({
 
 const executors = z.strictObject({
   workers: field(z.int().min(1).max(64).default(2), {
-    description: "The number of sandboxed workers shared by handlers with the same permissions.",
-    unit: "workers",
+    description: "The number of sandboxes shared by handlers with the same permissions.",
+    unit: "sandboxes",
   }),
   dedicatedWorkers: field(z.int().min(1).max(4_096).default(32), {
     description:
-      "The maximum number of dedicated workers for at-most-once jobs, and separately for " +
-      "handlers that block their worker. Further jobs wait, but each handler can always run " +
+      "The maximum number of dedicated sandboxes for at-most-once jobs, and separately for " +
+      "handlers that block their sandbox. Further jobs wait, but each handler can always run " +
       "one.",
-    unit: "workers",
+    unit: "sandboxes",
   }),
   heapMiB: field(z.int().min(64).max(65_536).default(512), {
-    description: "Memory limit per worker. An attempt that needs more fails.",
+    description: "Memory limit per sandbox. An attempt that needs more fails.",
     unit: "MiB",
   }),
   command: z.strictObject({

@@ -4,23 +4,44 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brokenLinks, readPages } from "./manual_links.ts";
+import { readSourceFiles } from "./rules/source_files.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 /** The folders of source files: a path in the manual begins with one of them. */
 const SOURCE =
   /^(actors|bench|bin|cli|config|dashboard|deploy|docs|examples|executor|gateway|node|runtime|sdk|services|sim|tests|tools)\//;
 
+const INDEX = "docs/README.md";
+
 const pages = readPages(ROOT);
 
 Deno.test("links in the manual lead to files and headings that exist", () => {
-  assert.deepEqual(brokenLinks(ROOT, pages), []);
+  // The NestJS example is a project of its own, which the first call leaves out.
+  const all = ["", "examples/nestjs"].flatMap((folder) =>
+    readSourceFiles(join(ROOT, folder), [".md"])
+      .map(({ path, text }) => [join(folder, path), text] as const)
+  );
+  assert.deepEqual(brokenLinks(ROOT, new Map(all)), []);
 });
 
-Deno.test("the README links to every page", () => {
-  const readme = pages.get("README.md") ?? "";
-  const lost = [...pages.keys()].filter((path) => dirname(path) === "docs")
-    .filter((path) => !readme.includes(`](${path})`));
+Deno.test("the index links to every page, and the README to the index", () => {
+  const index = pages.get(INDEX) ?? "";
+  const linked = new Set(
+    [...index.matchAll(/\]\(([^)#]+)/g)].map(([, file = ""]) => join("docs", file)),
+  );
+  const lost = [...pages.keys()]
+    .filter((path) => dirname(path) === "docs" && path !== INDEX && !linked.has(path));
   assert.deepEqual(lost, []);
+  assert.ok(pages.get("README.md")?.includes(`](${INDEX})`));
+});
+
+Deno.test("pages that messages and comments name exist", () => {
+  const missing = readSourceFiles(ROOT, [".ts", ".js", ".py", ".go", ".sql", ".yaml", ".conf"])
+    .flatMap(({ path, text }) =>
+      (text.match(/\bdocs\/[\w/-]+\.md/g) ?? []).filter((named) => !pages.has(named))
+        .map((named) => `${path}: ${named}`)
+    );
+  assert.deepEqual(missing, []);
 });
 
 Deno.test("source files that the manual names exist", () => {

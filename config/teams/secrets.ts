@@ -64,6 +64,6 @@ const secret = z.strictObject({
 }));
 
 export const secrets = field(z.record(name(), secret).default({}), {
-  description: "Secrets that `http` and `command` jobs can name; see docs/handlers.md.",
+  description: "Secrets that `http` and `command` jobs can name; see docs/built-in-handlers.md.",
   relation: "Use the same value on all nodes that run jobs.",
 });

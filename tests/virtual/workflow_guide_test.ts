@@ -1,24 +1,17 @@
-/** Runs the handler and the tests of docs/workflows.md as they are printed there. */
-import assert from "node:assert/strict";
+/** Runs the tests of docs/workflows.md and docs/testing.md as they are printed there. */
+import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
 
-const guide = await Deno.readTextFile(new URL("../../docs/workflows.md", import.meta.url));
+const workflows = new ManualExamples("workflows.md");
+const payments = moduleUrl("export const payments = { charge: () => 'charge-1', refund() {} };");
+const order = workflows.url("// handlers/order.mjs", { imports: { "./_payments.mjs": payments } });
+await workflows.import("// order.test.mjs", { imports: { "./handlers/order.mjs": order } });
 
-/** The guide's code block that names `file`, with other modules in place of those that it imports. */
-function moduleOf(file: string, imports: Readonly<Record<string, string>>): string {
-  let code = guide.split("```js\n").find((block) => block.startsWith(`// ${file}\n`))?.split(
-    "```",
-  )[0];
-  assert.ok(code, `the guide has no ${file}`);
-  for (const [name, url] of Object.entries(imports)) code = code.replace(`"${name}"`, `"${url}"`);
-  return urlOf(code);
-}
-
-function urlOf(code: string): string {
-  return `data:text/javascript,${encodeURIComponent(code)}`;
-}
-
-const payments = urlOf("export const payments = { charge: () => 'charge-1', refund() {} };");
-await import(moduleOf("order.test.mjs", {
-  "./handlers/order.mjs": moduleOf("handlers/order.mjs", { "./_payments.mjs": payments }),
-  "orrery/testing": import.meta.resolve("../../testing.ts"),
-}));
+const charge = moduleUrl(`export default {
+  name: "charge",
+  run(ctx, { cents }) {
+    if (ctx.attempt < 5) throw new Error("the bank is down");
+    return { paid: cents };
+  },
+};`);
+await new ManualExamples("testing.md")
+  .import("createTestNode", { imports: { "../handlers/charge.mjs": charge } });

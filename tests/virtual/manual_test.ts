@@ -1,0 +1,301 @@
+/**
+ * Runs the examples of the manual's everyday pages as they are printed there, and checks what the pages say of them.
+ * Those that need a real node are in tests/node/manual_test.ts.
+ */
+import assert from "node:assert/strict";
+import { backoffMs } from "../../actors/job/backoff.ts";
+import { handlerPolicy } from "../../actors/job/retry_policy.ts";
+import { RETRY_DEFAULT } from "../../actors/job/spec.ts";
+import type { HandlerContext, JobDefinition } from "../../mod.ts";
+import { makeWorld } from "../../node/test_node/test_node.ts";
+import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
+import { parseDuration } from "../../runtime/duration.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { MANUAL_URL, ManualExamples } from "../support/manual_examples.ts";
+import { runScript } from "../support/manual_shell.ts";
+import { Receiver } from "../support/receiver.ts";
+
+type Handler = JobDefinition<never>;
+type HandlerFile = Readonly<Record<string, Handler>> & { readonly default: Handler };
+
+/** A Thursday, before a Friday that is a holiday. */
+const START = "2026-12-31T12:00:00Z";
+
+function setup(handlers: readonly Handler[] = [], config: Record<string, unknown> = {}) {
+  const world = makeWorld({ handlers, config, startMs: Date.parse(START) });
+  const time = new TimeKeeper(world, { patienceMs: 20_000 });
+  const url = MANUAL_URL;
+  const fetch: typeof globalThis.fetch = (input, init) => time.fetch(new Request(input, init));
+  const client = createClient({ url, fetch, wait: (ms) => time.pause(Math.ceil(ms)) });
+  return {
+    client,
+    pass: (span: string) => time.pass(span),
+    sh: (script: string) => runScript(script, { url, fetch }),
+    /** Runs a job to its end. */
+    ended: async (name: string, payload?: unknown) => (await client.submit(name, payload)).ended(),
+    jobs: async (filter: Parameters<typeof client.jobs>[0] = {}) =>
+      (await client.jobs(filter)).jobs,
+  };
+}
+
+/** Registers a test that must take every example of the page. */
+function testPage(name: string, test: (page: ManualExamples) => Promise<void>): void {
+  Deno.test(`the examples of docs/${name} work`, async () => {
+    const page = new ManualExamples(name);
+    await test(page);
+    page.assertAllUsed();
+  });
+}
+
+/** A function that throws at its first `times` calls, and keeps the arguments of all. */
+function failing<Result>(times: number, result?: Result) {
+  const calls: unknown[][] = [];
+  return Object.assign((...args: unknown[]) => {
+    if (calls.push(args) <= times) throw new Error("not now");
+    return result;
+  }, { calls });
+}
+
+/** The seconds between a job's attempts. */
+function delaysOf({ attempts }: { attempts: readonly { startedAt: string }[] }): number[] {
+  const starts = attempts.map(({ startedAt }) => Date.parse(startedAt) / 1_000);
+  return starts.slice(1).map((start, at) => start - starts[at]!);
+}
+
+/** Allows for the default jitter. */
+function assertAbout(seconds: readonly number[], expected: readonly number[]): void {
+  const isNear = (one: number, at: number) => Math.abs(one / expected[at]! - 1) < 0.25;
+  assert.ok(seconds.length === expected.length && seconds.every(isNear), `${seconds}`);
+}
+
+testPage("retries.md", async (page) => {
+  const send = failing(Infinity);
+  const mail = await page.import<HandlerFile>("send-mail", { scope: { mailer: { send } } });
+  const cards = { charge: () => false };
+  const charge = await page.import<HandlerFile>("CardDeclined", { scope: { cards } });
+  const answers = [new Response(null, { status: 429, headers: { "retry-after": "7200" } })];
+  const fetch = () => answers.shift() ?? new Response();
+  const { client, sh, pass, ended, jobs } = setup([
+    mail.default,
+    charge.default,
+    { name: "gone", run: await page.run("retryable: false") },
+    { name: "limited", run: await page.run("retryAfter", { fetch, url: "" }) },
+  ]);
+  assertAbout(delaysOf(await ended("send-mail")), [10, 20, 40, 80]);
+  assertAbout(delaysOf(await ended("limited")), [7_200]);
+  for (const [name, message] of [["charge", "the card was declined"], ["gone", "no such customer"]]) {
+    const { error, attempts } = await ended(name!);
+    assert.deepEqual([error?.message, attempts.length], [message, 1]);
+  }
+
+  await sh(page.block("orrery submit fail"));
+  await page.import("client.submit", { scope: { client } });
+  await pass("5m");
+  const completed = await jobs({ name: "fail", state: "completed" });
+  assert.equal(completed.length, 3);
+  for (const { id } of completed) assertAbout(delaysOf(await client.job(id).get()), [10, 20, 40]);
+});
+
+Deno.test("docs/retries.md has the real defaults and delays", () => {
+  const page = new ManualExamples("retries.md");
+  const defaults = page.table("field").map(([field, , value]) => [field, JSON.parse(value!)]);
+  const { asked: _, ...policy } = handlerPolicy(Object.fromEntries(defaults));
+  assert.deepEqual(policy, RETRY_DEFAULT);
+  assert.equal(defaults.length, Object.keys(RETRY_DEFAULT).length);
+
+  for (const [rules = "", delays = "", range = ""] of page.table("retry")) {
+    const policy = handlerPolicy(JSON.parse(rules));
+    const failures = policy.attempts - 1;
+    assert.deepEqual(
+      delays.split(", ").map((delay) => parseDuration(delay)),
+      Array.from(
+        { length: failures },
+        (_, at) => backoffMs({ ...policy, jitter: 0 }, { failures: at + 1, chance: 0 }),
+      ),
+    );
+    assert.deepEqual(
+      range.split(" to ").map((delay) => parseDuration(delay)),
+      [0, 1].map((chance) => backoffMs(policy, { failures, chance })),
+    );
+  }
+});
+
+testPage("queues.md", async (page) => {
+  type Node = ReturnType<typeof setup>;
+  const queueAfter = async (name: string, change: (node: Node) => Promise<unknown>) => {
+    const node = setup();
+    await change(node);
+    const { inUse: _, ...settings } = await node.client.queues.get(name);
+    return settings;
+  };
+  const mail = await queueAfter("mail", ({ sh }) => sh(page.block("8080/queue/mail")));
+  assert.deepEqual([mail.concurrency, mail.rate], [50, { limit: 600, per: "minute" }]);
+  assert.deepEqual(await queueAfter("mail", ({ sh }) => sh(page.block("600/minute"))), mail);
+  assert.deepEqual(
+    await queueAfter("mail", ({ client }) => page.import("queues.put", { scope: { client } })),
+    mail,
+  );
+
+  const reports = await queueAfter("reports", ({ sh }) => sh(page.block("8080/queue/reports")));
+  assert.deepEqual([reports.perKey.concurrency, reports.keys?.acme?.concurrency], [2, 10]);
+  assert.deepEqual(await queueAfter("reports", ({ sh }) => sh(page.block("--for-key"))), reports);
+
+  const { client, sh, jobs } = setup([], JSON.parse(page.block('"queues"')));
+  assert.equal((await client.queues.get("mail")).perKey.concurrency, 2);
+  const [paused = "", resumed = ""] = await sh(page.block("--pause"));
+  assert.match(paused, /^mail +paused/);
+  assert.match(resumed, /^mail +open/);
+  await sh(page.block("--priority"));
+  assert.deepEqual((await jobs({ queue: "mail" })).map(({ priority }) => priority), [9]);
+});
+
+testPage("context.md", async (page) => {
+  const [charge, notify, mail] = [failing(0, "receipt-1"), failing(1), failing(0)];
+  const imported: number[] = [];
+  const interrupt = failing(1);
+  const importPage = (page: number) => (page === 2 && interrupt(), imported.push(page));
+  const open = [false, true];
+  const order = { id: 7, shop: "north" };
+  const { client, ended, jobs } = setup([
+    { name: "steps", run: await page.run('"notify"', { charge, notify, order }) },
+    { name: "loop", run: await page.run("recipients", { recipients: ["ann", "bo"], mail }) },
+    { name: "pages", run: await page.run("lastCheckpoint", { pages: 4, importPage }) },
+    { name: "submits", run: await page.run("ask-for-review", { charge: () => "receipt-2" }) },
+    { name: "later", run: await page.run("ctx.postpone", { order, isOpen: () => open.shift() }) },
+    { name: "logs", run: await page.run("ctx.progress") },
+  ]);
+  await ended("steps");
+  assert.deepEqual([charge.calls.length, notify.calls], [1, [["receipt-1"], ["receipt-1"]]]);
+  await ended("loop");
+  assert.deepEqual(mail.calls, [["ann"], ["bo"]]);
+  await ended("pages");
+  assert.deepEqual(imported, [0, 1, 2, 3]);
+  await ended("submits", order);
+  assert.equal((await jobs({ name: "send-receipt" })).length, 1);
+  assert.equal((await jobs({ queue: "mail", state: "scheduled" })).length, 1);
+  assertAbout(delaysOf(await ended("later")), [1_800]);
+  const { id, state } = await ended("logs");
+  assert.equal(state, "completed");
+  assert.match((await client.job(id).logs()).lines[0]!.text, /^imported .*120/);
+  // This one is for the compiler only.
+  page.block("interface Register");
+});
+
+Deno.test("docs/context.md lists every member of ctx", async () => {
+  const listed = new ManualExamples("context.md").table("ctx.")
+    .flatMap(([cell = ""]) => cell.replaceAll(/\(.*?\)/g, "").match(/\w+/g) ?? []);
+  const run = (ctx: HandlerContext) => Object.keys(ctx);
+  const { result } = await setup([{ name: "members", run }]).ended("members");
+  assert.deepEqual(listed.sort(), (result as string[]).sort());
+});
+
+Deno.test("the handlers of docs/handlers.md work", async () => {
+  const page = new ManualExamples("handlers.md");
+  const fetch = failing(0, Response.json({ id: "receipt-1" }));
+  const mail = () => "sent";
+  const charge = await page.import<HandlerFile>('name: "charge"', { scope: { fetch } });
+  const validating = await page.import<HandlerFile>("z.object");
+  const several = await page.import<HandlerFile>("sendReminder", { scope: { mail } });
+  const { ended } = setup([charge.default, validating.sendInvoice!, several.sendReminder!]);
+  assert.deepEqual((await ended("charge", { cents: 1 })).result, { receipt: "receipt-1" });
+  assert.equal((await ended("send-reminder")).result, "sent");
+  const invoice = { customer: "c-17", cents: 4200, due: "2027-02-01" };
+  const valid = await ended("send-invoice", invoice);
+  assert.deepEqual([valid.state, valid.queue], ["completed", "billing"]);
+  const invalid = await ended("send-invoice", { ...invoice, cents: "4200" });
+  assert.equal(invalid.error?.name, "InvalidPayloadError");
+});
+
+testPage("api.md", async (page) => {
+  const { client, sh, jobs } = setup();
+  await sh(page.block('"id": "greeting"'));
+  await sh(page.block("-X PATCH"));
+  assert.equal((await client.job("greeting").get()).priority, 9);
+  await sh(page.block("-X DELETE"));
+  assert.equal((await client.job("greeting").get()).state, "cancelled");
+
+  const unique = page.block('"unique"');
+  const [first, second] = (await sh(unique + unique)).map((text) => JSON.parse(text).id);
+  assert.equal(second, first);
+
+  await client.submit("echo", null, { queue: "mail", delay: "1h" });
+  await sh(page.block("cancel-all"));
+  assert.deepEqual((await jobs({ queue: "mail" })).map(({ state }) => state), ["cancelled"]);
+});
+
+testPage("schedules.md", async (page) => {
+  const { report } = await page.import<HandlerFile>("defineJob");
+  const { client, sh } = setup([report!]);
+  const timesOf = (text = "") => JSON.parse(text).next.map(({ local }: { local: string }) => local);
+  const [, nightly] = await sh(page.block("/schedule/nightly"));
+  assert.equal(timesOf(nightly)[0], "2027-01-01T02:00:00");
+  await sh(page.block("orrery schedule create"));
+  assert.equal((await client.schedules.get("workdays")).nextAt, "2027-01-01T08:00:00.000Z");
+  assert.equal((await client.schedules.get("report")).nextAt, "2027-01-01T01:00:00.000Z");
+  await sh(page.block("/calendar/"));
+
+  const fires = [];
+  for (const [, fields] of page.table("to run")) {
+    const body = `{${fields}, "job": {"name": "echo"}}`;
+    const [preview = ""] = await sh(
+      `curl ${MANUAL_URL}/schedule/preview -H 'content-type: application/json' -d '${body}'`,
+    );
+    const { next } = JSON.parse(preview) as { next: { local: string; fires: boolean }[] };
+    fires.push(next.filter((one) => one.fires).slice(0, 2).map(({ local }) => local.slice(5, 16)));
+  }
+  assert.deepEqual(fires, [
+    ["12-31T12:15", "12-31T12:30"],
+    ["12-31T12:01", "12-31T12:03"],
+    ["01-01T09:00", "01-04T09:00"],
+    ["01-04T09:00", "01-05T09:00"],
+    ["12-31T18:00", "01-31T18:00"],
+    ["01-29T00:00", "02-26T00:00"],
+  ]);
+});
+
+testPage("steps.md", async (page) => {
+  const charge = failing(4, { id: "charge-1" });
+  const undone: unknown[] = [];
+  const scope = { trip: {}, hotels: { book: () => "booking-1" }, cards: { charge } };
+  const { client, pass } = setup([
+    { name: "trip", retry: { attempts: 1 }, run: await page.run("undo", scope) },
+    ...["cancel-booking", "refund"].map((name) => ({
+      name,
+      run: (_ctx: HandlerContext, payload: unknown) => void undone.push([name, payload]),
+    })),
+  ]);
+  const job = await client.submit("trip");
+  await pass("1h");
+  await job.cancel();
+  await pass("1m");
+  assert.deepEqual(undone, [["refund", { id: "charge-1" }], ["cancel-booking", "booking-1"]]);
+});
+
+testPage("flows.md", async (page) => {
+  const { client, sh, pass } = setup();
+  await sh(page.block("/flow"));
+  await pass("1m");
+  const { state, jobs } = await client.flows.get("order-7");
+  assert.equal(state, "completed");
+  assert.equal(jobs.find(({ key }) => key === "refund")?.state, "skipped");
+});
+
+testPage("tour.md", async (page) => {
+  const { sh, pass, jobs } = setup();
+  for (const part of ["hello", "idempotency-key", "/schedule/nightly", "/flow"]) {
+    await sh(page.block(part));
+  }
+  await pass("1m");
+  assert.equal((await jobs({ name: "echo", state: "completed" })).length, 3);
+  assert.equal((await jobs({ name: "http", state: "scheduled" })).length, 1);
+});
+
+Deno.test("the first example of docs/alerts.md reports a failed job", async () => {
+  await using slack = Receiver.start();
+  const { client, sh, pass } = setup([], { webhooks: { allowPrivate: true } });
+  const script = new ManualExamples("alerts.md").block("orrery rule put");
+  await sh(script.replaceAll(/https?:[^"]+/g, slack.url));
+  await client.submit("fail", { message: "no such card" });
+  await pass("1m");
+  assert.match(slack.requests.at(-1)!.text, /no such card/);
+});
