@@ -10,23 +10,34 @@ import { readPages } from "./manual_links.ts";
 /** A command at the start of a line of a code block, with its continued lines, up to a redirection or the next one. */
 const EXAMPLE = /^(?: {4}|\$ )?(?:npx --no-install )?orrery ((?:'[^']*'|\\\n|[^\n;>|&])+)/gm;
 
+const CALENDAR = `BEGIN:VCALENDAR
+BEGIN:VEVENT
+DTSTART;VALUE=DATE:20270106
+LOCATION:Bayern
+END:VEVENT
+END:VCALENDAR
+`;
+
+/** The files that examples name. */
+const readText = (path: string) => path.endsWith(".ics") ? CALENDAR : "{}";
+
 Deno.test("docs/cli.md lists every command, as --help does", () => {
   const expected = Object.entries(COMMANDS)
-    .map(([name, { takes, summary }]) => [takes === undefined ? name : `${name} ${takes}`, summary]);
+    .map((
+      [name, { takes, summary }],
+    ) => [takes === undefined ? name : `${name} ${takes}`, summary]);
   assert.deepEqual(new ManualExamples("cli.md").table("command"), expected);
 });
 
 Deno.test("the command line understands the commands in the manual's code blocks", () => {
   const examples = [...readPages(fileURLToPath(new URL("..", import.meta.url)))]
-    .flatMap(([path, page]) =>
-      [...page.matchAll(EXAMPLE)].map(([, line = ""]) => ({ path, line }))
-    )
+    .flatMap(([path, page]) => [...page.matchAll(EXAMPLE)].map(([, line = ""]) => ({ path, line })))
     // A node reads its own flags, and a worker's log lines begin like a command.
     .filter(({ line }) => !Object.hasOwn(START_COMMANDS, line.split(" ")[0]!))
     .filter(({ line }) => !line.startsWith("worker:"));
   assert.ok(examples.length > 40);
   const refused = examples.flatMap(({ path, line }) => {
-    const plan = planCommand(commandsOf(line)[0]!, MANUAL_URL, () => "{}");
+    const plan = planCommand(commandsOf(line)[0]!, MANUAL_URL, readText);
     return plan.kind === "usage" && plan.problem !== null ? [`${path}: ${plan.problem}`] : [];
   });
   assert.deepEqual(refused, []);

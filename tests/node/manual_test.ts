@@ -1,7 +1,7 @@
 /** The manual's examples that need a real node. The others are in tests/virtual/manual_test.ts. */
 import assert from "node:assert/strict";
-import type { Middleware, Worker } from "../../sdk/typescript/worker.ts";
-import { createWorker } from "../../sdk/typescript/worker.ts";
+import { createWorker, type Middleware, type Worker } from "../../sdk/typescript/worker.ts";
+import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { Receiver } from "../support/receiver.ts";
@@ -32,7 +32,6 @@ Deno.test("the manual's examples work on a real node", async (test) => {
   await test.step("docs/workers.md", async () => {
     const page = new ManualExamples("workers.md", url);
     const sent: unknown[] = [];
-    const notified = Promise.withResolvers<unknown[]>();
     let stop = () => Promise.resolve();
     const scope = {
       invoices: { render: (id: number) => `invoice ${id}` },
@@ -60,15 +59,14 @@ Deno.test("the manual's examples work on a real node", async (test) => {
         },
       },
     });
-    const support = { notify: (...told: unknown[]) => notified.resolve(told) };
+    let notified: unknown[] | undefined;
+    const support = { notify: (...told: unknown[]) => notified = told };
     await page.import("worker.on", { scope: { worker, support } });
     await worker.start();
     try {
       const { id } = await client.submit({ name: "broken", retry: { attempts: 1 } });
-      await client.finish(id);
-      await worker.stop();
+      assert.deepEqual(await eventually(() => notified, { what: "the event" }), [id, "no paper"]);
       assert.deepEqual(seen, [{ jobId: id }, { name: "broken" }]);
-      assert.deepEqual(await Promise.race([notified.promise, "no event"]), [id, "no paper"]);
     } finally {
       await worker.stop();
     }

@@ -83,7 +83,9 @@ testPage("retries.md", async (page) => {
   ]);
   assertAbout(delaysOf(await ended("send-mail")), [10, 20, 40, 80]);
   assertAbout(delaysOf(await ended("limited")), [7_200]);
-  for (const [name, message] of [["charge", "the card was declined"], ["gone", "no such customer"]]) {
+  for (
+    const [name, message] of [["charge", "the card was declined"], ["gone", "no such customer"]]
+  ) {
     const { error, attempts } = await ended(name!);
     assert.deepEqual([error?.message, attempts.length], [message, 1]);
   }
@@ -176,7 +178,7 @@ testPage("context.md", async (page) => {
   assertAbout(delaysOf(await ended("later")), [1_800]);
   const { id, state } = await ended("logs");
   assert.equal(state, "completed");
-  assert.match((await client.job(id).logs()).lines[0]!.text, /^imported .*120/);
+  assert.match((await client.job(id).logs()).lines[0]!.text, / imported {"rows":120}$/);
   // This one is for the compiler only.
   page.block("interface Register");
 });
@@ -249,7 +251,7 @@ testPage("schedules.md", async (page) => {
     ["01-01T09:00", "01-04T09:00"],
     ["01-04T09:00", "01-05T09:00"],
     ["12-31T18:00", "01-31T18:00"],
-    ["01-29T00:00", "02-26T00:00"],
+    ["01-29T17:00", "02-26T17:00"],
   ]);
 });
 
