@@ -57,7 +57,7 @@ function failing<Result>(times: number, result?: Result) {
 }
 
 /** The seconds between a job's attempts. */
-function delaysOf({ attempts }: { attempts: readonly { startedAt: string }[] }): number[] {
+function delaysOf({ attempts = [] }: { attempts?: readonly { startedAt: string }[] }): number[] {
   const starts = attempts.map(({ startedAt }) => Date.parse(startedAt) / 1_000);
   return starts.slice(1).map((start, at) => start - starts[at]!);
 }
@@ -87,7 +87,7 @@ testPage("retries.md", async (page) => {
     const [name, message] of [["charge", "the card was declined"], ["gone", "no such customer"]]
   ) {
     const { error, attempts } = await ended(name!);
-    assert.deepEqual([error?.message, attempts.length], [message, 1]);
+    assert.deepEqual([error?.message, attempts?.length], [message, 1]);
   }
 
   await sh(page.block("orrery submit fail"));
@@ -266,7 +266,7 @@ testPage("steps.md", async (page) => {
       run: (_ctx: HandlerContext, payload: unknown) => void undone.push([name, payload]),
     })),
   ]);
-  const job = await client.submit("trip");
+  const job = await client.submit("trip", null);
   await pass("1h");
   await job.cancel();
   await pass("1m");
