@@ -78,7 +78,7 @@ export const FLAGS: readonly Flag[] = [
   flag("workers", "N", {
     form: "integer",
     field: ["executors", "workers"],
-    about: "number of sandboxed workers",
+    about: "number of sandboxes",
   }),
   flag("log-level", "LEVEL", { field: ["log", "level"], about: "debug, info, warn or error" }),
   flag("insecure", null, {

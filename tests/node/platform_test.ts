@@ -9,7 +9,12 @@ Deno.test("on Windows the programs that run or check a node end at once, and nam
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(cwd, { recursive: true }) };
   await Deno.writeTextFile(`${cwd}/windows.js`, AS_WINDOWS);
   const config = new URL("../../deno.json", import.meta.url).pathname;
-  for (const [program, expected] of [["main", 2], ["node/dev/main", 2], ["node/doctor/main", 1]] as const) {
+  for (
+    const [program, expected] of [["main", 2], ["node/dev/main", 2], [
+      "node/doctor/main",
+      1,
+    ]] as const
+  ) {
     const url = new URL(`../../${program}.ts`, import.meta.url).href;
     const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--config", config, "--preload", "./windows.js", url, "--port", "0"],

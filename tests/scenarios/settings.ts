@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
+import { untilAvailable } from "../support/client.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";
@@ -28,7 +29,9 @@ export async function changedSettings(): Promise<Record<string, number>> {
   const submit = (node: RigNode, job: object) =>
     node.client.submit({ id: ids.get(node)!.pop(), queue: `of-${node.name}`, ...job });
   const change = async (method: string, path: string, json: object) => {
-    const { status, body } = await rig.nodes[0]!.client.send(path, { method, json });
+    const { status, body } = await untilAvailable(() =>
+      rig.nodes[0]!.client.send(path, { method, json })
+    );
     assert.ok(status < 300, `${method} ${path}: ${JSON.stringify(body)}`);
     return body as Record<string, string>;
   };
@@ -86,7 +89,9 @@ export async function changedSettings(): Promise<Record<string, number>> {
     () => change("PUT", "/calendar/off", { dates: ["2099-01-01"] }),
     async (node) => {
       const path = "/schedule/preview?count=1&after=2099-01-01T00:00:00Z";
-      const { body } = await node.client.send<{ next?: { fires: boolean }[] }>(path, { json: daily });
+      const { body } = await node.client.send<{ next?: { fires: boolean }[] }>(path, {
+        json: daily,
+      });
       return body.next?.[0]?.fires === false;
     },
   );
