@@ -73,6 +73,7 @@ export interface GatewayServices extends FeatureServices {
   readonly jobs: JobService;
   readonly node: NodeService;
   readonly schedules: ScheduleService;
+  /** Named here too, because programs that embed a node rely on its type. */
   readonly calendars: CalendarService;
   readonly flows: FlowService;
   readonly history: HistoryService;

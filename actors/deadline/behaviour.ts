@@ -21,7 +21,7 @@ import { expiresAtMs } from "../job/deadlines/expiry.ts";
 import { deadlinesOf } from "../job/deadlines/sla.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
-import { draftOfEntry, type Outbox, outboxBehaviour, type OutboxRoute } from "../outbox/outbox.ts";
+import { draftOfEntry, type Outbox, type OutboxRoute } from "../outbox/outbox.ts";
 import { WHEN_PASSED } from "../outbox/timing.ts";
 
 /** How deadlines are stored. */
@@ -29,9 +29,6 @@ export const DEADLINES: Outbox = { kind: "deadline", title: "a deadline", timing
 /** Ids of deadlines end in this, a dash and a hash, or up to 0.2.0 also in this alone; jobs' own ids must not. */
 const DEADLINE_MARK = "@deadline";
 const DEADLINE_ID = /@deadline(-[0-9a-z]*)?$/;
-
-/** The deadline as a kind of actor. */
-export const deadlineBehaviour = outboxBehaviour<null>(DEADLINES);
 
 /** A deadline tells its job the latest moment that has passed. */
 export const DEADLINE_ROUTE: OutboxRoute<null, number> = {

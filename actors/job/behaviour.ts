@@ -89,7 +89,11 @@ export function jobBehaviour(
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
     },
-    isSentOnce: ({ kind }) => kind === "ended" || kind === "ended-submitting",
+    mayBeOutdated: (job, message) =>
+      "token" in message &&
+      (message.supervisor === undefined
+        ? job.running?.token !== message.token
+        : !isSupervisor(job, message)),
     resident: (job) => job.running !== null,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakes: {

@@ -11,7 +11,8 @@ import { specOf } from "./testing/samples.ts";
 
 const JOB = { kind: "job", id: actorId("job-1") };
 
-Deno.test("a node whose name was just taken does not acknowledge the end of its successor's attempt (system.C5)", async () => {
+/** `isChecked`: the attempt asks the old node whether it is current, before it ends. */
+async function endAtOldNode({ isChecked }: { isChecked: boolean }): Promise<void> {
   const clock = new VirtualClock();
   const wire = new ControlledStore(clock, { shards: 1 });
   const tokens: string[] = [];
@@ -46,9 +47,18 @@ Deno.test("a node whose name was just taken does not acknowledge the end of its 
     token: tokens[1]!,
     outcome: { kind: "ok", result: "1" },
   };
-  const send = (to: NodeSystem) =>
-    new Promise<MessageOutcome<unknown>>((resolve) => to.signal(JOB, end, resolve));
-  assert.equal((await send(old)).kind, "busy");
-  assert.equal((await send(successor)).kind, "handled");
+  const send = (to: NodeSystem, message: JobMessage) =>
+    new Promise<MessageOutcome<unknown>>((resolve) => to.signal(JOB, message, resolve));
+  if (isChecked) {
+    const checked = await send(old, { kind: "commit-start", token: tokens[1]! });
+    assert.deepEqual(checked.kind === "handled" && checked.reply, { kind: "done" });
+  }
+  assert.equal((await send(old, end)).kind, "busy");
+  assert.equal((await send(successor, end)).kind, "handled");
   assert.equal(decodeJob((await successor.read(JOB.id))!).state, "completed");
+}
+
+Deno.test("a node whose name was just taken neither refuses its successor's attempt nor acknowledges its end (system.C5)", async () => {
+  await endAtOldNode({ isChecked: false });
+  await endAtOldNode({ isChecked: true });
 });

@@ -4,6 +4,7 @@
  */
 import { incidentBehaviour } from "../../actors/alert/incident/behaviour.ts";
 import { settingsBehaviour } from "../../actors/alert/settings/behaviour.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import { IdMaker } from "../../runtime/ids.ts";
@@ -59,19 +60,16 @@ export interface GatewayUnderTest {
   fetch(request: string, ask?: TestRequest): Promise<Response>;
 }
 
-/** A gateway over fakes; time stands still. */
-export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
-  const clock = new VirtualClock(Date.UTC(2026, 0, 1));
+/** The services of a gateway: fakes, or real ones over actor systems without a store. */
+export function fakeServices(
+  { clock, ids, security }: { clock: Clock; ids: IdMaker; security: GatewayOptions["security"] },
+) {
   const jobs = new FakeJobService(clock);
   const node = new FakeNode();
   const schedules = new FakeScheduleService(clock);
   const calendars = new FakeCalendarService();
   const flowSystem = new FakeSystem(clock.wallMs()).host(flowBehaviour);
-  const ids = new IdMaker((count) => new Uint8Array(count));
   const flows = createFlowService({ system: flowSystem, clock, ids });
-  const logged: string[] = [];
-  const log = (level: string, message: string, fields: Readonly<Record<string, unknown>>): void =>
-    void logged.push(`${level} ${message} ${JSON.stringify(redact(fields))}`);
   const alertSystem = new FakeSystem(clock.wallMs()).host(incidentBehaviour(() => [])).host(
     settingsBehaviour,
   );
@@ -97,20 +95,26 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   });
   const webhookSystem = new FakeSystem(clock.wallMs());
   const webhooks = webhookServiceOn(webhookSystem, clock);
-  const keys = keyServiceFor(options.security, clock);
+  const keys = keyServiceFor(security, clock);
   const history = new HistoryService({ system: flowSystem, clock, unstored: () => [] });
   const services = { jobs, history, node, schedules, calendars, flows, alerts, webhooks, keys };
+  return { services, flowSystem, alertSystem, webhookSystem };
+}
+
+/** A gateway over fakes; time stands still. */
+export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
+  const clock = new VirtualClock(Date.UTC(2026, 0, 1));
+  const ids = new IdMaker((count) => new Uint8Array(count));
+  const { services, ...systems } = fakeServices({ clock, ids, security: options.security });
+  const logged: string[] = [];
+  const log = (level: string, message: string, fields: Readonly<Record<string, unknown>>): void =>
+    void logged.push(`${level} ${message} ${JSON.stringify(redact(fields))}`);
   const gateway = createGateway(services, { clock, log, ...options });
   const fetch = async (request: string, ask: TestRequest = {}): Promise<Response> =>
     await gateway.fetch(newRequest(request, ask));
   return {
-    jobs,
-    node,
-    schedules,
-    calendars,
-    flowSystem,
-    alertSystem,
-    webhookSystem,
+    ...services,
+    ...systems,
     clock,
     gateway,
     logged,

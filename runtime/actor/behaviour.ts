@@ -82,8 +82,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   encode(state: State): Stored;
   /** The reducer (actor.B3). */
   receive(state: State, message: Message, context: ReducerContext): Step<State, Reply, Effect>;
-  /** True: nothing would make up for this message if it were ignored by mistake (system.C5); absent: never. */
-  isSentOnce?(message: Message): boolean;
+  /** True: the message doesn't fit this state, so its sender may know a later one (system.C5); absent: never. */
+  mayBeOutdated?(state: State, message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */
   resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */

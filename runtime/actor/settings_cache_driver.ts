@@ -19,6 +19,8 @@ import { findPages } from "./find_driver.ts";
 
 /** How long a node is given for a read of the store, ms. */
 const READ_MS = 200;
+/** A change is sent again to a node that has not answered after this long, ms. */
+const ANSWER_MS = 1_000;
 
 /** A kind of setting. Settings travel between nodes, so they are JSON. */
 export interface SettingKind<Setting> {
@@ -102,10 +104,10 @@ export class SettingsCache<Setting> {
     const [node, channel, { broadcast, rereadMs }] = [this.#node, this.#channel, this.kind];
     if (node === undefined || channel === undefined) return { everywhere: () => Promise.resolve() };
     const { clock, nodes } = node;
-    const told = (broadcast?.since ? nodes.since(broadcast.since) : nodes).others();
-    const isEveryone = told.length === nodes.others().length;
-    const answers = told.map(({ boot }) =>
-      channel.ask(boot, setting, { deadlineMs: rereadMs.cluster })
+    const told = broadcast?.since ? nodes.since(broadcast.since) : nodes;
+    const isEveryone = told.isComplete;
+    const answers = told.others().map(({ boot }) =>
+      channel.ask(boot, setting, { deadlineMs: ANSWER_MS })
         .then(() => true, () => (channel.deliver(boot, setting), false))
     );
     const readAtMs = clock.monotonicMs() + rereadMs.cluster + READ_MS;

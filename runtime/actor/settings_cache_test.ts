@@ -21,7 +21,7 @@ const COLOURS: SettingKind<Colour> = {
   rereadMs: { cluster: 1_000 },
 };
 
-/** Nodes of these ids on one store. Calls to those in `cut` fail. */
+/** Nodes of these ids on one store. Calls to those in `cut` fail, and gossip lacks those named `unseen`. */
 async function clusterOf(...boots: string[]) {
   const clock = new VirtualClock();
   const store = { snapshots: [] as Snapshot[], unreadable: [] as Snapshot[], reads: 0 };
@@ -33,8 +33,10 @@ async function clusterOf(...boots: string[]) {
   const answers = new Map<string, (body: unknown, from: InstanceId) => unknown>();
   const caches = boots.map((self) => {
     const cache = new SettingsCache(COLOURS);
+    const others = boots.filter((one) => one !== self).map((one) => ({ boot: one as InstanceId }));
     const nodes = boots.length === 1 ? new Nodes(self as InstanceId) : fakeNodes(self, {
-      others: () => boots.filter((one) => one !== self).map((one) => ({ boot: one as InstanceId })),
+      others: () => others.filter(({ boot }) => !boot.startsWith("unseen")),
+      unseen: others.filter(({ boot }) => boot.startsWith("unseen")),
       ask: (to, _, body) =>
         cut.has(to)
           ? Promise.reject(new Error("unreachable"))
@@ -67,8 +69,8 @@ Deno.test("a change reaches the other nodes at once", async () => {
   assert.deepEqual([colours(), change.isEverywhere], [["red", "red", "red"], true]);
 });
 
-Deno.test("a node that is cut off, or too old to be told, reads a change itself before it counts as everywhere", async () => {
-  for (const other of ["cut-v0.4.0", "bv0.3.0", "b"]) {
+Deno.test("a node that is cut off, not yet seen, or too old to be told, reads a change itself before it counts as everywhere", async () => {
+  for (const other of ["cut-v0.4.0", "unseen-v0.4.0", "bv0.3.0", "b"]) {
     const { clock, put, colours, cut } = await clusterOf("av0.4.0", other);
     cut.add("cut-v0.4.0");
     const change = put("red", 1);

@@ -2,7 +2,7 @@
  * Nodes: the nodes of the cluster, and calls to any of them, including this one, which is called directly.
  * @module
  */
-import { type InstanceId, versionOfInstance } from "../ids.ts";
+import { type InstanceId, type NodeName, versionOfInstance } from "../ids.ts";
 import { isOlder } from "../version_order.ts";
 import type { InstanceCalls } from "./instance_calls_driver.ts";
 import type { Peer } from "./peer.ts";
@@ -14,6 +14,8 @@ export interface Members {
   members(): readonly Peer[];
   /** True while that node has a session. */
   isAlive(boot: InstanceId): boolean;
+  /** The other nodes that have a session or take part in gossip; undefined: not known yet. */
+  versions(): readonly { readonly node: NodeName }[] | undefined;
 }
 
 /** One kind of call. */
@@ -49,6 +51,13 @@ export class Nodes {
   /** Those of them that have a session and don't drain. */
   working(): Peer[] {
     return this.others().filter(({ boot, meta }) => !meta.draining && this.cluster?.isAlive(boot));
+  }
+
+  /** Tells whether `others` has every node that may be at work, also those that only the store knows of. */
+  get isComplete(): boolean {
+    if (this.cluster === undefined) return true;
+    const names = new Set(this.others().map(({ name }) => name));
+    return this.cluster.versions()?.every(({ node }) => names.has(node)) ?? false;
   }
 
   /** This node, then the others. */

@@ -15,7 +15,7 @@
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
  *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a system
- *     message that changes nothing is handled again on the stored state if the lease has run out, or its kind asks for it.
+ *     message that changes nothing is handled again on the stored state if the lease has run out, or it doesn't fit the state.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -236,7 +236,11 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   reply(): void {
     const { settle } = this.#envelope!;
     const { reply } = this.#step!;
-    this.#envelope = this.#step = this.#transition = undefined;
+    this.#envelope =
+      this.#readFor =
+      this.#step =
+      this.#transition =
+        undefined;
     settle({ kind: "handled", reply, snapshot: this.#snapshot as Snapshot });
     if (this.#status === "performing") this.#status = "ready";
     this.#goOn();
@@ -252,7 +256,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   /** True once for a message that must not be answered from a state that may be out of date (system.C5). */
   #mustReadAgain(envelope: Envelope<Message, Reply>): boolean {
     if (envelope.lane === "user" || this.#readFor === envelope) return false;
-    if (this.host.hasValidLease() && !this.behaviour.isSentOnce?.(envelope.message)) return false;
+    const isDoubted = this.behaviour.mayBeOutdated?.(this.#state as State, envelope.message);
+    if (!isDoubted && this.host.hasValidLease()) return false;
     this.#readFor = envelope;
     return true;
   }

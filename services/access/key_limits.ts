@@ -2,7 +2,7 @@
  * KeyLimits: the services as a key has them that may have only some handlers run, or only so many jobs wait.
  *
  * Intuition: whatever makes a job run, or run again, is asked for its name first; reading, cancelling and deleting are
- * the affair of scopes and namespaces. How many jobs wait is looked at where jobs are made (actors/quota): they carry
+ * the affair of scopes and namespaces. How many jobs wait is looked at where jobs are made (actors/job/quota): they carry
  * what they are held to.
  *
  * Invariants: access.KL1. No request of the key makes a job of another name run. access.KL2. Its jobs, those of its

@@ -4,10 +4,9 @@
  * Intuition: a request can't wait for the store to learn whose key it shows. So all keys are in memory; the cache is
  * told of every change as soon as it is committed, and what was let in with a key that is no more ends with it.
  *
- * Invariants: keys.B2. A key of the
- * configuration comes before a stored one of the same name. keys.B3. Whoever came in with a key that was revoked or
- * changed learns it at once, by its principal's signal; other keys' holders notice nothing. keys.B4. A node that has
- * asked for keys asks for them until it ends, also when the last one is gone.
+ * Invariants: keys.B2. A key of the configuration comes before a stored one of the same name. keys.B3. Whoever came in
+ * with a key that was revoked or changed learns it at once, by its principal's signal; other keys' holders notice
+ * nothing. keys.B4. A node that has asked for keys asks for them until it ends, also when the last one is gone.
  * @module
  */
 import {

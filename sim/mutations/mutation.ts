@@ -3,8 +3,8 @@
  * switch for any of it.
  * @module
  */
-import type { deadlineBehaviour } from "../../actors/deadline/behaviour.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
+import type { OutboxBehaviour } from "../../actors/outbox/outbox.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -49,7 +49,7 @@ export interface Mutation {
     perform: Perform<JobEffect>,
   ) => JobBehaviour;
   readonly flow?: (behaviour: typeof flowBehaviour) => typeof flowBehaviour;
-  readonly deadline?: (behaviour: typeof deadlineBehaviour) => typeof deadlineBehaviour;
+  readonly deadline?: (behaviour: OutboxBehaviour<null>) => OutboxBehaviour<null>;
   readonly uniqueKey?: (behaviour: typeof uniqueKeyBehaviour) => typeof uniqueKeyBehaviour;
   readonly orderedKey?: (behaviour: typeof orderedKeyBehaviour) => typeof orderedKeyBehaviour;
   readonly limiter?: (behaviour: typeof limiterBehaviour) => typeof limiterBehaviour;

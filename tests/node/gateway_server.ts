@@ -2,24 +2,16 @@
  * GatewayServer: a gateway over fakes on a real port, and raw connections to it.
  * @module
  */
-import { flowBehaviour } from "../../actors/flow/behaviour.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
-import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
-import { Alerts } from "../../services/alerts/alert_service.ts";
-import { createFlowService } from "../../services/flows/flow_service.ts";
-import { FakeSystem } from "../../gateway/testing/fake_system.ts";
+import { fakeServices } from "../../gateway/testing/setup.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { createGateway } from "../../gateway/gateway.ts";
 import { type ServedGateway, servedHosts, serveGateway } from "../../gateway/serve.ts";
-import { FakeCalendarService } from "../../gateway/testing/fake_calendars.ts";
-import { FakeNode } from "../../gateway/testing/fake_node.ts";
-import { FakeScheduleService } from "../../gateway/testing/fake_schedules.ts";
-import { FakeJobService } from "../../gateway/testing/fake_jobs.ts";
-import { keyServiceFor } from "../../gateway/testing/keys.ts";
-import { webhookServiceOn } from "../../gateway/testing/webhooks.ts";
+import type { FakeNode } from "../../gateway/testing/fake_node.ts";
+import type { FakeScheduleService } from "../../gateway/testing/fake_schedules.ts";
+import type { FakeJobService } from "../../gateway/testing/fake_jobs.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
-import { HistoryService } from "../../services/history/history_service.ts";
 
 /** A served gateway and its fakes. */
 export interface GatewayServer extends AsyncDisposable {
@@ -37,32 +29,10 @@ export function startServer(
   options: Partial<GatewayOptions> = {},
   stopGraceMs = 2_000,
 ): GatewayServer {
-  const jobs = new FakeJobService(systemClock);
-  const schedules = new FakeScheduleService(systemClock);
-  const system = new FakeSystem(systemClock.wallMs()).host(flowBehaviour);
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));
-  const flows = createFlowService({ system, clock: systemClock, ids });
+  const { services } = fakeServices({ clock: systemClock, ids, security: options.security });
+  const { jobs, schedules, node } = services;
   const logged: string[] = [];
-  const alerts = new Alerts({
-    system,
-    clock: systemClock,
-    ids,
-    node: "a",
-    settings: new AlertSettingsService({
-      system,
-      clock: systemClock,
-      rules: [],
-      channels: {},
-    }),
-    raised: () => new Map(),
-    installation: () => undefined,
-  });
-  const calendars = new FakeCalendarService();
-  const node = new FakeNode();
-  const webhooks = webhookServiceOn(system, systemClock);
-  const keys = keyServiceFor(options.security, systemClock);
-  const history = new HistoryService({ system, clock: systemClock, unstored: () => [] });
-  const services = { jobs, history, node, schedules, flows, calendars, alerts, webhooks, keys };
   const gateway = createGateway(services, {
     clock: systemClock,
     hosts: servedHosts("127.0.0.1") ?? [],

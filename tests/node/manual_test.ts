@@ -89,6 +89,8 @@ Deno.test("the manual's examples work on a real node", async (test) => {
     } finally {
       await worker.stop();
     }
+    await page.import('hello: "world"', { scope: { console } });
+    assert.deepEqual(printed.at(-1), { hello: "world" });
     await page.import("./client.mjs", {
       scope: { console, url, key: undefined },
       imports: { "./client.mjs": import.meta.resolve("../../gateway/client.ts") },

@@ -9,12 +9,14 @@ import type { Peer } from "../peer.ts";
 
 export interface FakeNetwork {
   others(): readonly (Partial<Peer> & { readonly boot: InstanceId })[];
+  /** Nodes that have a session, but that gossip has not brought. */
+  readonly unseen?: readonly { readonly boot: InstanceId }[];
   /** Gets every kind of call. */
   ask(to: InstanceId, channel: string, body: unknown): Promise<unknown>;
   serve(channel: string, answer: (body: unknown, from: InstanceId) => unknown): void;
 }
 
-export function fakeNodes(self: string, { others, ask, serve }: FakeNetwork): Nodes {
+export function fakeNodes(self: string, { others, unseen = [], ask, serve }: FakeNetwork): Nodes {
   const peerOf = (given: ReturnType<typeof others>[number]): Peer => ({
     name: given.boot.charAt(0) as NodeName,
     state: "alive",
@@ -26,6 +28,7 @@ export function fakeNodes(self: string, { others, ask, serve }: FakeNetwork): No
   return new Nodes(self as InstanceId, {
     members: () => [{ boot: self as InstanceId }, ...others()].map(peerOf),
     isAlive: () => true,
+    versions: () => [...others(), ...unseen].map((one) => ({ node: peerOf(one).name })),
     calls: {
       ask,
       askUntilHandled: send,
